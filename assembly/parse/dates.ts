@@ -342,16 +342,23 @@ function digitBits(p: usize): i32 {
 export const WEEKDAY_PART: i32 = 1;
 const MONTH_PART: i32 = 2;
 
-/** Converts `days` from UTC back to local time, if the date's text [p, end) has a time zone after its first colon. */
-export function toLocalDays(days: f64, p: usize, end: usize): f64 {
+/** Offset from UTC in minutes of the time zone after the first colon of a date's text [p, end); NaN if it has none. */
+export function findZoneMinutes(p: usize, end: usize): f64 {
   // Fast paths for texts without a time zone: too short to have a time, or ending in hh:mm:ss.
-  if (end - p <= 10) return days;
-  if ((digitBits(end - 8) & 0xff) == 0xdb && load<u8>(end - 6) == 58 && load<u8>(end - 3) == 58) return days;
+  if (end - p <= 10) return NaN;
+  if ((digitBits(end - 8) & 0xff) == 0xdb && load<u8>(end - 6) == 58 && load<u8>(end - 3) == 58) return NaN;
   while (p < end && load<u8>(p) != 58) p++;
-  if (p == end) return days;
+  if (p == end) return NaN;
+  if ((load<u8>(end - 1) | 32) == 122) return 0;
   while (p < end && load<u8>(p) != 43 && load<u8>(p) != 45) p++;
   const letters = p < end ? 0 : countLetters(end - 4, end) == 4 ? 4 : countLetters(end - 3, end) == 3 ? 3 : 0;
-  const zone = p - letters, minutes = zoneMinutes(zone, trimZoneName(zone, end));
+  const zone = p - letters, isLocal = zone == end || (letters == 3 && threeLetters(zone) == 0x756872);
+  return isLocal ? NaN : zoneMinutes(zone, trimZoneName(zone, end));
+}
+
+/** Converts `days` from UTC back to local time, if the date's text [p, end) has a time zone. */
+export function toLocalDays(days: f64, p: usize, end: usize): f64 {
+  const minutes = findZoneMinutes(p, end);
   return minutes == minutes ? days + minutes / 1440 : days;
 }
 

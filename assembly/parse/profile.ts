@@ -22,6 +22,7 @@ import { digitAfterZero, parseNumber } from './number';
 import { findKnownText } from './table';
 import { classifyTime, parseHours } from './times';
 import { toAscii, asciiBuffer } from './to-ascii';
+import { encodeZoneBits } from './zones';
 
 const STATS_BYTES: usize = 400;
 const SLOTS: usize = 64;
@@ -46,6 +47,8 @@ const LINE: usize = 100, ADDRESS: usize = 104, TEXTS: usize = 108;
 const MANY: usize = 112, DATED: usize = 116;
 /** Bits, i32: 1 a time like 1:02:15, 2 one like 59:30, 4 a unit before its number. */
 const TIME_BITS: usize = 120;
+/** Bits, i32: the offsets from UTC that dates are written with (zones.ts). */
+const ZONE_BITS: usize = 124;
 /** Hash bitmaps of the unrecognized texts (u64) and of the plain numbers (32 bytes). UNIT: the unit, 16 bytes. */
 const UNRECOGNIZED_BITS: usize = 128, UNIT: usize = 136, NUMBER_BITS: usize = 152;
 /** Total bytes of the texts, and the first and the last plain number, f64 each. */
@@ -210,6 +213,7 @@ function recordMeasure(stats: usize, at: usize, end: usize, occurrences: i32, st
 /** Records the date that `date_read` has just parsed. If it is ambiguous, each reading is recorded. */
 function recordDate(stats: usize, at: usize, end: usize, forms: i32, occurrences: i32, state: usize): void {
   add(stats + DATES, occurrences);
+  store<i32>(stats + ZONE_BITS, load<i32>(stats + ZONE_BITS) | encodeZoneBits(at, end));
   updateRange(stats + DAYS_FIRST, load<f64>(state, NUMBER), occurrences);
   if ((forms & MONTH_FIRST) != 0) date_read(at, end, MONTH_FIRST, state);
   updateRange(stats + MONTHS_FIRST, load<f64>(state, NUMBER), occurrences);

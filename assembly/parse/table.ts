@@ -15,8 +15,10 @@ import { parseHours } from './times';
 import { storeLabel } from './labels';
 import { log64 } from '../math';
 import { isFiniteF32, parseNumber, subtractOffset } from './number';
+import { parseBoolean, trimZeroFraction } from './spellings';
 import { toAscii, asciiBuffer } from './to-ascii';
 import { text_bag, word_documents } from './words';
+import { shiftToZone } from './zones';
 
 /** Offsets in `state` of text_bag's buffers (words.ts): `word` and `found`. */
 const WORD: usize = 2048;
@@ -85,6 +87,10 @@ const DATED: i32 = 32;
 const ONE_HOT: i32 = 64;
 /** The f64 in field 20 is subtracted from a number or date. The statistics are those of the differences. */
 const SHIFTED: i32 = 128;
+/** A date part is that of the wall-clock time in the column's zone, not in the offset of each text. */
+const ZONED: i32 = 256;
+/** The flags from this bit on are the distance from a date's record to its zone (zones.ts), in records; 0: none. */
+const ZONE_SHIFT: i32 = 9;
 const SKIP: i32 = 0;
 const AS_NUMBER: i32 = 1;
 const AS_TEXT: i32 = 2;
@@ -236,10 +242,13 @@ function parseCellValue(
   }
   if (load<i32>(step) == AS_DATE || (flags & DATED) != 0) {
     const isDate = date_read(at, end, form, state) != 0 || (isRecorded && date_read(at, end, ANY_DATE, state) != 0);
-    return isDate ? load<f64>(state, NUMBER) : NaN;
+    if (!isDate) return NaN;
+    const days = load<f64>(state, NUMBER), zone = <usize>(flags >>> ZONE_SHIFT) * PLAN;
+    return zone == 0 ? days : shiftToZone(days, at, end, step + zone);
   }
   if (!isRecorded) return parseFormattedNumber(at, end, state, form);
-  const value = parseEitherDecimal(at, end, state, form);
+  let value = parseEitherDecimal(at, end, state, form);
+  if (value != value) value = parseBoolean(at, end);
   if (value == value) return value;
   if ((flags & TIMES) != 0) return parseHours(at, end, (flags & MINUTES) != 0);
   if (!splitMeasure(at, end, state)) return NaN;
@@ -372,7 +381,7 @@ export function table_encode(
           const date = operation == AS_SINCE ? load<i32>(step, 20) : column;
           value = load<f64>(tallies + <usize>date * STATS_BYTES, DATE);
           if (operation == AS_SINCE) value -= load<f64>(tallies + <usize>form * STATS_BYTES, DATE);
-          else value = extractDatePart(toLocalDays(value, at, last), form);
+          else value = extractDatePart((flags & ZONED) != 0 ? value : toLocalDays(value, at, last), form);
           if ((flags & ONE_HOT) != 0) {
             if (value != value) continue;
             out += <i32>value;
@@ -380,6 +389,7 @@ export function table_encode(
           }
         } else if (value != value || (flags & CODES) != 0) {
           let entry: usize = operation == AS_TEXT || flags != 0 ? findKnownText(table, record, at, last) : 0;
+          if (entry == 0 && operation == AS_TEXT) entry = findKnownText(table, record, at, trimZeroFraction(at, last));
           const isCode = entry != 0 && load<i32>(entry, 20) == MISSING;
           if (isCode) value = NaN;
           if (entry != 0 && load<i32>(entry, 20) == VALUE) value = load<f64>(entry, 24);

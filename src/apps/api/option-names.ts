@@ -18,6 +18,7 @@ const libraryNames: Readonly<Record<string, string>> = {
   ),
   'tf-idf': 'table.tfIdf',
   'day-first': 'table.dayFirst',
+  'time-zone': 'table.timeZone',
 };
 
 /** Options that are function arguments in the library. Messages show only their value. */

@@ -2,6 +2,7 @@
 import { readCell, matchColumnNames, type Row } from '../../models/anywhere/cells.ts';
 import { lookUpColumn } from '../../data/cells/records.ts';
 import { SystemError } from '../../base/errors.ts';
+import { findCategory, indexCategories } from '../../data/cells/categories.ts';
 import { createCellParser } from '../../data/cells/parser.ts';
 import { isMissing } from '../../data/missing.ts';
 import type { Cell } from '../../data/convert/tables/cells.ts';
@@ -36,16 +37,19 @@ function createCellRule(
       const { unit, times, amounts } = feature.form ?? {};
       const isText = unit !== undefined || times !== undefined || amounts === true;
       return (text, cell) =>
-        typeof cell === 'number' || (isText && /\d/.test(text)) ? undefined : 'a number';
+        !(typeof cell === 'string' || cell instanceof Date) || (isText && /\d/.test(text))
+          ? undefined
+          : 'a number';
     }
     case 'truth': {
-      return (text) => (booleanWords.has(text) ? undefined : 'true or false');
+      return (text) =>
+        findCategory(booleanWords, text) === undefined ? 'true or false' : undefined;
     }
     case 'category':
     case 'code': {
-      const known = new Set(feature.categories);
+      const known = indexCategories(feature.categories);
       const examples = feature.categories.slice(0, 20).join(', ');
-      return (text) => (known.has(text) ? undefined : `one of ${examples}`);
+      return (text) => (findCategory(known, text) === undefined ? `one of ${examples}` : undefined);
     }
     case 'date':
       return (_, cell) =>

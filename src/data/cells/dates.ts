@@ -34,7 +34,7 @@ const ZONES: Readonly<Record<string, number>> = {
 const ZONE_NAME = /[ \t]*\(.*\)$/s;
 
 /** Minutes that a zone is ahead of UTC; NaN if it is unknown. */
-function zoneMinutes(zone: string): number {
+export function zoneMinutes(zone: string): number {
   const known = ZONES[zone.toLowerCase()];
   if (known !== undefined) return 60 * known;
   const [, sign, hours, minutes = 0] = UTC_OFFSET.exec(zone) ?? [];
@@ -169,11 +169,15 @@ export function parseDate(text: string, { dayFirst, yearFirst }: DateForm): numb
   return Number.isNaN(swapped) ? parseNumericDate(date) : swapped;
 }
 
-/** Shifts a date from UTC back to its own time zone, which is looked for after the first colon of `text`. */
-export function localDays(days: number, text: string): number {
-  const zone = /:[^+-]*?([+-].*|[a-z]+)$/is.exec(text)?.[1] ?? '';
-  return days + (zoneMinutes(zone.replace(ZONE_NAME, '')) || 0) / 1440;
+/** Minutes that the zone after the first colon of a date is ahead of UTC; NaN if the text has no zone. */
+export function findZoneMinutes(text: string): number {
+  const zone = /:[^+-]*?([+-].*|[a-z]+)$/is.exec(text)?.[1] ?? 'uhr';
+  return /^uhr$/i.test(zone) ? NaN : zoneMinutes(zone.replace(ZONE_NAME, ''));
 }
+
+/** Shifts a date from UTC back to the time zone of its text. */
+export const localDays = (days: number, text: string): number =>
+  days + (findZoneMinutes(text) || 0) / 1440;
 
 /** The weekday (Monday is 0), the month (January is 0) or the hour of a date. */
 export function extractDatePart(days: number, part: 'weekday' | 'month' | 'hour'): number {

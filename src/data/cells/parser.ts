@@ -10,12 +10,14 @@ import {
   type Schema,
 } from '../../engine/dataset/schema.ts';
 import { parseAmount } from './amounts.ts';
+import { findCategory, indexCategories, parseBoolean } from './categories.ts';
 import { parseDate, localDays, extractDatePart } from './dates.ts';
 import { parseNumberLenient, parseMeasurement } from './numbers.ts';
 import { splitChoices, parseNumberList } from './multi-value.ts';
 import { parseHours } from './times.ts';
 import { toAscii } from './to-ascii.ts';
 import { parseWrittenDate } from './written-dates.ts';
+import { createZoneShift } from './zones.ts';
 
 /** The number in a text; NaN for any other text. */
 export type CellParser = (text: string) => number;
@@ -28,7 +30,8 @@ function createNumberParser({
   negative,
 }: CellFormat): CellParser {
   return (text) => {
-    const number = parseNumberLenient(text, decimal);
+    let number = parseNumberLenient(text, decimal);
+    if (Number.isNaN(number)) number = parseBoolean(text);
     if (!Number.isNaN(number)) return number;
     const value =
       times === undefined
@@ -38,11 +41,13 @@ function createNumberParser({
   };
 }
 
-function createDateParser({ dayFirst = true, yearFirst, written }: CellFormat): CellParser {
+function createDateParser(format: CellFormat): CellParser {
+  const { dayFirst = true, yearFirst, written } = format;
+  const shift = createZoneShift(format);
   const form = { dayFirst, yearFirst };
   return (text) => {
     const days = parseDate(text, form);
-    return written && Number.isNaN(days) ? parseWrittenDate(text, form) : days;
+    return written && Number.isNaN(days) ? parseWrittenDate(text, form) : shift(days, text);
   };
 }
 
@@ -66,13 +71,16 @@ export function createCellParser(
   if (part !== undefined) {
     const parse = createDateParser(part.form);
     if (part.of === 'days') return (text) => parse(toAscii(text));
-    return (text) => extractDatePart(localDays(parse(toAscii(text)), text), part.of);
+    return (text) => {
+      const days = parse(toAscii(text));
+      return extractDatePart(part.form.zone ? days : localDays(days, text), part.of);
+    };
   }
   if (kind === 'number' || kind === 'date') {
     const parse = (kind === 'number' ? createNumberParser : createDateParser)(form);
     return (text) => parse(toAscii(text));
   }
   const { categories } = column as { readonly categories?: readonly string[] };
-  const values = categories ? new Map(categories.map((text, i) => [text, i])) : booleanWords;
-  return (text) => values.get(text) ?? NaN;
+  const values = categories ? indexCategories(categories) : booleanWords;
+  return (text) => findCategory(values, text) ?? NaN;
 }

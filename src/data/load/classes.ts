@@ -1,6 +1,7 @@
 // Turns label texts into class numbers. Each block numbers its labels in order of appearance. Classes have a fixed
 // order, so each block's numbers are remapped.
 import { SystemError } from '../../base/errors.ts';
+import { findCategory, indexCategories, parseBoolean } from '../cells/categories.ts';
 import { isMissingLabel } from '../missing.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
 import { isNumber } from '../probe/cells.ts';
@@ -151,11 +152,17 @@ export function describeSimilarLabels(
   return `${rule}; ${remedy} them ${groups.length}`;
 }
 
-/** True if all labels are numbers. Codes such as 01 are not, and neither are versions such as 1.1 beside 1.10. */
+/**
+ * True if all labels are numbers. Codes such as 01 are not, and neither are versions such as 1.1 beside 1.10, or
+ * integers that float64 would round. `true` and `false` are numbers beside 1 and 0.
+ */
 function areNumbers(labels: readonly string[]): boolean {
+  const numbers = labels.filter((text) => Number.isNaN(parseBoolean(text)));
+  if (numbers.length < labels.length)
+    return numbers.length > 0 && numbers.every((text) => /^[01](\.0+)?$/.test(text));
   const values = new Map<number, string>();
   return labels.every((text) => {
-    if (!isNumber(text) || /^[+-]?0\d/.test(text)) return false;
+    if (!isNumber(text) || /^[+-]?0\d/.test(text) || isRounded(text)) return false;
     const value = Number(text);
     const other = values.get(value) ?? text;
     values.set(value, text);
@@ -163,9 +170,13 @@ function areNumbers(labels: readonly string[]): boolean {
   });
 }
 
-/** "+1", "1" and "1.0" are one class when all labels are numbers. */
+const isRounded = (text: string) => /^-?\d{16,}$/.test(text) && String(Number(text)) !== text;
+
+/** "+1", "1", "1.0" and "true" are one class when all labels are numbers. */
 function toClassKey(text: string, numeric: boolean): string {
-  return numeric ? String(Number(text)) : text;
+  if (!numeric) return text;
+  const truth = parseBoolean(text);
+  return String(Number.isNaN(truth) ? Number(text) : truth);
 }
 
 function sortClassKeys(texts: ReadonlySet<string>, numeric: boolean): string[] {
@@ -179,10 +190,12 @@ export const classNames = (texts: ReadonlySet<string>): readonly string[] =>
   sortClassKeys(texts, areNumbers([...texts]));
 
 /**
- * Index of the class that a label probably means, ignoring case, a trailing full stop, and "Y" versus "yes". Returns −1
- * unless exactly one class matches.
+ * Index of the class that a label probably means, ignoring case, a trailing full stop, "Y" versus "yes", and 1 versus
+ * "true". Returns −1 unless exactly one class matches.
  */
 function findSimilarClass(text: string, classes: readonly string[]): number {
+  const spelled = findCategory(indexCategories(classes), text);
+  if (spelled !== undefined) return spelled;
   const normalized = normalizeLabel(text);
   const names = classes.map(normalizeLabel);
   const isSame = names.includes(normalized);

@@ -96,6 +96,11 @@ export type TableOptions = {
   readonly decimal?: ',' | '.';
   /** Read ambiguous dates day-first: 04/03/2001 is the 4th of March. */
   readonly dayFirst?: boolean;
+  /**
+   * The zone in which weekdays and hours are taken, and in which times without an offset are written: Europe/Berlin,
+   * +05:30 or UTC. `as-written` takes each time in its own offset. Default: the zone of the column's offsets, else UTC.
+   */
+  readonly timeZone?: string;
   /** Labels that differ only in case are one class. */
   readonly joinCase?: boolean;
 };

@@ -52,6 +52,7 @@ export const statsWord = {
   many: 28,
   dated: 29,
   timeBits: 30,
+  zoneBits: 31,
 } as const;
 /** Word offsets of the longer fields, which have 8, 16 and 32 bytes. */
 const [UNREAD_BITS, UNIT, NUMBER_BITS] = [32, 34, 38];
@@ -87,6 +88,8 @@ export type ColumnStats = Readonly<Record<keyof typeof counts | keyof typeof dou
     readonly unitFirst: boolean;
     /** Flags for the time notations that occur: `TIME_BITS` in assembly/parse/profile.ts. */
     readonly timeBits: number;
+    /** The offsets from UTC that dates are written with: `encodeZoneBits` in assembly/parse/zones.ts. */
+    readonly zoneBits: number;
     /** A 64-bit hash set of the `unread` texts: each text sets one bit. */
     readonly unreadBits: bigint;
     readonly odd:
@@ -235,6 +238,7 @@ function decodeColumnStats(
       .replace(/\0+$/, ''),
     unitFirst: (bits & UNIT_FIRST) !== 0,
     timeBits: bits & BOTH_TIMES,
+    zoneBits: i32[statsWord.zoneBits]!,
     unreadBits: unread,
     numberBits: bytes.subarray(4 * NUMBER_BITS, 4 * NUMBER_BITS + 32),
     texts: new Map<string, number>(),

@@ -3,6 +3,7 @@
 //
 //   saved      size   region=north  region=south               age
 //   extended   size   region=north  region=south  region=east  age        later features move to the right
+import { findCategory, indexCategories } from '../cells/categories.ts';
 import { splitChoices } from '../cells/multi-value.ts';
 import { trimInvisible } from '../cells/to-ascii.ts';
 import { isBigram } from '../parse/word.ts';
@@ -30,7 +31,9 @@ const isCategorical = (feature: FeatureColumn) =>
 /** Appends the column's new texts, up to `maxCategories` categories. If there are more, the most frequent ones are taken. */
 function appendCategories(known: readonly string[], { texts }: ColumnStats, maxCategories: number) {
   const seen = new Set(known.map(trimInvisible));
+  const indices = indexCategories(known);
   const added = [...texts.keys()]
+    .filter((text) => findCategory(indices, text) === undefined)
     .sort()
     .filter((text) => seen.size < seen.add(trimInvisible(text)).size)
     .sort((a, b) => texts.get(b)! - texts.get(a)!)

@@ -24,6 +24,7 @@ import {
 import { coversColumn, hasIntegers, inferNumberType, countPresent } from './numbers.ts';
 import { inferChoices, inferNumberList, numericDateToDays } from './derived-features.ts';
 import { dateColumn, type CellFormat, type IgnoreReason } from '../../engine/dataset/schema.ts';
+import { addTimeZone } from './time-zones.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import { groupBy } from '../../base/lists.ts';
 import { normalizeLabel } from '../load/classes.ts';
@@ -293,7 +294,8 @@ export function inferColumnType(
   const identifier = named ? inferIdentifier(column) : undefined;
   if (identifier !== undefined) return identifier;
   if (hasNumericDates(column)) {
-    return toInference({ kind: 'date', form: { dayFirst: locale.dayFirst } });
+    const inferred = toInference({ kind: 'date', form: { dayFirst: locale.dayFirst } });
+    return addTimeZone(inferred, column, options.timeZone);
   }
   const number = inferNumberType(column, locale, options);
   if (number !== undefined && column.codes > 0 && hasIntegers(column)) {
@@ -307,10 +309,7 @@ export function inferColumnType(
     const warning = `${formatColumnName(column)} counts the rows; --drop ${column.at} leaves it out`;
     return { ...number, doubts: [...number.doubts, warning] };
   }
-  return (
-    inferDate(column, locale, options) ??
-    inferNumberList(column, locale.decimal) ??
-    inferChoices(column) ??
-    inferTextType(column)
-  );
+  const date = inferDate(column, locale, options);
+  if (date !== undefined) return addTimeZone(date, column, options.timeZone);
+  return inferNumberList(column, locale.decimal) ?? inferChoices(column) ?? inferTextType(column);
 }

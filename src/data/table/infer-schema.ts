@@ -1,7 +1,7 @@
 // Determines how a table is read: a training set by its own cells, a later file by the schema of a trained model.
 import { SystemError } from '../../base/errors.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
-import type { SamplesOptions } from '../load/sample-options.ts';
+import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
 import { isMissingLabel } from '../missing.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
@@ -67,16 +67,18 @@ type LabelHints = {
   path: string;
   everyText: boolean;
   form?: CellFormat | undefined;
+  table?: TableOptions;
 };
 
 /** How the label's cells are read. @throws ERR_DATA if numbers are predicted and the column has other cells */
 function planLabel(column: ColumnStats, kind: Labelling, hints: LabelHints): LabelPlan | undefined {
   const { habits: locale, everyText, form } = hints;
   const { at } = column;
+  const timeZone = hints.table?.timeZone;
   if (kind === 'none') return undefined;
   if (kind === 'class') return { at, kind, form: {}, everyText };
   if (form !== undefined) return { at, kind, form, everyText };
-  const { type } = inferColumnType(column, locale, { named: false });
+  const { type } = inferColumnType(column, locale, { named: false, ...(timeZone && { timeZone }) });
   if (type.kind === 'date') return { at, kind, form: { ...type.form, date: true }, everyText };
   if (type.kind === 'number') return { at, kind, form: type.form, everyText };
   const all = countPresent(column);
@@ -151,7 +153,7 @@ export async function inferSchema(
   const schema = await inferTargets(session, probes, inferred, featuresOnly, options);
   const everyText = column !== undefined && uses.forcedKind(column.at) === 'categorical';
   const label =
-    column && planLabel(column, labels, { habits: locale, everyText, path: first.path });
+    column && planLabel(column, labels, { habits: locale, everyText, path: first.path, table });
   const { group } = uses;
   const id = options.ids === true ? (findIdColumn(schema.leftOut, schema)?.at ?? -1) : -1;
   const features = listSchemaColumns(schema).map((feature, i) => {

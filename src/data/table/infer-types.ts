@@ -25,6 +25,7 @@ import { mayHaveParts, MAX_LISTED_TEXTS } from './derived-features.ts';
 import { profileTable, asCsvShape } from './profile.ts';
 import { isProse } from './reasons.ts';
 import { areLongCodes, mayHaveLongCodes } from './offsets.ts';
+import { checkTimeZone } from './time-zones.ts';
 import { findIndices } from '../../base/lists.ts';
 
 type InferredTypes = {
@@ -150,6 +151,7 @@ export async function inferTable(
   const { table = {} } = options;
   const [first] = probes;
   const codes = parseMissingCodes(table.missingValues);
+  checkTimeZone(table.timeZone);
   let distinctMax = DEFAULT_MAX_CATEGORIES + 1;
   const profileAll = async (asTexts: readonly number[] = []) =>
     dropNonDataRows(await profileTable(session, probes, { asTexts, distinctMax, codes }));
@@ -192,8 +194,8 @@ export async function inferTable(
     ...prefixWithPath(first, [...warnOfMixedNotation(numbers), ...far]),
   ];
   const hasDates = [...types.values()].some(({ kind }) => kind === 'date');
-  if (!hasDates)
-    warnOfNoEffect(session, first.path, { dayFirst: table.dayFirst }, 'no column has dates');
+  const { dayFirst, timeZone } = table;
+  if (!hasDates) warnOfNoEffect(session, first.path, { dayFirst, timeZone }, 'no column has dates');
   const label = target && columns[target.at];
   return {
     profiled,

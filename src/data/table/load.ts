@@ -23,7 +23,7 @@ import type { Probe, Probes } from '../probe/shapes.ts';
 import type { KernelStep } from '../tasks.ts';
 import { warnOfUnreadCells, describeDateDrift, warnOfDroppedRows, sumTallies } from './warnings.ts';
 import { updateLastDates } from './extend-schema.ts';
-import { buildKnownTask, PLAN_CELLS, encodePlan } from './plan.ts';
+import { assignRecords, buildKnownTask, encodePlan } from './plan.ts';
 import { columnNames, type Schema } from '../../engine/dataset/schema.ts';
 import { createTablePlans, asCsvShape } from './profile.ts';
 import { inferSchema, applySchema, type TableSchemaPlan } from './infer-schema.ts';
@@ -96,7 +96,7 @@ export async function planRows(
   const { id = -1, group = -1 } = placing;
   const cells = encodePlan(fields, placing);
   const planRules = {
-    records: cells.length / PLAN_CELLS,
+    records: assignRecords(fields, placing).count,
     plan: allocateIntegers(session.arena, cells),
     known: await session.ask(buildKnownTask(fields, placing)),
     ids: id >= 0,

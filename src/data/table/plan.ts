@@ -1,6 +1,7 @@
 // Builds the schema from the column types. Also builds the plan by which the kernel encodes a file for a schema.
 import { positionedError } from '../parse/codes.ts';
 import { parseAmount } from '../cells/amounts.ts';
+import { indexCategories, mergeSpellings } from '../cells/categories.ts';
 import { createCellParser, type CellParser } from '../cells/parser.ts';
 import { trimInvisible, toAscii } from '../cells/to-ascii.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
@@ -9,6 +10,7 @@ import { numberRange, type ColumnStats } from './column-stats.ts';
 import { MISSING, listMissingEntries, createKnownTask, type KnownText } from './codes.ts';
 import { deriveDateFeatures, createPartFeatures } from './derived-features.ts';
 import { describeDroppedColumns } from './reasons.ts';
+import { listTransitions } from './time-zones.ts';
 import {
   dateColumn,
   toColumnRef,
@@ -22,6 +24,7 @@ import {
 } from '../../engine/dataset/schema.ts';
 import { booleanWords } from '../../base/booleans.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
+import { concatArrays } from '../../base/concat.ts';
 import { upTo } from '../../base/lists.ts';
 import type { TableLocale, ColumnType } from './column-type.ts';
 import type { FieldMapping } from './field-mapping.ts';
@@ -40,7 +43,7 @@ const operation = {
   days: 9,
   row: 10,
 } as const;
-export const PLAN_CELLS = 8;
+const PLAN_CELLS = 8;
 
 /** Maximum categories of a coded column, so that the codes and a marker for missing cells fit a byte. */
 export const MAX_CODES = 254;
@@ -92,11 +95,16 @@ function createFeature(
   const position = { ...toColumnRef(column), to };
   const hasMissing = column.missing > 0;
   if (type.kind === 'category') {
-    const categories = type.categories ?? [];
+    const spellings = type.categories ?? [];
+    const categories = mergeSpellings(spellings);
+    const base = {
+      ...position,
+      ...(categories.length < spellings.length && { merged: true as const }),
+    };
     if (coded === true)
-      return { kind: 'code', ...position, categories: keepMostFrequent(categories, column) };
+      return { kind: 'code', ...base, categories: keepMostFrequent(categories, column) };
     const marked = hasMissing && { missing: to + categories.length };
-    return { kind: 'category', ...position, categories, ...marked };
+    return { kind: 'category', ...base, categories, ...marked };
   }
   const { kind } = type;
   const form = 'form' in type && { form: type.form };
@@ -189,7 +197,10 @@ const flags = {
   dated: 32,
   apart: 64,
   shifted: 128,
+  zoned: 256,
 };
+const ZONE_SHIFT = 9;
+const FLAGS_CELL = 4;
 /** Masks of allowed date formats: all except month-first, and all except day-first. */
 const DATES_DAY_FIRST = 895 - 8;
 const DATES_MONTH_FIRST = 895 - 4;
@@ -240,10 +251,34 @@ function encodePartCells(
     const since = features.find(({ feature }) => feature.name === part.since)?.field ?? field;
     return [operation.days, to, since, -1, 0, field];
   }
-  return [operation.part, to, datePart[part!.of], -1, kind === 'category' ? flags.apart : 0];
+  const zoned = part!.form.zone === undefined ? 0 : flags.zoned;
+  return [
+    operation.part,
+    to,
+    datePart[part!.of],
+    -1,
+    zoned | (kind === 'category' ? flags.apart : 0),
+  ];
 }
 
-/** The plan of the kernel: 8 × i32 for each record. */
+/** Appends the time zones of the date columns to a plan (assembly/parse/zones.ts), and links their records to them. */
+function appendZones(plan: Int32Array, { features, label }: FieldMapping): Int32Array {
+  const dates = features.flatMap(({ feature, field }) =>
+    feature.kind === 'date' ? [{ at: field, form: feature.form }] : [],
+  );
+  const zones: number[] = [];
+  for (const { at, form: { zone, calendar = false } = {} } of label ? [...dates, label] : dates) {
+    if (zone === undefined) continue;
+    const distance = (plan.length + zones.length) / PLAN_CELLS - at;
+    plan[at * PLAN_CELLS + FLAGS_CELL]! |= distance << ZONE_SHIFT;
+    const transitions = listTransitions(zone);
+    zones.push(Number(calendar), transitions.length / 2, ...transitions);
+    while (zones.length % PLAN_CELLS !== 0) zones.push(0);
+  }
+  return concatArrays([plan, Int32Array.from(zones)], Int32Array);
+}
+
+/** The plan of the kernel: 8 × i32 for each record, followed by the time zones. */
 export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
   const { features, label, id = -1, group = -1, lexicons, codes, noLabels } = placing;
   const records = assignRecords(fields, placing);
@@ -295,7 +330,7 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
     }
   }
   for (const [field, record] of records.rows) set(field, [operation.row], record);
-  return cells;
+  return appendZones(cells, placing);
 }
 
 /** Builds the task for the table of known texts. Each entry makes a text set one output column to a value. */
@@ -342,10 +377,11 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
     else if ('form' in feature && feature.form !== undefined) addForm(field, feature.form);
     else if (kind === 'truth')
       for (const [text, value] of booleanWords) add(text, field, to, value);
-    else if (kind === 'category') {
-      feature.categories.forEach((text, i) => add(trimInvisible(text), field, to + i, 1));
-    } else if (kind === 'code') {
-      feature.categories.forEach((text, i) => add(trimInvisible(text), field, to, i));
+    else if (kind === 'category' || kind === 'code') {
+      for (const [text, i] of indexCategories(feature.categories)) {
+        if (kind === 'code') add(trimInvisible(text), field, to, i);
+        else add(trimInvisible(text), field, to + i, 1);
+      }
     }
   }
   return createKnownTask(known);

@@ -1,6 +1,7 @@
 // Reads the columns of a file given to a trained model, using the cell formats stored in its schema. A row therefore
 // means the same alone in a file, among other rows, and passed in by a program.
 import { splitAmount } from '../cells/amounts.ts';
+import { parseBoolean } from '../cells/categories.ts';
 import { toAscii } from '../cells/to-ascii.ts';
 import type { ColumnStats } from './column-stats.ts';
 import { formatColumnName } from './names.ts';
@@ -35,14 +36,15 @@ function overrideForm(form: CellFormat, { table, typed }: PredictionFile): CellF
   };
 }
 
-/** True if a column has cells, and none of them is a number or a time. */
+/** True if a column has cells, and none of them is a number, a time, `true` or `false`. */
 function hasNoNumbers({ rows, missing, texts, ...column }: ColumnStats): boolean {
   const { numbers, eithers, unitEithers, times } = column;
-  const isAmount = (text: string) => splitAmount(toAscii(text)) !== undefined;
+  const isValue = (text: string) =>
+    splitAmount(toAscii(text)) !== undefined || !Number.isNaN(parseBoolean(text));
   return (
     rows > missing &&
     numbers + eithers + unitEithers + times === 0 &&
-    ![...texts.keys()].some(isAmount)
+    ![...texts.keys()].some(isValue)
   );
 }
 

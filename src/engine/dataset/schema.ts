@@ -34,6 +34,8 @@ type FeatureBase = ColumnRef & {
   readonly missing?: number;
   /** Used in training only: later files may lack it. */
   readonly aside?: true;
+  /** For categories: the training data spelled one of them in several ways, such as 7 and 7.0. */
+  readonly merged?: true;
 };
 
 /**
@@ -61,6 +63,13 @@ export type CellFormat = {
   readonly dayFirst?: boolean;
   /** For dates: 01/03/04 is the 4th of March 2001. */
   readonly yearFirst?: true;
+  /**
+   * For dates: instants are converted to wall-clock time in this zone, such as UTC, -05:00 or Europe/Berlin. Without
+   * it, dates are in UTC, and their weekday and hour are taken in the offset of each text.
+   */
+  readonly zone?: string;
+  /** For dates: the training data had no times of day, so midnight in any zone stands for that day. */
+  readonly calendar?: true;
 };
 
 /** A column that becomes one number. Missing cells get its mean, or stay NaN without a mean. */

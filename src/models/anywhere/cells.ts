@@ -1,6 +1,7 @@
 // A row as a program passes it: an object that maps column names to cells.
 import { configError } from '../../base/errors.ts';
 import type { Cell } from '../../data/convert/tables/cells.ts';
+import { findCategory, indexCategories } from '../../data/cells/categories.ts';
 import { lookUpColumn } from '../../data/cells/records.ts';
 import { invalidCellError, isCell } from '../../data/cells/values.ts';
 import { isMissing } from '../../data/missing.ts';
@@ -44,5 +45,9 @@ export function isUnknownCategory(categories: readonly string[], cell: Cell): bo
   const text = String(cell ?? '')
     .normalize('NFC')
     .trim();
-  return !isMissing(text) && !categories.includes(text);
+  return (
+    !isMissing(text) &&
+    !categories.includes(text) &&
+    findCategory(indexCategories(categories), text) === undefined
+  );
 }

@@ -1,8 +1,10 @@
 // Encodes a row as a feature vector, using the schema saved with the model. A cell means the same as in
 // a file: src/data/table/plan.ts gives the kernels the same rules.
 import { configError, SystemError } from '../../base/errors.ts';
+import { findCategory, indexCategories } from '../../data/cells/categories.ts';
 import { createCellParser, type CellParser } from '../../data/cells/parser.ts';
 import { trimInvisible } from '../../data/cells/to-ascii.ts';
+import { resolveDate } from '../../data/cells/zones.ts';
 import { isMissing } from '../../data/missing.ts';
 import { formatPlainCell, type Cell } from '../../data/convert/tables/cells.ts';
 import { listCodeSpellings } from '../../data/table/codes.ts';
@@ -70,16 +72,12 @@ function createCategoryWriter(
   _: Schema,
   { toText, codes }: TextRules,
 ): CellWriter {
-  const columnByText = new Map(
-    categories.map((text, i) => [text, codes.has(text) ? missing : to + i]),
-  );
+  const indices = indexCategories(categories);
   return (cell, x) => {
-    let column = columnByText.get(cell as string);
-    if (column === undefined) {
-      const text = toText(cell);
-      column = columnByText.get(text) ?? (isMissing(text) || codes.has(text) ? missing : undefined);
-    }
-    if (column !== undefined) x[column] = 1;
+    const text = indices.has(cell as string) ? (cell as string) : toText(cell);
+    const index = codes.has(text) ? undefined : findCategory(indices, text);
+    if (index !== undefined) x[to + index] = 1;
+    else if (missing !== undefined && (isMissing(text) || codes.has(text))) x[missing] = 1;
   };
 }
 
@@ -113,6 +111,11 @@ export function createRowEncoder(schema: Schema, columns: number): (row: Row) =>
   const writers = features.map((feature) => createCellWriter(feature, schema));
   const sourceNames = features.map(sourceColumnName);
   const since = features.map(({ part }) => (part?.of === 'days' ? part.since : undefined));
+  const dateForms = new Map(
+    features.flatMap((feature) => (feature.kind === 'date' ? [[feature.name, feature.form]] : [])),
+  );
+  const resolve = (cell: Cell, name: string) =>
+    cell instanceof Date ? resolveDate(cell, dateForms.get(name)) : cell;
   return (row) => {
     const names = rewritten ? matchColumnNames(row, schema) : sourceNames;
     const x = new Float32Array(columns);
@@ -129,7 +132,8 @@ export function createRowEncoder(schema: Schema, columns: number): (row: Row) =>
         }
       }
       const other = since[i];
-      writers[i]!(cell, x, other === undefined ? undefined : readCell(row, other, 'row'));
+      const start = other === undefined ? other : resolve(readCell(row, other, 'row'), other);
+      writers[i]!(resolve(cell, sourceNames[i]!), x, start);
     }
     return x;
   };

@@ -40,12 +40,13 @@ const textOptions = [
 
 /** Options for reading data of each kind. */
 export const readingOptions: Readonly<Record<Dataset['kind'], readonly string[]>> = {
-  samples: [...tableOptions, 'day-first', 'join-case', 'image-size', 'phrases'],
+  samples: [...tableOptions, 'day-first', 'time-zone', 'join-case', 'image-size', 'phrases'],
   ratings: ['user', 'item', 'rating'],
   corpus: [...textOptions, 'max-df', 'min-length', 'phrases', 'vocabulary'],
 };
 /** Reading options that are fixed at training time, and so have no effect with a saved model. */
 const fixedAtTraining = [
+  'time-zone',
   'drop',
   'columns',
   'categorical',

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
+import type { Schema } from '../../engine/dataset/schema.ts';
 
 /** Facts of the preprocessing that a reader of format 3 would ignore, and then predict wrongly. */
 const FORMAT_4_FACTS: readonly string[] = ['labelOffset', 'columnOffsets', 'whitensAll'];
@@ -19,12 +20,23 @@ function needsFormat4(facts: Metadata): boolean {
   );
 }
 
+/** True if a reader of format 4 would ignore how a column is read: its time zone, or its merged spellings. */
+function needsFormat5(facts: Metadata): boolean {
+  const { features = [] } = (facts['schema'] ?? {}) as Partial<Schema>;
+  return features.some(
+    (feature) =>
+      feature.merged === true ||
+      (feature.kind === 'date' && (feature.form?.zone ?? 'UTC') !== 'UTC'),
+  );
+}
+
 /**
  * Format version of the card. 1: readable by every version of the library. 2: models with several targets, and
  * neighbours stored as lists of entries. 3: models split into parts. 4: models with one of `FORMAT_4_FACTS` or with
- * offsets in their schema, in parts or not. The library refuses formats that it does not know.
+ * offsets in their schema, in parts or not. 5: see `needsFormat5`. The library refuses formats that it does not know.
  */
 function chooseFormatVersion({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>): number {
+  if (needsFormat5(facts)) return 5;
   if (needsFormat4(facts)) return 4;
   return parts !== undefined ? 3 : 'targets' in facts || 'entries' in facts ? 2 : 1;
 }
@@ -96,8 +108,8 @@ export function parseCard(
     readonly checksum?: unknown;
   };
   const { format, model, facts, modelHash } = card;
-  if (![1, 2, 3, 4].includes(format!)) {
-    const rule = `must have format 1, 2, 3 or 4, found ${String(format)}`;
+  if (![1, 2, 3, 4, 5].includes(format!)) {
+    const rule = `must have format 1, 2, 3, 4 or 5, found ${String(format)}`;
     refuse(rule, 'it was saved by another version');
   }
   if (typeof model !== 'string' || !isObject(facts) || !/^[0-9a-f]{64}$/.test(modelHash ?? '')) {

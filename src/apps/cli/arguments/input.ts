@@ -47,6 +47,9 @@ const columnOptions = {
   missingValues: texts('A,B', 'values that mean missing, such as 99,-999'),
   decimal: dataDependent(choice('decimal separator', [',', '.']), 'detected'),
   dayFirst: toggle('read 04/03/2001 as 4 March', 'detected'),
+  timeZone: text('ZONE', 'zone of weekdays and hours: Europe/Berlin, +05:30, UTC or as-written', {
+    defaultText: "that of the column's offsets, else UTC",
+  }),
   joinCase: toggle(
     'treat labels that differ only in capitals, such as yes and Yes, as one class',
     'no',

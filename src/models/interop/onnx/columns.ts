@@ -2,7 +2,7 @@
 // following its schema (like src/models/anywhere/rows.ts).
 //
 //   number, date, truth   float32; NaN: missing. Dates are days since 1970-01-01, truth values 0 or 1
-//   date with times       float64: float32 days are 2.8 minutes apart
+//   date with times       float64: float32 days are 2.8 minutes apart. Wall-clock time in the column's `timeZone`
 //   far from zero         float64: the graph subtracts the column's offset, and then rounds to float32
 //   category              text; "" or an unknown text: missing
 //
@@ -175,6 +175,8 @@ const describeInput = (feature: FeatureColumn, isDouble: boolean) => ({
   ...(isDouble && { dtype: 'float64' }),
   ...('categories' in feature && { categories: feature.categories }),
   ...('form' in feature && feature.form?.unit !== undefined && { unit: feature.form.unit }),
+  ...(feature.kind === 'date' &&
+    feature.form?.calendar !== true && { timeZone: feature.form?.zone }),
 });
 
 /** A single input with all encoded columns. It is float64 if a column has an offset. */

@@ -1,0 +1,42 @@
+// Finds a cell's category in any spelling of its value: 7 and 7.0, or true, True and 1. A category that is spelled
+// exactly like the cell comes first, so 1.1 and 1.10 stay two categories where the training data has both.
+
+const TRUE = ['1', 'true', 'True', 'TRUE'];
+const FALSE = ['0', 'false', 'False', 'FALSE'];
+
+/** 7.0 becomes 7. assembly/parse/spellings.ts does the same for files. */
+export const trimZeroFraction = (text: string): string => text.replace(/^(-?\d+)\.0+$/, '$1');
+
+/** The number that `true` or `false` stands for; NaN for another text. */
+export const parseBoolean = (text: string): number =>
+  TRUE.indexOf(text) > 0 ? 1 : FALSE.indexOf(text) > 0 ? 0 : NaN;
+
+/** Spellings of a category's value, apart from those with a zero fraction. The first is that of a JavaScript number. */
+export function listSpellings(category: string): readonly string[] {
+  const short = /^-?\d+\.\d*0$/.test(category) ? category.replace(/\.?0+$/, '') : category;
+  return [TRUE, FALSE].find((texts) => texts.includes(short)) ?? [short];
+}
+
+/** Maps the categories, and then their other spellings, to their indices. */
+export function indexCategories(categories: readonly string[]): ReadonlyMap<string, number> {
+  const indices = new Map(categories.map((text, i) => [text, i]));
+  for (const [i, category] of categories.entries()) {
+    for (const text of listSpellings(category)) if (!indices.has(text)) indices.set(text, i);
+  }
+  return indices;
+}
+
+/** Looks a text up in a map of `indexCategories`, or in that of the truth values. */
+export const findCategory = (
+  indices: ReadonlyMap<string, number>,
+  text: string,
+): number | undefined => indices.get(text) ?? indices.get(trimZeroFraction(text));
+
+/** Keeps the first of the categories that spell the same integer or truth value. */
+export function mergeSpellings(categories: readonly string[]): readonly string[] {
+  const seen = new Set<string>();
+  return categories.filter((text) => {
+    const key = Number.isNaN(parseBoolean(text)) ? trimZeroFraction(text) : `${parseBoolean(text)}`;
+    return seen.size < seen.add(key).size;
+  });
+}
