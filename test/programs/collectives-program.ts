@@ -14,7 +14,9 @@ export type CollectivesOptions = {
   /** Makes only this call. */
   readonly only?: 'allReduce';
   /** A mistake of the last worker at clock 1, or of the schedule. */
-  readonly mistake?: 'skips' | 'shorter' | 'idle' | 'overflows';
+  readonly mistake?: 'skips' | 'shorter' | 'idle' | 'overflows' | 'nests' | 'finishesTwice';
+  /** Checks the results in `afterCollectives`, and the schedule checks what that returns. */
+  readonly finishes?: boolean;
   /** Number of workers that get work. */
   readonly active?: number;
 };
@@ -26,11 +28,17 @@ function computeTerm({ options }: Context, partition: number, clock: number, i: 
   return (1 << ((partition * 5 + i) % 29)) / (1 + i + 7 * partition + clock);
 }
 
-function sumInTreeOrder(ctx: Context, i: number, parts = 1, part = 0): number {
+function sumInTreeOrder(
+  ctx: Context,
+  term: (partition: number) => number,
+  parts = 1,
+  part = 0,
+): number {
   const { first, last } = splitRange(ctx.partitions, parts, part);
-  if (last - first === 1) return computeTerm(ctx, first, ctx.clock - 1, i);
+  if (last - first === 1) return term(first);
   return (
-    sumInTreeOrder(ctx, i, 2 * parts, 2 * part) + sumInTreeOrder(ctx, i, 2 * parts, 2 * part + 1)
+    sumInTreeOrder(ctx, term, 2 * parts, 2 * part) +
+    sumInTreeOrder(ctx, term, 2 * parts, 2 * part + 1)
   );
 }
 
@@ -44,11 +52,16 @@ function expect(what: string, found: number | undefined, expected: number): void
   if (found !== expected) throw new Error(`${what} is ${found}, not ${expected}`);
 }
 
-function checkResults(ctx: Context): void {
-  const { arena, options, hosts, clock } = ctx;
+/** Checks the results of the collectives that were requested in the clock before `clock`. */
+function checkResults(ctx: Context, clock: number): void {
+  const { arena, options, hosts } = ctx;
   const rank = findRank(ctx);
   for (let i = 0; i < options.length; i += 1 + (i >> 6)) {
-    expect(`sum ${i}`, arena.f64[ctx.buffer('sum') / 8 + i], sumInTreeOrder(ctx, i));
+    expect(
+      `sum ${i}`,
+      arena.f64[ctx.buffer('sum') / 8 + i],
+      sumInTreeOrder(ctx, (partition) => computeTerm(ctx, partition, clock - 1, i)),
+    );
   }
   if (options.only) return;
   // Odd workers add nothing.
@@ -112,6 +125,16 @@ function requestCollectives(ctx: Context): void {
   });
 }
 
+function requestFinish(ctx: Context): void {
+  const { mistake } = ctx.options;
+  if (mistake === 'finishesTwice') ctx.afterCollectives(() => 0);
+  ctx.afterCollectives(() => {
+    checkResults(ctx, ctx.clock + 1);
+    if (mistake === 'nests') requestCollectives(ctx);
+    return ctx.worker + 1;
+  });
+}
+
 export const program = defineProgram({
   name: 'collectives',
   tables: () => [],
@@ -122,11 +145,17 @@ export const program = defineProgram({
   ],
   start: () => undefined,
   push(ctx: Context) {
-    if (ctx.clock > 0) checkResults(ctx);
-    if (ctx.clock < ctx.options.clocks) requestCollectives(ctx);
+    if (ctx.clock > 0) checkResults(ctx, ctx.clock);
+    if (ctx.clock === ctx.options.clocks) return;
+    requestCollectives(ctx);
+    if (ctx.options.finishes === true) requestFinish(ctx);
   },
-  ...stepwise<CollectivesOptions, number, void>(function* ({ options, workers }) {
+  ...stepwise<CollectivesOptions, number, unknown>(function* ({ options, workers }) {
     const active = options.mistake === 'idle' ? workers - 1 : (options.active ?? workers);
-    for (let clock = 0; clock <= options.clocks; clock++) yield new Array<number>(active).fill(0);
+    for (let clock = 0; clock <= options.clocks; clock++) {
+      const answers = yield new Array<number>(active).fill(0);
+      if (options.finishes !== true || clock === options.clocks) continue;
+      answers.forEach((answer, worker) => expect('answer', answer as number, worker + 1));
+    }
   }),
 });

@@ -76,6 +76,15 @@ export type Collectives = SparseCollectives & {
   allToAll(messages: AllToAll): void;
   /** Bytes that the last completed `allToAll` received from each host. */
   received(): readonly number[];
+  /**
+   * Continues the push when all workers of this host have returned from theirs, and their collectives are complete. This
+   * saves the clock that would use the results. What `finish` returns replaces the push's result. It may use buffers and
+   * `share`, but no tables and no further collectives.
+   *
+   *     ctx.reduceScatter({ type: 'i64', length, terms, into });
+   *     ctx.afterCollectives(() => findLargest(into));
+   */
+  afterCollectives(finish: () => unknown): void;
 };
 
 /** Divides `length` elements evenly among the hosts. */

@@ -76,7 +76,7 @@ export function createPusher(
   const gate = createGate(actor);
   const reader = createTableReader(actor, { views, bounds, gate });
   const sharing = createSharing(arena, plan);
-  const { calls: collectives, run: runCollectives } = createCollectiveQueue(actor);
+  const { calls: collectives, run: runCollectives } = createCollectiveQueue(actor, bounds);
   const flush = () => sendEarly?.(sharing.take());
   const services = { views, arrays, bounds, createdTables, sharing, collectives, flush };
   const context = createPushContext(actor, services);

@@ -6,6 +6,8 @@ import type { Group, Transfer } from '../../collectives/group.ts';
 import { evenShards, type Collectives, type Reduction } from '../../collectives/operations.ts';
 import { allReduce, reduceScatter } from '../../collectives/reduce.ts';
 import type { Arena } from '../../memory/arena.ts';
+import { requireSync } from '../../program/module.ts';
+import type { BoundsChecker } from '../bounds.ts';
 import type { ActorContext } from '../context.ts';
 import type { Step } from '../loop.ts';
 import type { ExchangeRequest } from '../messages.ts';
@@ -18,7 +20,9 @@ type Call = {
   readonly shape: string;
   /** Address that must be equal on all workers of a host. */
   readonly at: number;
-  run(group: Group<Step>): Generator<Step, void>;
+  run(group: Group<Step>): Iterable<Step>;
+  /** The rest of the push, if this call is `afterCollectives`. */
+  readonly finish?: () => unknown;
 };
 
 export type CollectiveClock = {
@@ -31,8 +35,8 @@ export type CollectiveClock = {
 
 export type CollectiveQueue = {
   readonly calls: Collectives;
-  /** Carries out the calls of the last push. */
-  run(clock: CollectiveClock): Generator<Step, void>;
+  /** Carries out the calls of the last push. Returns the rest of the push, if it has one. */
+  run(clock: CollectiveClock): Generator<Step, (() => unknown) | undefined>;
 };
 
 /** FNV-1a. */
@@ -105,13 +109,28 @@ function createCalls(actor: ActorContext, queue: Call[]): Collectives {
       queue.push({ shape: 'allToAll', at: 0, run });
     },
     received: () => received,
+    afterCollectives(finish) {
+      begin('afterCollectives');
+      if (typeof finish !== 'function' || queue.some((call) => call.finish !== undefined)) {
+        throw new SystemError('ERR_PROGRAM', 'afterCollectives takes one function for each push');
+      }
+      queue.push({ shape: 'afterCollectives', at: 0, run: () => [], finish });
+    },
   };
 }
 
 const flatten = (transfers: readonly Transfer[]) =>
   transfers.flatMap(({ host, at, bytes }) => [host, at, bytes]);
 
-export function createCollectiveQueue(actor: ActorContext): CollectiveQueue {
+/** Runs the function of `afterCollectives`. @throws ERR_PROGRAM if it calls a collective */
+function finishPush(finish: () => unknown, queue: readonly Call[]): unknown {
+  const result = requireSync(finish(), 'afterCollectives');
+  if (queue.length === 0) return result;
+  const rule = 'the function of afterCollectives must not call collectives';
+  throw new SystemError('ERR_PROGRAM', `${rule}\ncall them in the push of the next clock`);
+}
+
+export function createCollectiveQueue(actor: ActorContext, bounds: BoundsChecker): CollectiveQueue {
   const { arena, kernels, control, plan, thread: member } = actor;
   const queue: Call[] = [];
   const board = openBoard(arena, plan.board, member);
@@ -147,7 +166,7 @@ export function createCollectiveQueue(actor: ActorContext): CollectiveQueue {
   return {
     calls: createCalls(actor, queue),
     *run(step) {
-      if (queue.length === 0) return board.begin(step.clock, 0);
+      if (queue.length === 0) return void board.begin(step.clock, 0);
       if (step.active !== undefined && plan.cluster !== undefined) {
         const rule = `a collective on several hosts needs work for all ${plan.cluster.workers} workers`;
         throw new SystemError('ERR_PROGRAM', `${rule}, but the schedule had ${step.active}`);
@@ -160,6 +179,8 @@ export function createCollectiveQueue(actor: ActorContext): CollectiveQueue {
       yield* group.barrier();
       for (const call of calls) yield* call.run(group);
       yield* group.barrier();
+      const finish = calls.find((call) => call.finish !== undefined)?.finish;
+      return finish && (() => bounds.runChecked('pushing', () => finishPush(finish, queue)));
     },
   };
 }

@@ -60,11 +60,18 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       if (pieceTask === undefined) pusher.prepare(work, slot);
       const sinceMs = nowMs();
       const fileRequest = pieceTask && pusher.pushPieces(pieceTask, slot);
-      const partial = pieceTask ? undefined : pusher.push(work);
+      let partial = pieceTask ? undefined : pusher.push(work);
       yield { kind: 'pushed', clock, partition };
-      const pushMs = nowMs() - sinceMs;
+      let pushMs = nowMs() - sinceMs;
       if (backlog.length > 0) yield wait(drainBacklog);
-      yield* pusher.runCollectives({ clock, active, send });
+      const finish = yield* pusher.runCollectives({ clock, active, send });
+      if (finish !== undefined) {
+        control.setActivity(worker, 'pushing');
+        const resumedMs = nowMs();
+        partial = finish();
+        yield { kind: 'pushed', clock, partition };
+        pushMs += nowMs() - resumedMs;
+      }
       for (const shared of pusher.takeShared()) yield send(shared);
       if (fileRequest !== undefined) yield wait(() => control.filed() >= fileRequest);
       yield send({ kind: 'report', clock, partial, pushMs });
