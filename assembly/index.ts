@@ -105,6 +105,8 @@ export * from './topics/words';
 export { topics_longest, topics_periods, topics_typical } from './topics/documents';
 export { trees_values, trees_cuts, trees_bins, trees_transpose, trees_weights } from './trees/bins';
 export { trees_score } from './trees/walk';
+export { trees_compile, trees_inputs } from './trees/compile';
+export { trees_score_compiled } from './trees/walk-compiled';
 export { trees_classes, trees_numbers } from './trees/predict';
 export { forest_begin, forest_grow } from './trees/forest';
 export * from './trees/gradients';

@@ -14,8 +14,8 @@ export const MISSING_LEFT: i32 = 1;
 export const CATEGORY: i32 = 2;
 export const CLASS: i32 = 4;
 export const MIXTURE: i32 = 8;
-const SIZED: i32 = 16;
-const ZERO_MISSING: i32 = 32;
+export const SIZED: i32 = 16;
+export const ZERO_MISSING: i32 = 32;
 
 import { STORAGE_F32, unpackDense } from '../data';
 
@@ -58,7 +58,7 @@ function findLeaf(tree: usize, row: usize, marks: usize, scale: f32, words: usiz
 /** Adds the values of a leaf to the scores of a row. */
 // @ts-ignore: decorator
 @inline
-function addLeaf(leaf: usize, words: usize, treeScore: usize, scores: usize): void {
+export function addLeaf(leaf: usize, words: usize, treeScore: usize, scores: usize): void {
   const flags = load<i32>(leaf, 12), offset = <usize>load<i32>(leaf, 4) << 2;
   if (flags & MIXTURE) {
     const list = words + offset, end = list + (<usize>load<i32>(list) << 3);

@@ -227,6 +227,7 @@ export const kernelArguments = {
   trees_cuts: ['count', 'values', 'zeros', 'most', 'cuts', 'work'],
   trees_transpose: ['count', 'd', 'n', 'first', 'width', 'bins', 'to'],
   trees_weights: ['count', 'directory', 'classes', 'rows', 'weights'],
+  trees_inputs: ['count', 'nodes', 'd', 'columns'],
   forest_begin: ['job', 'counts', 'bag', 'ends', 'draws'],
   forest_grow: ['job', 'budget'],
   boost_add: ['count', 'rows', 'value', 'K', 'k', 'scores'],

@@ -148,6 +148,8 @@ export const modelArguments = {
   trees_values: ['storage', 'n', 'sample', 'from', 'to', 'directory', 'scale', 'first', 'last', 'ends', 'values'],
   trees_bins: ['storage', 'count', 'directory', 'd', 'scale', 'kinds', 'cuts', 'n', 'first', 'width', 'bins', 'work'],
   trees_score: ['storage', 'count', 'directory', 'd', 'scale', 'K', 'trees', 'starts', 'nodes', 'words', 'bags', 'bagBytes', 'row', 'scores', 'work'],
+  trees_compile: ['first', 'last', 'starts', 'nodes', 'words', 'columns', 'inputs', 'trees', 'compiled'],
+  trees_score_compiled: ['storage', 'count', 'directory', 'scale', 'K', 'treeCount', 'starts', 'nodes', 'words', 'columns', 'inputCount', 'inputs', 'trees', 'compiled', 'tileRows', 'scores', 'work'],
   trees_classes: ['count', 'directory', 'K', 'width', 'link', 'votesMin', 'scores', 'probabilities', 'best', 'sums'],
   trees_numbers: ['count', 'directory', 'link', 'base', 'scores', 'factors', 'numbers', 'sums'],
   boost_gradients: ['first', 'last', 'n', 'K', 'link', 'directory', 'weights', 'scores', 'seed', 'turn', 'held', 'sample', 'gScale', 'hScale', 'base', 'shape', 'gradients', 'sums', 'work'],

@@ -7,38 +7,47 @@ import {
   visitRows,
   type RowReader,
 } from '../../engine/dataset/rows/blocks.ts';
-import { defineProgram, type PartitionWork } from '../../engine/program/program.ts';
+import {
+  defineProgram,
+  type PartitionWork,
+  type PushContext,
+  type Setup,
+} from '../../engine/program/program.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import { tensorAddress } from '../core/warm-start-checks.ts';
 import { scoringBuffers, predictFromScores } from '../core/scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { storeFloats } from '../core/row-columns.ts';
-import { bufferAddress, runLocal, sumsBytes } from '../core/run.ts';
+import { bufferAddress, countEntries, runLocal, sumsBytes } from '../core/run.ts';
 import { countLocalRows, storageCode } from '../core/parallel/rows.ts';
 import { partitionGroups, rankBytes, alignPartitionRows, type Groups } from './groups.ts';
 import { call } from '../core/parallel/call.ts';
+import {
+  compiledBuffer,
+  compileTrees,
+  isWorthCompiling,
+  openCompiledTrees,
+  type StoredTrees,
+} from './compile.ts';
 import { type TreesMetadata } from './stored.ts';
 import { linkCode } from '../core/link-functions.ts';
 
-type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'trees' | 'outputs'> & {
-  /** Addresses of the tensors. */
-  readonly nodes: number;
-  readonly words: number;
-  readonly starts: number;
-  /** Number of classes; 0 for regression. */
-  readonly K: number;
-  /** Address of one bitmap per tree, marking its training rows. Out-of-bag scores skip these rows. 0: skip nothing. */
-  readonly bags: number;
-  /** Bytes of a bitmap, which covers the rows of all hosts, and the bit of this host's first row. */
-  readonly bagBytes: number;
-  readonly firstRow: number;
-  /** Groups in which rows are ranked. */
-  readonly groups: Groups | undefined;
-  /** Address of the rows' exposures, which multiply the predictions; 0 if there are none. */
-  readonly exposures: number;
-  /** True if only the sums of the trees are needed, not predictions. */
-  readonly sums: boolean;
-};
+type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
+  StoredTrees & {
+    /** Number of classes; 0 for regression. */
+    readonly K: number;
+    /** Address of one bitmap per tree, marking its training rows. Out-of-bag scores skip these rows. 0: skip nothing. */
+    readonly bags: number;
+    /** Bytes of a bitmap, which covers the rows of all hosts, and the bit of this host's first row. */
+    readonly bagBytes: number;
+    readonly firstRow: number;
+    /** Groups in which rows are ranked. */
+    readonly groups: Groups | undefined;
+    /** Address of the rows' exposures, which multiply the predictions; 0 if there are none. */
+    readonly exposures: number;
+    /** True if only the sums of the trees are needed, not predictions. */
+    readonly sums: boolean;
+  };
 
 /** Rows per chunk. Large, because each chunk reads all trees again; smaller if the rows must be unpacked. */
 function chunkRows({ storage, columns }: Samples): number {
@@ -60,17 +69,51 @@ function workBytes(data: Samples, groups: Groups | undefined): number {
   return Math.max(rows * 4 + unpacked + 64, groups === undefined ? 0 : rankBytes(groups));
 }
 
-type WorkerState = { readonly work: number; readonly rows: RowReader };
+/** Out-of-bag scores skip most rows of each tree, so compiled trees would gain little. */
+const usesCompiled = (setup: Setup<ScoreOptions>) =>
+  setup.options.bags === 0 && isWorthCompiling(setup);
+
+type WorkerState = {
+  readonly work: number;
+  readonly rows: RowReader;
+  compiled?: ReturnType<typeof openCompiledTrees>;
+};
+
+/** Adds the predictions of the trees for a chunk of rows to their scores. */
+function addTreeScores(
+  ctx: PushContext<ScoreOptions, WorkerState>,
+  { row, ...chunk }: Readonly<Record<'row' | 'count' | 'directory' | 'scores', number>>,
+): void {
+  const { options, state } = ctx;
+  const { storage, scale, columns: d } = ctx.data as Samples;
+  const { outputs: K, trees, starts, nodes, words, bags, bagBytes } = options;
+  const common = { ...chunk, storage: storageCode[storage], scale, K, starts, nodes, words };
+  state.compiled ??= usesCompiled(ctx) && openCompiledTrees(ctx);
+  if (state.compiled !== false) {
+    call(ctx, 'trees_score_compiled', { ...common, ...state.compiled, treeCount: trees });
+    return;
+  }
+  call(ctx, 'trees_score', {
+    ...common,
+    d,
+    trees,
+    bags,
+    bagBytes,
+    row: options.firstRow + row,
+    work: state.work,
+  });
+}
 
 export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState>({
   name: 'trees-score',
   tables: () => [],
-  clocks: () => 1,
+  clocks: (setup) => (usesCompiled(setup) ? 2 : 1),
   buffers({ data, options: { outputs, K }, partitions }) {
     const { rows } = data as Samples;
     return [
       { name: 'directory', bytes: rowIndexBytes(data as Samples) },
       { name: 'scores', bytes: rows * (outputs + 1) * 4 },
+      compiledBuffer,
       ...scoringBuffers(rows, K, partitions),
     ];
   },
@@ -83,9 +126,13 @@ export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState
       rows: createRowReader(ctx, data, { directory, grain }),
     };
   },
-  push(ctx, { partition }) {
+  push(ctx, { partition, clock }) {
+    if (clock === 0 && usesCompiled(ctx)) {
+      if (partition === 0) compileTrees(ctx);
+      return;
+    }
     const { arena, kernels, options, state } = ctx;
-    const { outputs, trees, starts, nodes, words, bags, K, offset, groups, exposures } = options;
+    const { outputs, K, offset, groups, exposures } = options;
     const data = ctx.data as Samples;
     const range = alignPartitionRows(ctx, { rows: data.rows, groups }, partition);
     state.rows.open(range);
@@ -97,23 +144,7 @@ export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState
       const count = end - row;
       const scores = ctx.buffer('scores') + row * (outputs + 1) * 4;
       arena.f32.fill(0, scores / 4, scores / 4 + count * (outputs + 1));
-      call(ctx, 'trees_score', {
-        storage: storageCode[data.storage],
-        count,
-        directory,
-        d: data.columns,
-        scale: data.scale,
-        K: outputs,
-        trees,
-        starts,
-        nodes,
-        words,
-        bags,
-        bagBytes: options.bagBytes,
-        row: options.firstRow + row,
-        scores,
-        work: state.work,
-      });
+      addTreeScores(ctx, { row, count, directory, scores });
       if (options.sums) return;
       const factors = exposures === 0 ? 0 : exposures + row * 4;
       const params = { K, width: outputs, link, base: offset, factors, scores, sums };
@@ -129,6 +160,9 @@ export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState
     }
   },
 });
+
+/** Single-thread cost in ns of a row in a tree, and of reading one of its values. */
+const [visitNs, entryNs] = [10, 4];
 
 type ScoreInput = {
   readonly data: Samples;
@@ -158,11 +192,13 @@ export async function scoreRows(
     groups,
     sums,
     exposures: exposures === undefined ? 0 : storeFloats(session.host.arena, exposures),
+    nodeCount: session.host.arena.i32[at('starts') / 4 + 2 * trees]!,
     nodes: at('nodes'),
     words: at('words'),
     starts: at('starts'),
   };
-  return runLocal(session, treesScore, { data, options });
+  const stepNs = countLocalRows(data) * trees * visitNs + entryNs * countEntries(data);
+  return runLocal(session, treesScore, { data, options, stepNs });
 }
 
 /** The predicted numbers of this host's rows, without a copy. */

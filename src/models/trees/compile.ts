@@ -1,0 +1,78 @@
+// Compiles trees for scoring many rows at once: assembly/trees/compile.ts has the form. One worker compiles them in the
+// first clock of a scoring run, and leaves their addresses in the buffer `compiled`.
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { arenaEnd } from '../../engine/memory/layout.ts';
+import type { Context, Setup } from '../../engine/program/program.ts';
+
+/** The number of stored trees and nodes, and the addresses of their tensors. */
+export type StoredTrees = Readonly<
+  Record<'trees' | 'nodeCount' | 'starts' | 'nodes' | 'words', number>
+>;
+
+/** Arguments of trees_score_compiled. */
+const fields = ['columns', 'inputCount', 'inputs', 'trees', 'compiled', 'tileRows'] as const;
+export type CompiledTrees = Readonly<Record<(typeof fields)[number], number>>;
+
+export const compiledBuffer = { name: 'compiled', bytes: 4 * fields.length };
+
+/** With fewer rows, or fewer pairs of a row and a tree, the extra clock costs more than it saves. */
+const [minRows, minVisits] = [512, 20_000];
+/** A column has up to 8 inputs, and the number of an input has 24 bits. */
+const maxColumns = 2 ** 21;
+
+/** True if compiling pays. One thread compiles a node in about the time that all save on a row in a tree. */
+export function isWorthCompiling({ data, options, workers }: Setup<StoredTrees>): boolean {
+  const { rows, columns } = data as Samples;
+  const cost = minVisits + workers * (options.nodeCount + columns / 8);
+  return (
+    rows >= minRows &&
+    rows * options.trees >= cost &&
+    Math.min(columns, options.nodeCount) <= maxColumns
+  );
+}
+
+/** Keys that fit into the L1 cache beside a small tree, and the most that a worker holds. */
+const tileBytes = { cached: 24 * 1024, max: 4 * 2 ** 20 };
+
+/** Rows that are converted at a time. Each tile reads all trees again, so larger trees get more rows. */
+function chooseTileRows({ trees, nodeCount }: StoredTrees, inputs: number): number {
+  const rowBytes = 4 * Math.max(1, inputs);
+  const wanted = Math.max(64, tileBytes.cached / rowBytes, nodeCount / trees / 2);
+  return 8 * Math.ceil(Math.min(wanted, 1024, tileBytes.max / rowBytes) / 8);
+}
+
+/** Trees per kernel call. */
+const batchTrees = 16;
+
+/** Compiles the trees, unless that would take more than half of the free memory. */
+export function compileTrees(ctx: Context<StoredTrees>): void {
+  const { arena, kernels, options, workers } = ctx;
+  const { starts, nodes, words, nodeCount } = options;
+  const d = (ctx.data as Samples).columns;
+  arena.wipe(ctx.buffer('compiled'), compiledBuffer.bytes);
+  const bytes = 16 * nodeCount + 4 * d + workers * tileBytes.max;
+  if (2 * bytes > arenaEnd(arena.layout, workers) - arena.mark()) return;
+  const columns = arena.allocate(4 * d);
+  const inputCount = kernels.trees_inputs(nodeCount, nodes, d, columns);
+  const inputs = arena.allocate(4 * inputCount);
+  const [trees, compiled] = [arena.allocate(8 * options.trees), arena.allocate(16 * nodeCount)];
+  for (let first = 0; first < options.trees; first += batchTrees) {
+    ctx.poll();
+    const last = Math.min(options.trees, first + batchTrees);
+    kernels.trees_compile(first, last, starts, nodes, words, columns, inputs, trees, compiled);
+  }
+  const tileRows = chooseTileRows(options, inputCount);
+  const result: CompiledTrees = { columns, inputCount, inputs, trees, compiled, tileRows };
+  arena.u32.set(
+    fields.map((name) => result[name]),
+    ctx.buffer('compiled') / 4,
+  );
+}
+
+/** What `compileTrees` has left, with work memory for the calling thread; false if it has left nothing. */
+export function openCompiledTrees({ arena, buffer }: Context<StoredTrees>) {
+  const entries = fields.map((name, i) => [name, arena.u32[buffer('compiled') / 4 + i]!]);
+  const trees = Object.fromEntries(entries) as CompiledTrees;
+  if (trees.compiled === 0) return false;
+  return { ...trees, work: arena.allocate(4 * trees.tileRows * (trees.inputCount + 3) + 32) };
+}
