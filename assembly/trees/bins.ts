@@ -11,6 +11,7 @@
 // Bins are stored in groups of `width` columns. A group has the bins of all rows, one row after the other. With width
 // 1, bins are stored column by column.
 import { STORAGE_F32, STORAGE_U8 } from '../data';
+import { fromSortKey, sortValues } from './sort';
 
 export const MISSING: i32 = 255;
 
@@ -23,6 +24,28 @@ function appendValue(x: f32, end: usize, values: usize): void {
   if (values) store<f32>(values + (<usize>at << 2), x == x ? x : f32.NaN);
 }
 
+/** Dense rows are sampled in blocks that stay in the cache while one column after the other is read. */
+const SAMPLE_BLOCK: i32 = 128;
+
+/** Does the work of trees_values for one column of dense rows. `cursor` is its cell in `ends`. */
+function appendColumn(
+  storage: i32, n: i32, sample: i32, from: i32, to: i32, directory: usize, scale: f32, column: usize, cursor: usize, values: usize,
+): void {
+  // Sample i is row ⌊i · n / sample⌋, computed here without a division for each row.
+  const step = <usize>(n / sample) << 4, excess = <u32>(n % sample);
+  let end = load<i32>(cursor), remainder = <u32>(<u64>from * n % sample);
+  for (directory += <usize>(<u64>from * n / sample) << 4; from < to; from++) {
+    const row = load<usize>(directory), x = scale * (storage == STORAGE_U8 ? <f32>load<u8>(row + column) : load<f32>(row + (column << 2)));
+    if (values && x != 0) store<f32>(values + (<usize>end << 2), x == x ? x : f32.NaN);
+    end += i32(x != 0);
+    remainder += excess;
+    const carry = -u32(remainder >= <u32>sample);
+    remainder -= <u32>sample & carry;
+    directory += step + (16 & carry);
+  }
+  store<i32>(cursor, end);
+}
+
 /**
  * Collects the nonzero values of columns [first, last), column by column, from `sample` evenly spaced rows out of n.
  * This call handles the samples [from, to).
@@ -31,61 +54,22 @@ export function trees_values(
   storage: i32, n: i32, sample: i32, from: i32, to: i32, directory: usize, scale: f32, first: i32, last: i32,
   ends: usize, values: usize,
 ): void {
+  if (storage == STORAGE_U8 || storage == STORAGE_F32) {
+    for (; from < to; from += SAMPLE_BLOCK) {
+      for (let j = first; j < last; j++) {
+        appendColumn(storage, n, sample, from, min(to, from + SAMPLE_BLOCK), directory, scale, j, ends + (<usize>(j - first) << 2), values);
+      }
+    }
+    return;
+  }
   for (let i = from; i < to; i++) {
     const entry = directory + (<usize>(<u64>i * n / sample) << 4), row = load<usize>(entry);
-    if (storage == STORAGE_U8 || storage == STORAGE_F32) {
-      for (let j = first; j < last; j++) {
-        const x = scale * (storage == STORAGE_U8 ? <f32>load<u8>(row + j) : load<f32>(row + (<usize>j << 2)));
-        if (x != 0) appendValue(x, ends + (<usize>(j - first) << 2), values);
-      }
-      continue;
-    }
     const rowValues = load<usize>(entry, 4), end = <usize>load<i32>(entry, 8) << 2;
     for (let at: usize = 0; at < end; at += 4) {
       const j = load<i32>(row + at), x = scale * load<f32>(rowValues + at);
       if (j >= first && j < last && x != 0) appendValue(x, ends + (<usize>(j - first) << 2), values);
     }
   }
-}
-
-/** Radix sort of u32 keys, 11 bits at a time. The result is in `other`, of the same size. counts: 8 KiB. */
-function sortKeys(count: i32, keys: usize, other: usize, counts: usize): void {
-  const end = <usize>count << 2;
-  for (let shift: u32 = 0; shift < 33; shift += 11) {
-    memory.fill(counts, 0, 8192);
-    for (let i: usize = 0; i < end; i += 4) {
-      const cell = counts + (<usize>((load<u32>(keys + i) >> shift) & 2047) << 2);
-      store<u32>(cell, load<u32>(cell) + 4);
-    }
-    let offset: u32 = 0;
-    for (let cell = counts; cell < counts + 8192; cell += 4) {
-      const bucketBytes = load<u32>(cell);
-      store<u32>(cell, offset);
-      offset += bucketBytes;
-    }
-    for (let i: usize = 0; i < end; i += 4) {
-      const key = load<u32>(keys + i), cell = counts + (<usize>((key >> shift) & 2047) << 2);
-      const to = load<u32>(cell);
-      store<u32>(other + to, key);
-      store<u32>(cell, to + 4);
-    }
-    const swap = keys;
-    keys = other;
-    other = swap;
-  }
-}
-
-/** Converts a float's bits to a key that sorts like the float, with NaN last. */
-// @ts-ignore: decorator
-@inline
-function toSortKey(bits: i32): u32 {
-  return <u32>bits ^ (<u32>(bits >> 31) | 0x80000000);
-}
-
-// @ts-ignore: decorator
-@inline
-function fromSortKey(key: u32): f32 {
-  return reinterpret<f32>(key >> 31 ? key ^ 0x80000000 : ~key);
 }
 
 /** The midpoint of a < b, or a if the midpoint rounds to b. */
@@ -151,10 +135,7 @@ function weightTails(n: i32, total: i32, maxBins: i32, pairs: usize): f64 {
  */
 export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, cuts: usize, work: usize): i32 {
   const other = work + 8192, pairs = other + (<usize>count << 2);
-  for (let i: usize = 0; i < <usize>count << 2; i += 4) store<u32>(values + i, toSortKey(load<i32>(values + i)));
-  sortKeys(count, values, other, work);
-  // After an odd number of passes, the sorted keys are in `other`.
-  const n = countDistinct(count, other, zeros, pairs);
+  const n = countDistinct(count, sortValues(count, values, other, work), zeros, pairs);
   for (let i: usize = 0; i < 1024; i += 4) store<f32>(cuts + i, f32.POSITIVE_INFINITY);
   let total = 0;
   for (let i = 0; i < n; i++) total += load<i32>(pairs + (<usize>i << 3), 4);
@@ -198,6 +179,30 @@ export function findBin(x: f32, kind: i32, cuts: usize): i32 {
   return x >= 0 && x < <f32>-kind ? <i32>x : MISSING;
 }
 
+/** Counts the lanes of four vectors that are below x. */
+@inline
+function countBelow(x: v128, a: v128, b: v128, c: v128, d: v128): usize {
+  const low = i16x8.narrow_i32x4_s(f32x4.lt(a, x), f32x4.lt(b, x)), high = i16x8.narrow_i32x4_s(f32x4.lt(c, x), f32x4.lt(d, x));
+  return popcnt(i8x16.bitmask(i8x16.narrow_i16x8_s(low, high)));
+}
+
+/** The last cut of each of four runs of 16 cuts. */
+@inline
+function loadPivots(cuts: usize): v128 {
+  return f32x4(load<f32>(cuts, 60), load<f32>(cuts, 124), load<f32>(cuts, 188), load<f32>(cuts, 252));
+}
+
+/** Writes the bins of the f32 numbers at byte `from` of some rows. It finds a run of 16 cuts, then the cut in that run. */
+function fillNumbers(count: i32, directory: usize, from: usize, scale: f32, cuts: usize, to: usize, width: usize): void {
+  const a = loadPivots(cuts), b = loadPivots(cuts + 256), c = loadPivots(cuts + 512), d = loadPivots(cuts + 768), factor = f32x4.splat(scale);
+  for (; count > 0; count--, directory += 16, to += width) {
+    const x = f32x4.mul(factor, v128.load32_splat(load<usize>(directory) + from)), run = countBelow(x, a, b, c, d), at = cuts + (run << 6);
+    const bin = (run << 4) + countBelow(x, v128.load(at), v128.load(at, 16), v128.load(at, 32), v128.load(at, 48));
+    // All bits are set for NaN, which makes MISSING.
+    store<u8>(to, bin | i32x4.extract_lane(f32x4.ne(x, x), 0));
+  }
+}
+
 /** Writes the bins of one column of dense rows. table: 256 bytes. */
 function fillDense(
   storage: i32, count: i32, directory: usize, scale: f32, column: i32, kind: i32, cuts: usize, to: usize,
@@ -211,6 +216,7 @@ function fillDense(
     return;
   }
   const from = <usize>column << 2;
+  if (kind > 0) return fillNumbers(count, directory, from, scale, cuts, to, width);
   for (; count > 0; count--, directory += 16, to += width) {
     store<u8>(to, findBin(scale * load<f32>(load<usize>(directory) + from), kind, cuts));
   }

@@ -1,7 +1,6 @@
 // The best split of a node by its histogram (histograms.ts). A split into L and R gains
 // G_L² / (H_L + λ) + G_R² / (H_R + λ) − G² / (H + λ), and a leaf has the value −G / (H + λ).
 import { MISSING } from './bins';
-import { cellBytes } from './histograms';
 
 // Fields that `boost_find` reads and writes, f64 unless another type is named:
 //
@@ -182,13 +181,12 @@ function findCategoricalSplit(
  * Returns the gain before the parent's share is subtracted, by which searches of different columns compare exactly.
  */
 export function boost_find(
-  count: i32, columns: usize, kinds: usize, signs: usize, size: i32, cells: usize, least: f64, smoothing: f64, job: usize,
+  count: i32, columns: usize, kinds: usize, signs: usize, offsets: usize, cells: usize, least: f64, smoothing: f64, job: usize,
   work: usize,
 ): f64 {
-  const columnBytes = <usize>size << 3, missingOffset = columnBytes - 8;
-  const first = cells + <usize>load<i32>(columns) * columnBytes, end = cellBytes(kinds, load<i32>(columns));
-  let total = load<i64>(first + missingOffset);
-  for (let cell: usize = 0; cell < end; cell += 8) total += load<i64>(first + cell);
+  const base = cells - load<u32>(offsets), first = offsets + (<usize>load<i32>(columns) << 2);
+  let total: i64 = 0;
+  for (let cell = base + load<u32>(first), end = base + load<u32>(first, 4); cell < end; cell += 8) total += load<i64>(cell);
   const G = load<f64>(job) * <f64><i32>(total >> 32), H = load<f64>(job, 8) * <f64><u32>total, lambda = load<f64>(job, 16);
   const bounds = i32(signs != 0), parentGain = H + lambda > 0 ? leafGain(G, H + lambda, bounds, job) : 0;
   store<f64>(job, parentGain + least, GAIN);
@@ -197,7 +195,10 @@ export function boost_find(
   recordSplit(job, -1, 0, 0, 0);
   for (let i = 0; i < count; i++) {
     const column = load<i32>(columns + (<usize>i << 2)), kind = load<i32>(kinds + (<usize>column << 2));
-    const from = cells + <usize>column * columnBytes, missing = load<i64>(from + missingOffset);
+    const offset = offsets + (<usize>column << 2), from = base + load<u32>(offset);
+    // One side of every split lacks bin 0. In sparse data, the other bins of most columns are too light for a child.
+    if (load<f64>(job, 8) * <f64><u32>(total - load<i64>(from)) < load<f64>(job, 24)) continue;
+    const missing = load<i64>(base + load<u32>(offset, 4) - 8);
     if (kind < 0) findCategoricalSplit(job, column, -kind, from, missing, total, smoothing, bounds, work);
     else findNumericSplit(job, column, kind, from, missing, total, signs ? load<i32>(signs + (<usize>column << 2)) : 0, bounds);
   }

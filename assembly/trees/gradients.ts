@@ -392,6 +392,7 @@ export function boost_prior(
 export function boost_start(first: i32, last: i32, K: i32, prior: usize, from: usize, scores: usize): void {
   const bytes = <usize>K << 2;
   for (let i = <usize>first; i < <usize>last; i++) {
-    memory.copy(scores + i * bytes, from ? from + i * (bytes + 4) : prior, bytes);
+    const source = from ? from + i * (bytes + 4) : prior;
+    for (let k: usize = 0; k < bytes; k += 4) store<f32>(scores + i * bytes + k, load<f32>(source + k));
   }
 }

@@ -8,8 +8,9 @@
 // The histogram of the larger child is the parent's minus the smaller child's.
 import { boost_find } from './find';
 import { boost_add } from './gradients';
-import { boost_clear, boost_fill, boost_merge, boost_part, boost_rows } from './histograms';
+import { boost_fill, boost_merge, boost_pack } from './histograms';
 import { field, fieldAddress } from './job';
+import { boost_part, boost_rows } from './partition';
 import { sparse_column, sparse_fill, sparse_rest } from './sparse';
 import { CATEGORY, MISSING_LEFT } from './walk';
 
@@ -21,7 +22,7 @@ const BEST_COLUMN: usize = 88;
 /** Learning rate and prediction before the first tree, f64. */
 const RATE: usize = 144;
 const PRIOR: usize = 152;
-// Sizes: rows, columns, columns per group of bins, histogram cells per column, maximum depth and maximum leaves (0: no
+// Sizes: rows, columns, columns per group of bins, cells per column of PADDED, maximum depth and maximum leaves (0: no
 // limit), trees per boosting round, and the index of this tree in its round.
 const ROWS: usize = 160;
 const COLUMNS: usize = 164;
@@ -68,6 +69,9 @@ const FILLED: usize = 296;
 const NEXT_ROW: usize = 300;
 /** A copy of BINS that is stored column by column, or 0. */
 const COLUMN_BINS: usize = 304;
+/** The offsets of a histogram's columns, and for dense rows a padded histogram of zeros (histograms.ts). */
+const OFFSETS: usize = 308;
+const PADDED: usize = 312;
 /** Minimum gain of a split, f64. */
 const MIN_GAIN: usize = 328;
 /** Smoothing of categorical splits, f64. */
@@ -106,8 +110,14 @@ function nodeAddress(job: usize, id: i32): usize {
 
 // @ts-ignore: decorator
 @inline
+function histogramBytes(job: usize): usize {
+  return load<u32>(fieldAddress(job, OFFSETS) + (<usize>field(job, COLUMNS) << 2));
+}
+
+// @ts-ignore: decorator
+@inline
 function histogramAddress(job: usize, node: usize): usize {
-  return fieldAddress(job, HISTOGRAMS) + <usize>load<i32>(node, HISTOGRAM) * (<usize>field(job, COLUMNS) * <usize>field(job, SIZE) << 3);
+  return fieldAddress(job, HISTOGRAMS) + <usize>load<i32>(node, HISTOGRAM) * histogramBytes(job);
 }
 
 // @ts-ignore: decorator
@@ -121,7 +131,7 @@ function beginFill(job: usize, id: i32): void {
   const node = nodeAddress(job, id), left = field(job, FREE_COUNT) - 1;
   store<i32>(job + FREE_COUNT, left);
   store<i32>(node, load<i32>(fieldAddress(job, FREE) + (<usize>left << 2)), HISTOGRAM);
-  boost_clear(field(job, COLUMNS), fieldAddress(job, KINDS), field(job, SIZE), histogramAddress(job, node));
+  if (fieldAddress(job, STARTS)) memory.fill(histogramAddress(job, node), 0, histogramBytes(job));
   // For sparse rows, SPARE accumulates the total of the node's gradients.
   store<i64>(fieldAddress(job, SPARE), 0);
   store<i32>(job + FILLED, id);
@@ -137,12 +147,12 @@ function releaseHistogram(job: usize, node: usize): void {
 /** Adds the next chunk of rows to the histogram that is being filled. Returns the number of rows. */
 function fillNextChunk(job: usize): i32 {
   const node = nodeAddress(job, field(job, FILLED)), first = field(job, NEXT_ROW), count = min(CHUNK, load<i32>(node, LAST) - first);
-  const rows = rowsAddress(job, first), gradients = fieldAddress(job, GRADIENTS), cells = histogramAddress(job, node), size = field(job, SIZE);
+  const rows = rowsAddress(job, first), gradients = fieldAddress(job, GRADIENTS);
   const starts = fieldAddress(job, STARTS), spare = fieldAddress(job, SPARE);
-  if (starts) sparse_fill(count, rows, gradients, starts, fieldAddress(job, ENTRIES), size, cells, spare);
+  if (starts) sparse_fill(count, rows, gradients, starts, fieldAddress(job, ENTRIES), fieldAddress(job, OFFSETS), histogramAddress(job, node), spare);
   else {
     const d = field(job, COLUMNS), width = field(job, WIDTH);
-    boost_fill(count, rows, gradients, d, field(job, ROWS), width, fieldAddress(job, BINS), size, cells, spare);
+    boost_fill(count, rows, gradients, d, field(job, ROWS), width, fieldAddress(job, BINS), field(job, SIZE), fieldAddress(job, PADDED), spare);
   }
   store<i32>(job + NEXT_ROW, first + count);
   return count;
@@ -202,7 +212,7 @@ function searchSplit(job: usize, id: i32): void {
   store<f64>(job, load<f64>(node, NODE_LOW), LOW);
   store<f64>(job, load<f64>(node, NODE_HIGH), LOW + 8);
   boost_find(
-    field(job, CHOICE_COUNT), fieldAddress(job, CHOICES), fieldAddress(job, KINDS), fieldAddress(job, SIGNS), field(job, SIZE), histogramAddress(job, node),
+    field(job, CHOICE_COUNT), fieldAddress(job, CHOICES), fieldAddress(job, KINDS), fieldAddress(job, SIGNS), fieldAddress(job, OFFSETS), histogramAddress(job, node),
     load<f64>(job, MIN_GAIN), load<f64>(job, SMOOTHING), job, fieldAddress(job, SPARE),
   );
   if (isRoot) {
@@ -293,13 +303,14 @@ function splitNode(job: usize, id: i32): bool {
 
 /** Searches the filled node and its sibling for splits. The sibling's histogram is computed by subtraction. */
 function searchFilled(job: usize): void {
-  const id = field(job, FILLED), histogram = histogramAddress(job, nodeAddress(job, id)), d = field(job, COLUMNS), size = field(job, SIZE);
-  const kinds = fieldAddress(job, KINDS);
-  if (fieldAddress(job, STARTS)) sparse_rest(d, kinds, fieldAddress(job, ZERO_BINS), size, histogram, fieldAddress(job, SPARE));
+  const id = field(job, FILLED), histogram = histogramAddress(job, nodeAddress(job, id)), d = field(job, COLUMNS);
+  const offsets = fieldAddress(job, OFFSETS);
+  if (fieldAddress(job, STARTS)) sparse_rest(d, offsets, fieldAddress(job, ZERO_BINS), histogram, fieldAddress(job, SPARE));
+  else boost_pack(d, offsets, field(job, SIZE), fieldAddress(job, PADDED), histogram);
   if (id == 0) return searchSplit(job, 0);
   // Children lie side by side from number 1 on, so the first child has an odd number.
   const first = (id - 1) | 1, sibling = id == first ? id + 1 : first;
-  boost_merge(d, kinds, size, 1, histogram, 0, histogram, histogramAddress(job, nodeAddress(job, sibling)));
+  boost_merge(<i32>(histogramBytes(job) >> 3), 1, histogram, 0, histogram, histogramAddress(job, nodeAddress(job, sibling)));
   searchSplit(job, first);
   searchSplit(job, first + 1);
 }
@@ -362,9 +373,10 @@ export function boost_begin(job: usize, kept: i32): void {
  * before returning.
  */
 export function boost_grow(job: usize, budget: f64): i32 {
-  const d = field(job, COLUMNS), size = field(job, SIZE);
+  const starts = fieldAddress(job, STARTS), n = field(job, ROWS);
+  const rowCells = starts ? <f64>load<u32>(starts + (<usize>n << 2)) / <f64>n : <f64>field(job, COLUMNS);
   while (budget > 0) {
-    budget -= <f64>d * <f64>(fillNextChunk(job) + size);
+    budget -= rowCells * <f64>fillNextChunk(job) + <f64>(histogramBytes(job) >> 3);
     if (field(job, NEXT_ROW) < load<i32>(nodeAddress(job, field(job, FILLED)), LAST)) continue;
     searchFilled(job);
     let next = pop(job);

@@ -4,8 +4,7 @@
 //
 // In all other columns the row is in the column's zero bin, the bin that holds 0. In a histogram (histograms.ts), the
 // zero bin is computed as the total minus all other bins. Integer sums are exact, so the result equals a dense sum.
-import { findBin } from './bins';
-import { cellBytes } from './histograms';
+import { MISSING, findBin } from './bins';
 
 /**
  * Computes `starts` (u32, n + 1) from the directory of all rows. Writes each column's bin for the value 0 to `usual`
@@ -37,33 +36,34 @@ export function sparse_bins(
   }
 }
 
-/** Adds the entries of some rows to a histogram, and their gradients to `total` (i64). */
+/** Adds the entries of some rows to a histogram of all columns, and their gradients to `total` (i64). */
 export function sparse_fill(
-  count: i32, rows: usize, gradients: usize, starts: usize, entries: usize, size: i32, cells: usize, total: usize,
+  count: i32, rows: usize, gradients: usize, starts: usize, entries: usize, offsets: usize, cells: usize, total: usize,
 ): void {
-  const last = <u32>size - 1, shift = ctz(<u32>size);
   let sum = load<i64>(total);
   for (const end = rows + (<usize>count << 2); rows < end; rows += 4) {
     const row = <usize>load<u32>(rows), g = load<i64>(gradients + (row << 3)), rowStart = starts + (row << 2);
     const rowEnd = entries + (<usize>load<u32>(rowStart, 4) << 2);
     sum += g;
     for (let at = entries + (<usize>load<u32>(rowStart) << 2); at < rowEnd; at += 4) {
-      const entry = load<u32>(at), cell = cells + (<usize>((entry >> 8 << shift) | (entry & last)) << 3);
+      const entry = load<u32>(at), offset = offsets + (<usize>(entry >> 8) << 2), bin = entry & 255;
+      const cell = cells + (bin == MISSING ? load<u32>(offset, 4) - 8 : load<u32>(offset) + (bin << 3));
       store<i64>(cell, load<i64>(cell) + g);
     }
   }
   store<i64>(total, sum);
 }
 
-/** Sets the zero bin of each column to `total` minus the sum of the other bins. */
-export function sparse_rest(d: i32, kinds: usize, usual: usize, size: i32, cells: usize, total: usize): void {
-  const sum = load<i64>(total), missingOffset = <usize>(size - 1) << 3;
-  for (let j = 0; j < d; j++, cells += <usize>size << 3) {
-    const zeroCell = cells + (<usize>load<u8>(usual + <usize>j) << 3);
-    let rest = sum - load<i64>(cells + missingOffset);
-    store<i64>(zeroCell, 0);
-    for (let cell = cells, end = cells + min(cellBytes(kinds, j), missingOffset); cell < end; cell += 8) rest -= load<i64>(cell);
-    store<i64>(zeroCell, rest);
+/** Adds to the zero bin of each column what its cells lack of `total`. */
+export function sparse_rest(d: i32, offsets: usize, usual: usize, cells: usize, total: usize): void {
+  const all = load<i64>(total);
+  for (; d > 0; d--, offsets += 4, usual++) {
+    const end = cells + (load<u32>(offsets, 4) - load<u32>(offsets)), zeroCell = cells + (<usize>load<u8>(usual) << 3);
+    let sums = i64x2.splat(0);
+    for (; cells + 32 <= end; cells += 32) sums = i64x2.add(sums, i64x2.add(v128.load(cells), v128.load(cells, 16)));
+    let sum = i64x2.extract_lane(sums, 0) + i64x2.extract_lane(sums, 1);
+    for (; cells < end; cells += 8) sum += load<i64>(cells);
+    store<i64>(zeroCell, load<i64>(zeroCell) + all - sum);
   }
 }
 

@@ -2,12 +2,13 @@
 // against differences of the loss.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
+import { sumBy, upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
 
-const [n, d, width, missing] = [240, 11, 16, 255];
+const [n, d, width, missing] = [1200, 11, 16, 255];
 const bins = 9;
-/** Cells of a column. */
+/** Cells of a column in a padded histogram. */
 const sizes = [16, 256];
 const categories = 6;
 /** Gradients and curvatures are multiples of this. */
@@ -33,6 +34,9 @@ const rows: readonly Row[] = (() => {
   });
 })();
 
+const cellCounts = Array.from({ length: d }, (_, j) => (j === 10 ? categories : bins) + 1);
+const histogramCells = sumBy(cellCounts, (count) => count);
+
 function open(lab: Lab, size: number) {
   const codes = Uint8Array.from(
     { length: n * width },
@@ -52,71 +56,97 @@ function open(lab: Lab, size: number) {
     kinds,
     all,
   };
-  const work = lab.output(10_240);
-  const histogram = () => lab.output(width * size * 8);
+  const offsets = lab.input(
+    Int32Array.from(upTo(d + 1), (j) => 8 * sumBy(cellCounts.slice(0, j), (count) => count)),
+  );
+  const [work, padded] = [lab.output(36 * 1024), lab.output(new Float64Array(d * size))];
+  const histogram = () => lab.output(histogramCells * 8);
   const fill = (first: number, last: number, to: number) => {
-    lab.kernels.boost_clear(d, kinds, size, to);
     const part = [last - first, all + first * 4, own.gradients, d, n] as const;
-    lab.kernels.boost_fill(...part, width, own.bins, size, to, work);
+    lab.kernels.boost_fill(...part, width, own.bins, size, padded, work);
+    lab.kernels.boost_pack(d, offsets, size, padded, to);
   };
-  return { ...own, histogram, fill };
+  return { ...own, offsets, histogram, fill };
 }
 
 const sumGradients = (some: readonly Row[]) =>
   some.reduce((sum, { g, h }) => ({ g: sum.g + g, h: sum.h + h }), { g: 0, h: 0 });
 
+const readCells = (lab: Lab, at: number, count: number) => [
+  ...new BigInt64Array(lab.u8(at, count * 8).buffer),
+];
+
 onEveryBuild('boosting: parts of a histogram add up, and what is left is the sibling', (lab) => {
   for (const size of sizes) {
     lab.reset();
-    const { histogram, fill, kinds } = open(lab, size);
-    const parts = lab.output(2 * width * size * 8);
-    const [whole, sum, parent] = [histogram(), histogram(), histogram()];
-    fill(0, n, whole);
+    const { histogram, fill } = open(lab, size);
+    const parts = lab.output(2 * histogramCells * 8);
+    const [sum, parent] = [histogram(), histogram()];
     fill(0, n, parent);
     fill(20, 70, parts);
-    fill(150, 240, parts + width * size * 8);
-    lab.kernels.boost_merge(d, kinds, size, 2, parts, width * size * 8, sum, parent);
+    fill(150, n, parts + histogramCells * 8);
+    lab.kernels.boost_merge(histogramCells, 2, parts, histogramCells * 8, sum, parent);
     lab.check('histograms');
     const taken = (i: number) => (i >= 20 && i < 70) || i >= 150;
-    const readCell = (at: number, j: number, bin: number) =>
-      new BigInt64Array(lab.u8(at + (j * size + (bin & (size - 1))) * 8, 8).buffer)[0]!;
-    for (let j = 0; j < d; j++) {
-      for (const bin of [0, 3, bins - 1, ...(j === 2 ? [missing] : [])]) {
-        for (const [at, side] of [[sum, true] as const, [parent, false] as const]) {
-          const own = sumGradients(
-            rows.filter(({ codes }, i) => codes[j] === bin && taken(i) === side),
-          );
-          const cell = readCell(at, j, bin);
-          const found = [Number(cell >> 32n) * unit, Number(cell & 0xffffffffn) * unit];
-          if (j < 10 || bin < categories)
-            assert.equal(found, [own.g, own.h], `column ${j}, bin ${bin}`);
-        }
-      }
+    for (const [at, side] of [[sum, true] as const, [parent, false] as const]) {
+      const expected = cellCounts.flatMap((count, j) =>
+        [...upTo(count - 1), missing].map((bin) =>
+          sumGradients(rows.filter(({ codes }, i) => codes[j] === bin && taken(i) === side)),
+        ),
+      );
+      const found = readCells(lab, at, histogramCells).map((cell) => ({
+        g: Number(cell >> 32n) * unit,
+        h: Number(cell & 0xffffffffn) * unit,
+      }));
+      assert.equal(found, expected);
     }
   }
 });
 
-onEveryBuild('boosting: a packed histogram has the cells of the bins, and no others', (lab) => {
-  for (const size of sizes) {
+onEveryBuild('boosting: scattered rows are added up in groups of any width', (lab) => {
+  const prng = createPrng(3);
+  const [count, columns] = [700, 71];
+  const codes = upTo(count).map(() =>
+    upTo(columns).map(() => (prng.below(9) === 0 ? missing : prng.below(15))),
+  );
+  const listed = upTo(count).filter(() => prng.below(8) > 0);
+  for (const [groupWidth, size] of [
+    [3, 16],
+    [17, 256],
+    [36, 16],
+    [47, 256],
+    [64, 256],
+  ] as const) {
     lab.reset();
-    const { histogram, fill, kinds } = open(lab, size);
-    const counts = Array.from({ length: d }, (_, j) => (j === 10 ? categories : bins));
-    const length = counts.reduce((sum, count) => sum + count + 1, 0);
-    const [whole, packed, copy] = [histogram(), lab.output(length * 8), histogram()];
-    fill(0, n, whole);
-    lab.kernels.boost_pack(d, kinds, size, whole, packed);
-    lab.kernels.boost_unpack(d, kinds, size, packed, copy);
-    lab.check('packed');
-    const read = (at: number, cells: number) => [
-      ...new BigInt64Array(lab.u8(at, cells * 8).buffer),
-    ];
-    const listUsed = (at: number) =>
-      counts.flatMap((count, j) => {
-        const cells = read(at + j * size * 8, size);
-        return [...cells.slice(0, count), cells[size - 1]!];
-      });
-    assert.equal(read(packed, length), listUsed(whole));
-    assert.equal(listUsed(copy), listUsed(whole));
+    const groups = upTo(Math.ceil(columns / groupWidth));
+    const bytes = groups.flatMap((group) =>
+      codes.flatMap((row) => upTo(groupWidth).map((j) => row[group * groupWidth + j] ?? 77)),
+    );
+    const gradients = lab.input(Int32Array.from(upTo(count).flatMap((row) => [row, 0])));
+    const padded = lab.output(new Float64Array(columns * size));
+    const args = [
+      listed.length,
+      lab.input(Int32Array.from(listed)),
+      gradients,
+      columns,
+      count,
+      groupWidth,
+    ] as const;
+    lab.kernels.boost_fill(
+      ...args,
+      lab.input(Uint8Array.from(bytes)),
+      size,
+      padded,
+      lab.output(36 * 1024),
+    );
+    lab.check(`width ${groupWidth}`);
+    const expected = new Int32Array(2 * columns * size);
+    for (const row of listed)
+      codes[row]!.forEach((bin, j) => (expected[2 * (j * size + (bin % size))]! += row));
+    assert.ok(
+      lab.i32(padded, expected.length).every((sum, i) => sum === expected[i]),
+      `width ${groupWidth}`,
+    );
   }
 });
 
@@ -125,7 +155,7 @@ const leafScore = ({ g, h }: { g: number; h: number }, more = 0) => (g * g) / (h
 
 onEveryBuild('boosting: the split that is found gains most of all', (lab) => {
   const size = 16;
-  const { histogram, fill, kinds } = open(lab, size);
+  const { histogram, fill, kinds, offsets } = open(lab, size);
   const whole = histogram();
   fill(0, n, whole);
   const all = sumGradients(rows);
@@ -144,7 +174,7 @@ onEveryBuild('boosting: the split that is found gains most of all', (lab) => {
       list,
       kinds,
       0,
-      size,
+      offsets,
       whole,
       0,
       10,
@@ -180,7 +210,7 @@ onEveryBuild('boosting: the split that is found gains most of all', (lab) => {
 });
 
 onEveryBuild('boosting: a set of categories gains as much less as it would by chance', (lab) => {
-  const { histogram, fill, kinds } = open(lab, 16);
+  const { histogram, fill, kinds, offsets } = open(lab, 16);
   const whole = histogram();
   fill(0, n, whole);
   const gainWith = (noise: number) => {
@@ -196,7 +226,7 @@ onEveryBuild('boosting: a set of categories gains as much less as it would by ch
     job[17] = noise;
     const at = lab.output(job);
     const list = lab.input(Int32Array.of(10));
-    lab.kernels.boost_find(1, list, kinds, 0, 16, whole, 0, 10, at, lab.output(4096));
+    lab.kernels.boost_find(1, list, kinds, 0, offsets, whole, 0, 10, at, lab.output(4096));
     return lab.f64(at + 48, 1)[0]!;
   };
   const noise = 0.1;

@@ -102,10 +102,10 @@ for (const [depth, leaves] of [
         lab.input(new Uint8Array(cells.buffer)),
         scores,
         lab.output(4 * n),
-        lab.output(10_240),
+        lab.output(36 * 1024),
         lab.output(128 * most),
         lab.output(4 * most),
-        lab.output(kept * d * size * 8),
+        lab.output(kept * d * (bins + 1) * 8),
         lab.output(4 * kept),
         nodes,
         notes,
@@ -116,6 +116,11 @@ for (const [depth, leaves] of [
       job.set([unit, unit, lambda, minLeaf, -Infinity, Infinity]);
       job.set([rate, prior], 18);
       new Int32Array(job.buffer).set(fields, 40);
+      const offsets = Int32Array.from({ length: d + 1 }, (_, j) => j * (bins + 1) * 8);
+      new Int32Array(job.buffer).set(
+        [lab.input(offsets), lab.output(new Float64Array(d * size))],
+        77,
+      );
       const at = lab.output(job);
       lab.kernels.boost_begin(at, kept);
       let calls = 1;

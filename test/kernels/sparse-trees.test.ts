@@ -63,23 +63,21 @@ onEveryBuild('trees on mostly zeros: histograms are those of all columns', (lab)
   for (const size of [8, 256]) {
     lab.reset();
     const { kernels } = lab;
-    const { some, rows, gradients, bytes, kinds, starts, entries, usual } = both(lab);
-    const [dense, sparse] = [lab.output(width * size * 8), lab.output(width * size * 8)];
-    for (const cells of [dense, sparse]) kernels.boost_clear(d, kinds, size, cells);
-    const work = lab.output(10_240);
-    kernels.boost_fill(some.length, rows, gradients, d, n, width, bytes, size, dense, work);
+    const { some, rows, gradients, bytes, starts, entries, usual } = both(lab);
+    const starting = [0];
+    for (let j = 0; j < d; j++) starting.push(starting[j]! + 8 * (Math.abs(columnKind(j)) + 1));
+    const [offsets, length] = [lab.input(Int32Array.from(starting)), starting[d]!];
+    const [dense, sparse] = [lab.output(length), lab.output(new Uint8Array(length))];
+    const [work, padded] = [lab.output(36 * 1024), lab.output(new Float64Array(d * size))];
+    kernels.boost_fill(some.length, rows, gradients, d, n, width, bytes, size, padded, work);
+    kernels.boost_pack(d, offsets, size, padded, dense);
     const total = lab.output(new Uint8Array(8));
-    const later = [gradients, starts, entries, size, sparse, total] as const;
+    const later = [gradients, starts, entries, offsets, sparse, total] as const;
     kernels.sparse_fill(25, rows, ...later);
     kernels.sparse_fill(some.length - 25, rows + 25 * 4, ...later);
-    kernels.sparse_rest(d, kinds, usual, size, sparse, total);
+    kernels.sparse_rest(d, offsets, usual, sparse, total);
     lab.check('sparse histograms');
-    for (let j = 0; j < d; j++) {
-      for (const bin of [...Array(Math.abs(columnKind(j))).keys(), size - 1]) {
-        const readCell = (cells: number) => [...lab.u8(cells + (j * size + bin) * 8, 8)];
-        assert.equal(readCell(sparse), readCell(dense), `column ${j}, bin ${bin}, ${size} cells`);
-      }
-    }
+    assert.equal(lab.u8(sparse, length), lab.u8(dense, length), `${size} cells`);
   }
 });
 

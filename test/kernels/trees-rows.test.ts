@@ -197,4 +197,69 @@ onEveryBuild('boosting: a split parts any number of rows as a filter does', (lab
   lab.check('rows');
 });
 
+onEveryBuild('boosting: a set parts rows by every one of its bits', (lab) => {
+  const order = Int32Array.from({ length: 259 }, (_, i) => i);
+  const bins = lab.input(Uint8Array.from(order));
+  for (const [missingLeft, factor] of [
+    [0, 0x9e3779b1],
+    [1, 0x05ebca6b],
+  ] as const) {
+    const set = Int32Array.from({ length: 8 }, (_, i) => Math.imul(i + 1, factor));
+    const isLeft = (row: number) =>
+      row === 255 ? missingLeft === 1 : ((set[(row >> 5) % 8]! >> row) & 1) === 1;
+    const [rows, spare] = [lab.output(order), lab.output(order.byteLength)];
+    lab.kernels.boost_part(order.length, rows, bins, 1, 0, missingLeft, lab.input(set), spare);
+    assert.equal(
+      [...lab.i32(rows, order.length)],
+      [...order.filter(isLeft), ...order.filter((row) => !isLeft(row))],
+    );
+  }
+  lab.check('rows');
+});
+
+onEveryBuild('trees: dense numbers reach each of 255 bins, and are sampled evenly', (lab) => {
+  const values = [NaN, -Infinity, Infinity, ...Array.from({ length: 520 }, (_, i) => i / 2 - 2)];
+  const at = lab.input(Float32Array.from(values));
+  const rows = lab.input(Int32Array.from(values.flatMap((_, i) => [at + 4 * i, 0, 0, 0])));
+  const cuts = Float32Array.from({ length: 256 }, (_, i) => (i < 254 ? i : Infinity));
+  const [count, bins] = [values.length, lab.output(values.length)];
+  const kinds = lab.input(Int32Array.of(255));
+  lab.kernels.trees_bins(
+    1,
+    count,
+    rows,
+    1,
+    1,
+    kinds,
+    lab.input(cuts),
+    count,
+    0,
+    1,
+    bins,
+    lab.output(256),
+  );
+  assert.equal(
+    [...lab.u8(bins, count)],
+    values.map((x) => (Number.isNaN(x) ? 255 : cuts.findIndex((cut) => x <= cut))),
+  );
+  const sample = Array.from({ length: 300 }, (_, i) => values[Math.floor((i * count) / 300)]!);
+  const expected = sample.slice(2).filter((x) => x !== 0);
+  const found = lab.output(4 * expected.length);
+  lab.kernels.trees_values(
+    1,
+    count,
+    300,
+    2,
+    300,
+    rows,
+    1,
+    0,
+    1,
+    lab.output(new Int32Array(1)),
+    found,
+  );
+  assert.equal([...lab.f32(found, expected.length)], expected);
+  lab.check('bins');
+});
+
 test.run();

@@ -17,6 +17,7 @@ onEveryBuild(
       few,
       many,
       heavy,
+      short: few.slice(0, 30),
       one: [3, 3, 3],
       gap: [1, NaN, 1],
       gapOrZero: [0, NaN],

@@ -159,16 +159,16 @@ longTest('boosting: each host writes its scores to the files of a large checkpoi
 );
 
 test('boosting: the threads of one host share the search of wide data', async () => {
-  const data = write('wide.svm', 4000, [], () => {
+  const data = write('wide.svm', 12_000, [], () => {
     const x = prng.uniform();
     const entries = [0, 1, 2, 3].map((i) => `${2 + 700 * i + prng.below(700)}:${prng.uniform()}`);
     return `${x + prng.uniform() > 1 ? 1 : 0} 1:${x} ${entries.join(' ')}`;
   });
-  const options = { trees: 2, depth: 4 };
+  const options = { trees: 2, depth: 7 };
   const one = await trainOn('boosting', { data, threads: 1, options });
   const three = await trainOn('boosting', { data, threads: 3, options });
   assert.is(three.modelHash, one.modelHash);
-  assert.is(three.clocks, 2 + 2 * (2 * 4) + 1);
+  assert.is(three.clocks, 2 + 2 * 7 + 1);
 });
 
 /** Trains on hosts of one thread. Returns each host's rows, the bytes of its buffers, and the last run. */
@@ -206,8 +206,8 @@ test('boosting: four hosts hold four times the rows, and send no more for more r
   // A row has an index entry, a weight, 4 bins, a score, a gradient with its hessian, and a place in the order.
   const added = many.shares.map(({ bytes }, rank) => bytes - few.shares[rank]!.bytes);
   assert.equal(added, new Array(4).fill(5000 * (16 + 4 + 4 + 4 + 8 + 4)));
-  // One clock registers the scores, and one sums the classes. A level takes two, and the last round one.
-  assert.is(many.run.clocks, 2 + 3 * (2 * 3) + 1);
+  // One clock registers the scores, and one sums the classes. A level takes one, and so does the last round.
+  assert.is(many.run.clocks, 2 + 3 * 3 + 1);
   assert.ok(many.run.bytesSent < 1.05 * few.run.bytesSent, `${many.run.bytesSent} bytes`);
 });
 

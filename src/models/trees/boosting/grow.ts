@@ -4,13 +4,13 @@ import type { Range } from '../../../base/ranges.ts';
 import { createChildren, selectSplits, newNode, type Node, leafValue } from './tree.ts';
 import { writeTree } from './forest.ts';
 import type { HistogramPool } from './histograms.ts';
-import { runPhases, type PhaseSteps, type Query, type RoundParams } from './phases.ts';
+import type { PhaseSteps, Query, RoundParams } from './phases.ts';
 import type { Schedule, Search, SplitOrder } from './phases.ts';
 import { computeLeafQuantiles } from './quantiles.ts';
 import { leafBounds, leafLimit, type GroupContext } from './worker-group.ts';
 
 /** A growing tree: its index in the round, its root, and its number of nodes. */
-type Tree = { readonly k: number; readonly root: Node; nodes: number };
+export type Tree = { readonly k: number; readonly root: Node; nodes: number };
 type SplitTask = { readonly tree: Tree; readonly node: Node };
 
 /** Gives a node its children, and returns the order for the workers. */
@@ -67,7 +67,6 @@ function* splitNodes(
   });
   ctx.deferred.push({ kind: 'grow', splits });
   if (searches.length === 0) return;
-  yield* runPhases(ctx);
   const results = yield* histograms.search(round, searches);
   queried.forEach((child, i) => (child.split = results[i]!.split));
   for (const child of children) if (child.split === undefined) histograms.release(child);
@@ -95,23 +94,33 @@ function releaseAll(histograms: HistogramPool, node: Node): void {
   node.children?.forEach((child) => releaseAll(histograms, child));
 }
 
-/** Splits trees, starting at their roots, until none can be split further. */
-function* splitTrees(
+/** Begins trees, and finds their first splits. A deferred phase must fill the histograms of their roots. */
+export function* searchRoots(
   ctx: Schedule,
   histograms: HistogramPool,
-  { trees: { first, last }, ...round }: RoundParams & { readonly trees: Range },
+  { trees: { first, last }, round }: { readonly trees: Range; readonly round: RoundParams },
 ): PhaseSteps<readonly Tree[]> {
   const bounds = leafBounds(ctx.options);
   const searches = Array.from({ length: last - first }, (_, i): Search => {
     const histogram = histograms.take();
     return [histogram, -1, [first + i, histogram, ...bounds]];
   });
-  const trees = (yield* histograms.search(round, searches)).map(({ sums, split }, i): Tree => {
+  return (yield* histograms.search(round, searches)).map(({ sums, split }, i): Tree => {
     const root = newNode({ id: 0, depth: 0, sums, bounds, groups: undefined });
     root.split = split;
     root.histogram = searches[i]![0];
     return { k: first + i, root, nodes: 1 };
   });
+}
+
+type Growth = { readonly trees: readonly Tree[]; readonly round: RoundParams };
+
+/** Splits trees until none can be split further. */
+function* splitTrees(
+  ctx: Schedule,
+  histograms: HistogramPool,
+  { trees, round }: Growth,
+): PhaseSteps<void> {
   const leaves = leafLimit(ctx);
   while (true) {
     const next = trees.flatMap((tree) =>
@@ -124,28 +133,41 @@ function* splitTrees(
     else for (const { root } of trees) releaseAll(histograms, root);
   }
   for (const { root } of trees) releaseAll(histograms, root);
-  return trees;
 }
 
-/** Grows trees from roots whose histograms are filled; writes the trees, and defers adding them to the scores. */
+/** Grows trees from their roots; writes the trees, and defers adding them to the scores. */
 export function* growTrees(
   ctx: Schedule,
   histograms: HistogramPool,
-  work: RoundParams & { readonly trees: Range },
+  { trees, round }: Growth,
 ): PhaseSteps<void> {
   const { arena, options } = ctx;
   const leaves: (readonly [number, number, number])[] = [];
-  for (const { k, root } of yield* splitTrees(ctx, histograms, work)) {
+  yield* splitTrees(ctx, histograms, { trees, round });
+  for (const { k, root } of trees) {
     const quantiles =
       options.loss.kind === 'quantile'
-        ? yield* computeLeafQuantiles(ctx, selectSplits(root, leafLimit(ctx)).leaves, work.offset)
+        ? yield* computeLeafQuantiles(ctx, selectSplits(root, leafLimit(ctx)).leaves, round.offset)
         : undefined;
     const values = writeTree(ctx, root, {
       k,
-      prior: work.turn === 0 ? arena.f32[ctx.buffer('prior') / 4 + k]! : 0,
+      prior: round.turn === 0 ? arena.f32[ctx.buffer('prior') / 4 + k]! : 0,
       leafValue: (leaf) => quantiles?.get(leaf) ?? leafValue(leaf, options.lambda),
     });
     for (const [node, value] of values) leaves.push([k, node, value]);
   }
   ctx.deferred.push({ kind: 'settle', leaves });
+}
+
+/** Fills the roots of some trees of a round whose gradients are computed, and grows the trees. */
+export function* growNewTrees(
+  ctx: Schedule,
+  histograms: HistogramPool,
+  { trees, round }: { readonly trees: Range; readonly round: RoundParams },
+): PhaseSteps<void> {
+  ctx.deferred.push({ kind: 'roots', trees });
+  yield* growTrees(ctx, histograms, {
+    trees: yield* searchRoots(ctx, histograms, { trees, round }),
+    round,
+  });
 }

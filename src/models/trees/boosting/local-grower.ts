@@ -1,10 +1,9 @@
 // Lets a worker grow whole trees by itself: with a single kernel if possible, otherwise by running the steps of the
 // usual schedule locally. No worker waits for another, so small trees grow several times as fast.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { writeAddress } from '../../../engine/memory/address.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import { locateGrownTree } from './forest.ts';
-import { growTrees } from './grow.ts';
+import { growNewTrees } from './grow.ts';
 import { createHistogramPool } from './histograms.ts';
 import type { Phase, RoundParams } from './phases.ts';
 import { writeMonotoneSigns } from './search.ts';
@@ -30,11 +29,9 @@ function createSteppedGrower(group: WorkerContext): (k: number, round: RoundPara
   const schedule = { ...group, deferred: [] as Phase[] };
   const histograms = createHistogramPool(schedule);
   const run = (phases: readonly Phase[]) =>
-    runWorkerPhases(group, { phases, first: 0, last: group.partitions });
+    runWorkerPhases(group, { phases, first: 0, last: group.partitions })?.();
   return (k, round) => {
-    const trees = { first: k, last: k + 1 };
-    run([{ kind: 'roots', trees }]);
-    const steps = growTrees(schedule, histograms, { ...round, trees });
+    const steps = growNewTrees(schedule, histograms, { trees: { first: k, last: k + 1 }, round });
     for (let step = steps.next([]); step.done !== true;) {
       step = steps.next([run(step.value[0]!.phases)]);
     }
@@ -51,8 +48,8 @@ const budget = 5_000_000;
  * `minGainAt`: f64 index of the minimum gain, which the smoothing of categories follows.
  */
 const [jobBytes, noiseAt, fieldsAt, resultAt, minGainAt] = [344, 17, 40, 69, 41];
-/** Byte offset of the address of the bins by column. */
-const columnBinsAt = 304;
+/** Byte offset of three addresses: the bins by column, the offsets of columns, and the padded histogram. */
+const addressesAt = 304;
 
 /**
  * Returns a function that grows tree k of a round, and adds it to the scores. One kernel takes all steps of a tree
@@ -69,7 +66,7 @@ function createKernelGrower(ctx: WorkerContext): (k: number, round: RoundParams)
     kernelHistogramCount(ctx),
     leafLimit(ctx),
   ];
-  writeAddress(arena, job + columnBinsAt, options.columnBins);
+  arena.u32.set([options.columnBins, options.offsetsAt, state.padded], (job + addressesAt) / 4);
   const growing = ctx.buffer('growing');
   const open = growing + 2 * options.leaves * growingNodeBytes;
   const free = open + 2 * options.leaves * 4;
@@ -87,7 +84,7 @@ function createKernelGrower(ctx: WorkerContext): (k: number, round: RoundParams)
         rows,
         columns,
         options.width,
-        options.cells,
+        options.paddedCells,
         options.depth,
         leaves === Infinity ? 0 : leaves,
         outputs,

@@ -6,7 +6,7 @@
 //   turn       starts a round: computes gradients, then does the same as `roots`
 //   roots      begins trees: fills the histograms of their roots
 //   grow       carries out splits, and fills the histogram of the smaller child of each
-//   search     finds the best splits of the worker's columns
+//   search     finds the best splits of the worker's columns, once the histograms of this clock are summed
 //   residuals  for quantiles: counts the residuals of each leaf in buckets
 //   settle     adds the trees to the scores, after which a worker keeps no state for the next round
 import type { Range } from '../../../base/ranges.ts';
@@ -81,7 +81,7 @@ export type PhasesWork = PartitionTask<{
   readonly phases: readonly Phase[];
 }>;
 
-/** A worker's answer to the last phase of a clock. Only `search` has one. */
+/** A worker's answer, if its clock ends with a `search`. */
 export type Answer = readonly Candidate[] | undefined;
 
 export type PhaseSteps<T> = ScheduleSteps<PhasesWork, Answer, T>;

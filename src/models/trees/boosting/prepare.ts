@@ -14,23 +14,17 @@ import type { TreesMetadata } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable } from '../table.ts';
 import { parseInteractions, parseMonotone } from './constraints.ts';
 import { computeInitialScores, computeMeanExposure } from './initial-scores.ts';
+import { createHistogramLayout } from './layout.ts';
 import { checkLoss, inferLink, lossMetadata, chooseLoss, addLossUnit, type Loss } from './loss.ts';
 import { rounds, type options, type Options } from './options.ts';
 import { chooseLeafLimits, chooseShape, countLeaves } from './shape.ts';
 import { tunesRounds } from './trials.ts';
 import type { BoostOptions } from './worker-group.ts';
 
-/** Maximum number of interleaved columns, chosen so that their histograms fit into the L1 cache. */
-const widthMax = 24;
+/** Maximum number of interleaved columns: a cache line. */
+const widthMax = 64;
 export const chooseGroupWidth = (columns: number) =>
   Math.ceil(columns / Math.ceil(columns / widthMax));
-
-/** Histogram cells per column: one per bin and one for missing values, rounded up to a power of two. */
-function countHistogramCells({ host }: Session, kinds: number, columns: number): number {
-  const all = host.arena.i32.subarray(kinds / 4, kinds / 4 + columns);
-  const maxBins = all.reduce((high, kind) => Math.max(high, Math.abs(kind)), 1);
-  return 2 ** Math.ceil(Math.log2(maxBins + 1));
-}
 
 /** The loss to minimize. @throws ERR_CONFIG if `from`, the model of a warm start, has a different loss */
 async function resolveLoss(
@@ -124,7 +118,7 @@ export async function prepareBoosting(
     stopBy,
     leaves: countLeaves(data, given.leaves, shape.depth),
     columns: columns.length > 0 ? columns : [0],
-    cells: countHistogramCells(session, binned.kinds, data.columns),
+    ...createHistogramLayout(arena, binned.kinds, data.columns),
     signs: parseMonotone(data, given),
     together: parseInteractions(data, given),
     from: await computeInitialScores(session, data, { from, exposures }),

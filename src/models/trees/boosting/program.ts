@@ -1,7 +1,7 @@
 // Boosting (Friedman 2001) as a schedule: each round computes gradients and grows trees, until the loss of held-out
 // rows stops falling. All sums are of integers, so the model has the same bits on any number of threads and hosts.
 //
-// It is data-parallel. A level of a tree takes two clocks, and only histograms and splits travel:
+// It is data-parallel. A level of a tree takes one clock, and only histograms and splits travel:
 //
 //   splits ─▶ workers partition their rows, fill histograms ─▶ reduce-scatter by column ─▶ workers search ─▶ candidates
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -12,7 +12,6 @@ import {
 } from '../../../engine/program/program.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
-import type { Range } from '../../../base/ranges.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
 import {
   onEveryPartition,
@@ -29,7 +28,7 @@ import {
   forestBytes,
   type ForestSizes,
 } from './forest.ts';
-import { growTrees } from './grow.ts';
+import { growNewTrees, growTrees, searchRoots, type Tree } from './grow.ts';
 import { createHistogramPool, type HistogramPool } from './histograms.ts';
 import { maxLogStep } from './loss.ts';
 import {
@@ -197,14 +196,27 @@ function* evaluateRound(ctx: Ctx, state: State, metric: HoldoutMetric | undefine
   if (score < state.best.score) state.best = { turn, score, objective };
 }
 
-/**
- * Grows a tree for each output: either each tree on one worker, or on all workers together. In the second case the
- * `round` phase has already filled the root histograms of the trees in `roots`.
- */
+/** Computes a round's gradients. If all workers grow trees together, begins the first trees in the same clock. */
+function* beginRound(
+  ctx: Ctx,
+  histograms: HistogramPool | undefined,
+  round: RoundParams,
+): Steps<readonly Tree[]> {
+  const roots = { first: 0, last: histograms?.budget.trees ?? 0 };
+  const phase = { kind: 'turn' as const, ...round, roots };
+  if (histograms === undefined) {
+    yield* runPhase(ctx, phase);
+    return [];
+  }
+  ctx.deferred.push(phase);
+  return yield* searchRoots(ctx, histograms, { trees: roots, round });
+}
+
+/** Grows a tree for each output: either each tree on one worker, or on all workers together, first those of `begun`. */
 function* growAll(
   ctx: Ctx,
   histograms: HistogramPool | undefined,
-  { roots, ...round }: RoundParams & { readonly roots: Range },
+  { begun, round }: { readonly begun: readonly Tree[]; readonly round: RoundParams },
 ): Steps<void> {
   const { outputs } = ctx.options;
   if (ctx.inline) return ctx.inline.grow({ ...round, first: 0, last: outputs });
@@ -213,11 +225,10 @@ function* growAll(
     yield treeRanges.map((trees) => ({ kind: 'trees' as const, ...round, ...trees }));
     return;
   }
-  yield* growTrees(ctx, histograms, { ...round, trees: roots });
-  for (let first = roots.last; first < outputs; first += histograms.budget.trees) {
+  yield* growTrees(ctx, histograms, { trees: begun, round });
+  for (let first = begun.length; first < outputs; first += histograms.budget.trees) {
     const trees = { first, last: Math.min(outputs, first + histograms.budget.trees) };
-    yield* runPhase(ctx, { kind: 'roots', trees });
-    yield* growTrees(ctx, histograms, { ...round, trees });
+    yield* growNewTrees(ctx, histograms, { trees, round });
   }
 }
 
@@ -230,24 +241,16 @@ function* runRound(
   }: { histograms: HistogramPool | undefined; metric: HoldoutMetric | undefined },
   state: State,
 ): Steps<boolean> {
-  const { turns, patience, sample, held, outputs } = ctx.options;
+  const { turns, patience, sample, held } = ctx.options;
   const { turn, offset } = state;
   const scales = yield* computeScales(ctx, state);
   const isLast = turn === turns || !state.grows || (turn > 0 && ctx.ending);
-  const rootCount = isLast || histograms === undefined ? 0 : histograms.budget.trees;
-  const noise = estimateNoise(ctx, state);
-  const work = {
-    turn,
-    offset,
-    scales,
-    noise,
-    roots: { first: 0, last: Math.min(outputs, rootCount) },
-  };
-  yield* runPhase(ctx, { kind: 'turn', ...work });
+  const round = { turn, offset, scales, noise: estimateNoise(ctx, state) };
+  const begun = yield* beginRound(ctx, isLast ? undefined : histograms, round);
   yield* evaluateRound(ctx, state, metric);
   ctx.report({ pass: turn, objective: state.objective });
   if (isLast || (held > 0 && turn - state.best.turn >= patience)) return true;
-  yield* growAll(ctx, histograms, work);
+  yield* growAll(ctx, histograms, { begun, round });
   const { sizes, grew } = addTrees(ctx, state.forest);
   state.forest = sizes;
   state.grows = grew || sample < 1;
@@ -311,8 +314,10 @@ export const boostGrow = defineProgram({
     return { ...state, localGrower, held: undefined as HeldRows | undefined };
   },
   push(ctx, work: Work): Answer {
-    if (work.kind === 'phases') return runWorkerPhases(ctx, work);
-    if (work.kind === 'trees') ctx.state.localGrower!.grow(work);
+    if (work.kind === 'phases') {
+      const search = runWorkerPhases(ctx, work);
+      if (search !== undefined) ctx.afterCollectives(search);
+    } else if (work.kind === 'trees') ctx.state.localGrower!.grow(work);
     else if (work.kind === 'holdout') sendHoldout(ctx, work);
     else registerScores(ctx, work);
     return undefined;

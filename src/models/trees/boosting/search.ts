@@ -3,12 +3,13 @@
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { listColumnShards, locateWorker } from '../shards.ts';
+import { locateWorker } from '../shards.ts';
 import type { HistogramExchange } from './exchange.ts';
+import type { ColumnSlice } from './layout.ts';
 import { getCategorySmoothing, getMinGain } from './loss.ts';
 import type { Candidate, Query, RoundParams, Search } from './phases.ts';
 import { sampleColumns, type Split, type Sums } from './tree.ts';
-import type { GroupContext } from './worker-group.ts';
+import { listHostColumns, type GroupContext } from './worker-group.ts';
 
 type Ctx = GroupContext & { readonly worker: number };
 
@@ -84,19 +85,20 @@ export type SplitSearch = (round: RoundParams, searches: readonly Search[]) => r
 export function createSplitSearch(
   ctx: Ctx,
   exchange: HistogramExchange,
-  range: Range,
+  range: ColumnSlice,
 ): SplitSearch {
   const { arena, kernels, options } = ctx;
   const { f64, i32 } = arena;
-  const { lambda, minLeaf, cells, loss } = options;
+  const { lambda, minLeaf, loss } = options;
   const { first, last } = range;
-  const shard = listColumnShards(ctx)[locateWorker(ctx).host]!;
-  const pool = ctx.buffer('histograms') + (first - shard.first) * cells * 8;
-  const locate = (histogram: number) => pool + histogram * (shard.last - shard.first) * cells * 8;
+  const shard = listHostColumns(ctx)[locateWorker(ctx).host]!;
+  const pool = ctx.buffer('histograms') + range.offset - shard.offset;
+  const locate = (histogram: number) => pool + histogram * shard.bytes;
   const [job, work] = [arena.allocate(256), arena.allocate(4096)];
   const list = arena.allocate((last - first) * 4);
   const allSigns = writeMonotoneSigns(ctx);
   const [kinds, signs] = [options.kinds + 4 * first, allSigns && allSigns + 4 * first];
+  const offsets = options.offsetsAt + 4 * first;
   const listColumns = createColumnLister(ctx, range);
   let listed: readonly number[] = [];
   const find = (turn: number, query: Query): Candidate => {
@@ -105,7 +107,7 @@ export function createSplitSearch(
     if (columns !== listed) i32.set((listed = columns), list / 4);
     f64[job / 8 + 4] = query[2];
     f64[job / 8 + 5] = query[3];
-    const args = [columns.length, list, kinds, signs, cells, locate(query[1])] as const;
+    const args = [columns.length, list, kinds, signs, offsets, locate(query[1])] as const;
     const score = kernels.boost_find(
       ...args,
       getMinGain(loss),

@@ -5,14 +5,15 @@ import { maxBy } from '../../../base/lists.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import type { Holdout } from '../../core/holdout.ts';
-import { listColumnShards } from '../shards.ts';
 import type { BinnedRows } from '../bins.ts';
 import type { Groups } from '../groups.ts';
 import type { WarmStartTrees } from '../table.ts';
+import { sliceColumns, type ColumnSlice, type HistogramLayout } from './layout.ts';
 import { maxLogStep, type Loss } from './loss.ts';
 
 /** Options that the boosting model passes to its program. */
 export type BoostOptions = BinnedRows &
+  HistogramLayout &
   Holdout & {
     /** The first row of each partition, counted over all hosts, followed by the number of rows. */
     readonly bounds: readonly number[];
@@ -40,8 +41,6 @@ export type BoostOptions = BinnedRows &
     /** Groups of columns that may interact; undefined: all may. */
     readonly together: readonly (readonly number[])[] | undefined;
     readonly width: number;
-    /** Histogram cells per column. */
-    readonly cells: number;
     /** Monotone constraints: the prediction may only rise (1) or fall (−1) with the column. */
     readonly signs: readonly (readonly [column: number, sign: number])[];
     /** Address of the rows' initial scores, from a warm start's model and from exposures; 0 if there is neither. */
@@ -62,8 +61,15 @@ export type GroupContext = Pick<
 
 type SizingInput = Pick<GroupContext, 'data' | 'options' | 'isLocal'>;
 
-export const histogramBytes = ({ data, options }: Pick<GroupContext, 'data' | 'options'>): number =>
-  (data as Samples).columns * options.cells * 8;
+export const histogramBytes = ({ options }: Pick<GroupContext, 'options'>): number =>
+  options.offsets.at(-1)!;
+
+/** The columns whose histograms each host keeps. */
+export const listHostColumns = ({
+  options,
+  hosts,
+}: Pick<GroupContext, 'options' | 'hosts'>): readonly ColumnSlice[] =>
+  hosts.map((workers) => sliceColumns(options, workers, hosts.at(-1)!.last));
 
 /** Number of 8-byte counters for a leaf's residuals: one for underflow, 256 buckets, one for overflow. */
 export const residualCells = 258;
@@ -110,21 +116,22 @@ export function growsInKernel(input: SizingInput): boolean {
   );
 }
 
-/** The most workers and columns that a host has. `isSharded`: there are several hosts. */
-type HostSize = Readonly<Record<'workers' | 'columns', number>> & { readonly isSharded: boolean };
+/** The most workers that a host has, and its largest share of a histogram. `isSharded`: there are several hosts. */
+type HostSize = Readonly<Record<'workers' | 'shardBytes', number>> & {
+  readonly isSharded: boolean;
+};
 
 function groupBuffers(
   input: SizingInput,
-  { workers, columns, isSharded }: HostSize,
+  { workers, shardBytes, isSharded }: HostSize,
 ): Readonly<Record<string, number>> {
   if (growsInKernel(input)) {
     const poolSize = kernelHistogramCount(input);
     const growing = align(2 * input.options.leaves * (growingNodeBytes + 4) + 4 * poolSize, 16);
     return { histograms: poolSize * histogramBytes(input), growing };
   }
-  const { leaves, loss, cells } = input.options;
+  const { leaves, loss } = input.options;
   const budget = planHistograms(input);
-  const shardBytes = columns * cells * 8;
   const residualBytes = loss.kind === 'quantile' ? leaves * residualCells * 8 : 0;
   return {
     parts: workers * budget.parts * histogramBytes(input),
@@ -139,7 +146,7 @@ function groupBuffers(
 export const localGrowerBuffers = ({ data, options }: Pick<GroupContext, 'data' | 'options'>) =>
   groupBuffers(
     { data, options, isLocal: true },
-    { workers: 1, columns: (data as Samples).columns, isSharded: false },
+    { workers: 1, shardBytes: histogramBytes({ options }), isSharded: false },
   );
 
 /** Number of workers that get a task in a phase: on one host, only those with a partition. */
@@ -163,8 +170,8 @@ const phaseNs = 400_000;
 /** Slowdown of filling histograms in a group: its workers share caches and wait for the slowest. */
 const contentionFactor = 1.4;
 
-/** Cost in ns of a clock on several hosts, and of a histogram cell that is exchanged on a link of 1 Gbit/s. */
-const [clockNs, sendNs] = [1_500_000, 40];
+/** Cost in ns of a clock with an exchange on several hosts, and of a histogram cell that is exchanged on a link of 1 Gbit/s. */
+const [clockNs, sendNs] = [2_000_000, 40];
 
 type TreeShape = Pick<BoostOptions, 'depth' | 'leaves'>;
 
@@ -187,20 +194,10 @@ export function isFasterOnOneHost(
 ): boolean {
   const outputs = classes.length > 2 ? classes.length : 1;
   const cells = (Math.min(256 * columns, values) * shape.leaves) / 2;
-  const clocksNs = 2 * Math.min(shape.depth, shape.leaves) * clockNs;
+  const clocksNs = Math.min(shape.depth, shape.leaves) * clockNs;
   const savedNs = outputs * estimateFillNs(rows, values, shape) * (1 - 1 / hosts);
   return savedNs < clocksNs + outputs * cells * sendNs;
 }
-
-/** Estimated single-thread time to merge and search `count` histograms. */
-const estimateSearchNs = ({ data, options, workers }: GroupSize, count: number): number =>
-  (findNs + mergeNs * workers) * (data as Samples).columns * options.cells * count;
-
-type GroupSize = Pick<GroupContext, 'data' | 'options' | 'workers' | 'hosts'>;
-
-/** True if the workers search `count` histograms, each its own columns. A short search is left to the scheduler. */
-export const searchesOnWorkers = (group: GroupSize, count: number): boolean =>
-  group.hosts.length > 1 || estimateSearchNs(group, count) * (1 - 1 / group.workers) > phaseNs;
 
 /** Estimated single-thread time of a step: one level of a tree, or with several outputs all trees of a round. */
 export function boostStepNs(input: Pick<GroupContext, 'data' | 'options'>): number {
@@ -210,20 +207,19 @@ export function boostStepNs(input: Pick<GroupContext, 'data' | 'options'>): numb
 
 /** True if each worker grows whole trees alone, which is faster for small tables. The trees are the same. */
 export function growsLocally(setup: Setup<BoostOptions>): boolean {
-  const { data, options, workers, hosts } = setup;
+  const { options, workers, hosts } = setup;
   if (hosts.length > 1) return false;
   if (workers === 1) return true;
   const growers = countGrowers(setup);
   const bufferSizes = Object.values(localGrowerBuffers(setup));
   const bytes = growers * bufferSizes.reduce((a, b) => a + b);
   if (growers > 1 && bytes > 2 * histogramBudgetBytes) return false;
-  const { outputs, depth, leaves, cells } = options;
+  const { outputs, depth, leaves } = options;
   const levels = Math.min(depth, leaves);
   const fill = fillNs(setup);
-  const histograms = (data as Samples).columns * cells * leaves;
-  const localNs = Math.ceil(outputs / workers) * (fill + findNs * histograms);
-  const serialNs = estimateSearchNs(setup, leaves);
-  const searchNs = Math.min(serialNs, serialNs / workers + (phaseNs * levels) / outputs);
+  const cells = (histogramBytes(setup) / 8) * leaves;
+  const localNs = Math.ceil(outputs / workers) * (fill + findNs * cells);
+  const searchNs = (findNs / workers + mergeNs) * cells;
   const groupNs = (contentionFactor * fill) / workers + searchNs;
   return localNs <= outputs * groupNs + phaseNs * (levels + 2);
 }
@@ -252,7 +248,7 @@ export function growerBuffers(setup: Setup<BoostOptions>) {
     ? localGrowerBuffers(setup)
     : groupBuffers(setup, {
         workers: maxBy(hosts, ({ first, last }) => last - first, 0),
-        columns: maxBy(listColumnShards(setup), ({ first, last }) => last - first, 0),
+        shardBytes: maxBy(listHostColumns(setup), (shard) => shard.bytes, 0),
         isSharded: hosts.length > 1,
       });
   const times = isLocal ? countGrowers(setup) : 1;

@@ -5,10 +5,12 @@ import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Context, PushContext } from '../../../engine/program/program.ts';
 import { partitionGroups, rankBytes } from '../groups.ts';
-import { locateWorker, workerColumns } from '../shards.ts';
+import { locateWorker } from '../shards.ts';
 import { encodeLocalHoldout } from '../../core/holdout.ts';
+import { sliceColumns } from './layout.ts';
 import { lossCode } from './loss.ts';
 import { align } from '../../../engine/memory/address.ts';
+import { allocateCleared } from '../../../engine/memory/arena.ts';
 import { call } from '../../core/parallel/call.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { createHistogramExchange, type HistogramExchange } from './exchange.ts';
@@ -17,6 +19,7 @@ import { createSplitSearch, type SplitSearch } from './search.ts';
 import {
   type BoostOptions,
   countActiveWorkers,
+  histogramBytes,
   residualCells,
   type GroupContext,
 } from './worker-group.ts';
@@ -34,10 +37,11 @@ type Ctx = WorkerContext;
 export const sumCells = ({ classes }: Samples): number => align(Math.max(classes.length, 4), 8);
 
 /** Bytes of work memory for boost_gradients and boost_fill. */
-const workBytes = 10_240;
+const workBytes = 36 * 1024;
 
 export function startWorker({ arena, data, options, seed }: Context<BoostOptions>) {
   const rows = countLocalRows(data as Samples);
+  const paddedBytes = (data as Samples).columns * options.paddedCells * 8;
   const ranks = options.groups === undefined ? 0 : rankBytes(options.groups);
   return {
     /** Number of rows on this host. */
@@ -51,6 +55,8 @@ export function startWorker({ arena, data, options, seed }: Context<BoostOptions
     set: arena.allocate(32),
     /** For sparse rows: address of a buffer for one column's bins, indexed by row. */
     codes: options.sparse === undefined ? 0 : arena.allocate(rows + 16),
+    /** For dense rows: address of the padded histogram in which they are added up. It is zero between two fills. */
+    padded: options.sparse === undefined ? allocateCleared(arena, paddedBytes) : 0,
     /** Created on first use: a worker that grows trees in one kernel needs neither. */
     lazy: {} as { exchange?: HistogramExchange; search?: SplitSearch },
   };
@@ -83,20 +89,23 @@ function fillHistogram(
 ): void {
   const { kernels, options } = ctx;
   const [d, n] = [(ctx.data as Samples).columns, ctx.state.rows];
-  const { kinds, sparse, cells: size } = options;
+  const { offsetsAt, sparse, paddedCells: size } = options;
+  const { padded } = ctx.state;
   const cells = getExchange(ctx).locate(part);
   // Work memory of the kernel; for sparse rows it also holds the sum over all rows.
   const total = ctx.state.spare;
-  kernels.boost_clear(d, kinds, size, cells);
+  if (sparse) ctx.arena.wipe(cells, histogramBytes(ctx));
   ctx.arena.f64[total / 8] = 0;
   const gradients = ctx.buffer('gradients') + k * n * 8;
   for (let at = first; at < last; at += chunkRows) {
     ctx.poll();
     const args = [Math.min(chunkRows, last - at), orderAddress(ctx, k, at), gradients] as const;
-    if (sparse) kernels.sparse_fill(...args, sparse.starts, sparse.entries, size, cells, total);
-    else kernels.boost_fill(...args, d, n, options.width, options.bins, size, cells, total);
+    if (sparse)
+      kernels.sparse_fill(...args, sparse.starts, sparse.entries, offsetsAt, cells, total);
+    else kernels.boost_fill(...args, d, n, options.width, options.bins, size, padded, total);
   }
-  if (sparse) kernels.sparse_rest(d, kinds, sparse.usual, size, cells, total);
+  if (sparse) kernels.sparse_rest(d, offsetsAt, sparse.usual, cells, total);
+  else kernels.boost_pack(d, offsetsAt, size, padded, cells);
   getExchange(ctx).commit(part, count);
 }
 
@@ -301,12 +310,16 @@ function countResiduals(
 }
 
 function searchColumns(ctx: Ctx, { round, searches }: Phase & { readonly kind: 'search' }): Answer {
-  const columns = workerColumns(ctx, countActiveWorkers(ctx));
-  ctx.state.lazy.search ??= createSplitSearch(ctx, getExchange(ctx), columns);
+  const worker = { first: ctx.worker, last: ctx.worker + 1 };
+  ctx.state.lazy.search ??= createSplitSearch(
+    ctx,
+    getExchange(ctx),
+    sliceColumns(ctx.options, worker, countActiveWorkers(ctx)),
+  );
   return ctx.state.lazy.search(round, searches);
 }
 
-function runPhase(ctx: Ctx, phase: Phase, partitions: Range): Answer | void {
+function runPhase(ctx: Ctx, phase: Exclude<Phase, { kind: 'search' }>, partitions: Range): void {
   switch (phase.kind) {
     case 'prior':
       return sumPriors(ctx, partitions);
@@ -319,8 +332,6 @@ function runPhase(ctx: Ctx, phase: Phase, partitions: Range): Answer | void {
       return fillRoots(ctx, rowRange(ctx, partitions), phase.trees);
     case 'grow':
       return applySplits(ctx, phase.splits);
-    case 'search':
-      return searchColumns(ctx, phase);
     case 'residuals':
       return countResiduals(ctx, phase);
     case 'settle':
@@ -328,6 +339,14 @@ function runPhase(ctx: Ctx, phase: Phase, partitions: Range): Answer | void {
   }
 }
 
-/** Carries out phases for some partitions, and returns the answer to the last one. */
-export const runWorkerPhases = (ctx: Ctx, work: Omit<PhasesWork, 'kind'>): Answer =>
-  work.phases.map((phase) => runPhase(ctx, phase, work)).at(-1) ?? undefined;
+/** Carries out phases for some partitions. A final `search` is returned: it must wait for the sums of all workers. */
+export function runWorkerPhases(
+  ctx: Ctx,
+  work: Omit<PhasesWork, 'kind'>,
+): (() => Answer) | undefined {
+  for (const phase of work.phases) {
+    if (phase.kind === 'search') return () => searchColumns(ctx, phase);
+    runPhase(ctx, phase, work);
+  }
+  return undefined;
+}

@@ -7,8 +7,8 @@ import { call } from '../../../models/core/parallel/call.ts';
 const [d, bins] = [16, 64];
 /** Levels of a tree, classes, and columns that are tried at a node. */
 const [depth, classes, tries] = [8, 2, 4];
-/** Bytes of a histogram's column: 256 cells. */
-const columnBytes = 8 * 256;
+/** Bytes of a column in a padded histogram, and in a packed one. */
+const [columnBytes, packedBytes] = [8 * 256, 8 * (bins + 1)];
 /** The bit pattern of the f32 value 1.0. */
 const oneBits = 0x3f800000;
 
@@ -66,7 +66,7 @@ function histogram(lab: KernelLab, rows: number, width: number) {
     bins: lab.bytes(rows * width, () => lab.randomBelow(bins)),
     size: 256,
     cells: lab.allocate(columnBytes * width),
-    work: lab.allocate(10_240),
+    work: lab.allocate(36 * 1024),
   };
 }
 
@@ -86,11 +86,11 @@ export const trees: TimingCases = {
   },
   boost_find: {
     per: 'column',
-    bytes: columnBytes,
+    bytes: packedBytes,
     most: 4 * 2 ** 20,
     hasSmallCopies: true,
     args(lab, count) {
-      const { size, cells, ...rows } = histogram(lab, 512, count);
+      const { size, cells: padded, ...rows } = histogram(lab, 512, count);
       call(lab, 'boost_fill', {
         count: rows.count,
         rows: rows.rows,
@@ -100,9 +100,12 @@ export const trees: TimingCases = {
         width: count,
         bins: rows.bins,
         size,
-        cells,
+        cells: padded,
         work: rows.work,
       });
+      const offsets = lab.integers(count + 1, (j) => j * packedBytes);
+      const cells = lab.allocate(count * packedBytes + 32);
+      lab.kernels.boost_pack(count, offsets, size, padded, cells);
       // 1/gScale, 1/hScale, λ, the minimum H of a child, and the bounds on leaf values.
       const fields = [1 / 1024, 1 / 1024, 1, 1, -Infinity, Infinity];
       return {
@@ -110,7 +113,7 @@ export const trees: TimingCases = {
         columns: lab.integers(count, (i) => i),
         kinds: lab.integers(count, () => bins),
         signs: 0,
-        size,
+        offsets,
         cells,
         least: 0,
         smoothing: 10,

@@ -1,0 +1,54 @@
+// Where the columns lie in a histogram (assembly/trees/histograms.ts), and which host and worker searches them.
+import type { Range } from '../../../base/ranges.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+
+export type HistogramLayout = {
+  /** The byte offset of each column, followed by the size of a histogram. `offsetsAt`: their address, as u32. */
+  readonly offsets: readonly number[];
+  readonly offsetsAt: number;
+  /** Cells per column of a padded histogram. */
+  readonly paddedCells: number;
+};
+
+/** Gives each column a cell per bin and one for missing values. `kinds`: the address of the columns' bin counts. */
+export function createHistogramLayout(
+  arena: Arena,
+  kinds: number,
+  columns: number,
+): HistogramLayout {
+  const offsets = [0];
+  let maxCells = 2;
+  for (let j = 0; j < columns; j++) {
+    const cells = Math.abs(arena.i32[kinds / 4 + j]!) + 1;
+    offsets.push(offsets[j]! + 8 * cells);
+    maxCells = Math.max(maxCells, cells);
+  }
+  const offsetsAt = arena.allocate(4 * offsets.length);
+  arena.u32.set(offsets, offsetsAt / 4);
+  return { offsets, offsetsAt, paddedCells: 2 ** Math.ceil(Math.log2(maxCells)) };
+}
+
+/** Some columns, with the offset and the size of their part of a histogram. */
+export type ColumnSlice = Range & Readonly<Record<'offset' | 'bytes', number>>;
+
+/** The first column that begins at `offset` or later. */
+function findColumnFrom(offsets: readonly number[], offset: number): number {
+  let [low, high] = [0, offsets.length - 1];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (offsets[middle]! < offset) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The columns of some of `count` workers. Every worker gets about the same number of cells. */
+export function sliceColumns(
+  { offsets }: HistogramLayout,
+  workers: Range,
+  count: number,
+): ColumnSlice {
+  const findStart = (worker: number) => findColumnFrom(offsets, (offsets.at(-1)! * worker) / count);
+  const [first, last] = [findStart(workers.first), findStart(workers.last)];
+  return { first, last, offset: offsets[first]!, bytes: offsets[last]! - offsets[first]! };
+}
