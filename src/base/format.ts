@@ -22,7 +22,7 @@ export function formatSeconds(seconds: number): string {
 }
 
 export function formatPercent(fraction: number): string {
-  return `${(100 * fraction).toFixed(2)} %`;
+  return `${(100 * fraction).toFixed(2)}%`;
 }
 
 /** True if a metric of this name is a fraction, which reads better as a percentage. */
@@ -38,19 +38,6 @@ export function formatMetric(name: string, value: number): string {
   return isFractionMetric(name) && value >= 0 && value <= 1
     ? formatPercent(value)
     : formatNumber(value);
-}
-
-/** `pass 3 of 10, objective 0.3251`: a pass and its total become one phrase. */
-export function formatValues(values: Readonly<Record<string, number>>): string {
-  const { passes } = values;
-  const parts = Object.entries(values).flatMap(([name, value]) => {
-    if (name === 'passes' && 'pass' in values) return [];
-    const text = formatMetric(name, value);
-    return [
-      name === 'pass' && passes !== undefined ? `pass ${text} of ${passes}` : `${name} ${text}`,
-    ];
-  });
-  return parts.join(', ');
 }
 
 /** Number of visible letters. */

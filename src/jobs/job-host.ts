@@ -22,7 +22,7 @@ export function createSession(host: JobHost, hooks: JobHooks, world: World): Ses
       hooks.onEvent({ kind: 'log', thread, line: event.line, ...scheduler });
     },
     warn: (text) => hooks.onEvent({ kind: 'warning', text }),
-    say: (text) => hooks.onEvent({ kind: 'facts', text }),
+    say: (text, how) => hooks.onEvent({ kind: 'facts', text, ...how }),
   };
 }
 

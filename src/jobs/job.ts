@@ -240,8 +240,8 @@ export type Job =
 export type JobEvent =
   /** Loading progress, in bytes over all files. */
   | { readonly kind: 'load'; readonly bytesDone: number; readonly bytesTotal: number }
-  /** A description of the data: rows, columns, classes. */
-  | { readonly kind: 'facts'; readonly text: string }
+  /** A note, such as the shape of the data. A `transient` one is progress, and the next replaces it. */
+  | { readonly kind: 'facts'; readonly text: string; readonly transient?: true }
   | { readonly kind: 'warning'; readonly text: string }
   /** A host was lost, and all hosts restart from the last checkpoint. */
   | {

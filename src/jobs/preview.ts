@@ -1,7 +1,6 @@
 // A preview of predictions for the terminal: the few rows most likely to be in the class of interest.
 import { lastItem } from '../base/assert.ts';
 import { formatShare } from '../models/metrics/format.ts';
-import { probabilityHeader } from '../models/metrics/positive-class.ts';
 import { isTotalName } from '../data/probe/footer.ts';
 import type { Schema } from '../engine/dataset/schema.ts';
 import type { TrainedModel } from '../models/core/model.ts';
@@ -35,7 +34,7 @@ function previewClasses(predictions: ClassPredictions, label: string): PreviewSo
     probabilities[row * classes.length + (by === undefined ? best[row]! : wanted)]!;
   return {
     rows: best.length,
-    columns: [label, probabilityHeader(by)],
+    columns: [label, by === undefined ? 'probability' : `probability of ${by}`],
     cells: (row) => [predicted(row), formatShare(probability(row))],
     ...(by !== undefined && { by, chance: probability }),
   };

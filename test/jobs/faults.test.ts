@@ -230,7 +230,7 @@ for (let seed = first; seed < first + faults; seed++) {
   const needsOwn = kind === 'cut' || kind === 'full';
   if (needsOwn && reason !== undefined) continue;
   const seconds = kind === 'kill' ? '' : ` for ${Math.round(lastsMs / 1000)} s`;
-  const what = `${kind}${needsOwn ? '' : ` of a ${victim}`}${seconds} at ${Math.round(100 * share)} %`;
+  const what = `${kind}${needsOwn ? '' : ` of a ${victim}`}${seconds} at ${Math.round(100 * share)}%`;
   const casts = [begins, goesOn].map(({ hosts, threads }) => `${hosts} × ${threads}`);
   const [model, , ...rest] = line.split(' ');
   const meet = () =>

@@ -208,7 +208,7 @@ test('holdout and test files: the baseline for dates is a date', async () => {
     const { unseen } = await train(`lasso parcels.csv --label delivered --test ${tried}`);
     assert.match(
       formatHeadline(unseen!.report!).join('; '),
-      /days.* always saying 2021-0[123]-\d\d: by/,
+      /days.*always predict 2021-0[123]-\d\d/,
     );
   }
 });

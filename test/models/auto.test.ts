@@ -233,7 +233,7 @@ test('auto: the best probabilities win where few rows are of one class; --by nam
   const onEvent = (event: JobEvent) => void (event.kind === 'facts' && said.push(event.text));
   const job = parseTrainJob(`auto ${data} --folds 2 --by balanced-accuracy`);
   await trainOnSite(job, { threads: [1] }, () => ({ onEvent }));
-  assert.match(said.join('\n'), /^balanced accuracy \S+ %? ?\(1 fold, /m);
+  assert.match(said.join('\n'), /^balanced accuracy \S+%? ?\(1 fold, /m);
   const wrong = await trainOnSite(
     parseTrainJob(`auto ${data} --by rmse`),
     { threads: [1] },

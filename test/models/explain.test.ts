@@ -219,8 +219,8 @@ test('explain: clusters have their rows and their centres, in the units of the f
     ['age', 'visits', 'member'],
   );
   near(Number(young.centre[0]!.value), 22, 2, 'age');
-  assert.is(young.centre[2]!.value, 'yes please 100 %');
-  assert.is(young.centre[2]!.overall, 'never 67 %');
+  assert.is(young.centre[2]!.value, 'yes please 100%');
+  assert.is(young.centre[2]!.overall, 'never 67%');
   const few = await model.explain(rows.slice(0, 3));
   assert.equal(
     few.clusters!.map((one) => one.rows),

@@ -1,7 +1,7 @@
 // Prints an explanation in a terminal of 60 columns or more.
 //
-//   column           change   odds              coefficient          column  importance  by its value
-//   last_login_days  10 more  × 1.8 (1.6 … 2)  0.059 ± 0.01          size      41 ± 3 %  ▁▁▁▄██  0.6 … 99.8
+//   feature          change   odds ratio       coefficient          feature  importance  partial dependence
+//   last_login_days  10 more  × 1.8 (1.6 … 2)  0.059 ± 0.01          size        41% ± 3  ▁▁▁▄██  0.6 … 99.8
 import { printable } from '../../base/printable.ts';
 import type {
   ColumnExplanation,
@@ -50,7 +50,8 @@ function formatEffects(explanation: Explanation, { width, all }: Layout): string
   const what =
     unit === 'log odds' ? `the odds of ${printable(subject)}` : describeSubject(explanation);
   const shown = all ? columns : columns.filter(({ minor }) => minor !== true);
-  if (shown.length === 0) return `${wrapText(`No column changes ${what} much.`, width)}\n`;
+  if (shown.length === 0)
+    return `${wrapText(`No feature has a notable effect on ${what}.`, width)}\n`;
   /** Optional cells: the coefficient in a wide terminal or with `all`, and the importance if rows have labels. */
   const lastCells = (coefficient: string, importance: string) => [
     ...(all || width >= 80 ? [coefficient] : []),
@@ -82,11 +83,11 @@ function formatEffects(explanation: Explanation, { width, all }: Layout): string
     return all ? [line, ...categoryLines] : [line];
   });
   const hasMargins = shown.some(({ effect }) => effect?.margin !== undefined);
-  const factor = `${unit === 'log odds' ? 'odds' : 'mean'}${hasMargins ? ' (95 %)' : ''}`;
-  const effectHeader = isMultiplicative(unit) ? factor : 'adds';
-  const head = ['column', 'change', effectHeader, ...lastCells('coefficient', 'importance')];
+  const factor = `${unit === 'log odds' ? 'odds ratio' : 'mean ratio'}${hasMargins ? ' (95% CI)' : ''}`;
+  const effectHeader = isMultiplicative(unit) ? factor : 'effect';
+  const head = ['feature', 'change', effectHeader, ...lastCells('coefficient', 'importance')];
   const table = formatFittedTable([head, ...rows], { width, leftAligned: new Set([0, 1]) });
-  return `${wrapText(`What changes ${what}`, width)}\n\n${table}`;
+  return `${wrapText(`Feature effects on ${what}`, width)}\n\n${table}`;
 }
 
 function formatCurves(explanation: Explanation, { width }: Layout): string {
@@ -101,23 +102,24 @@ function formatCurves(explanation: Explanation, { width }: Layout): string {
     formatScore(unit, x, (extent[1] - extent[0]) / 10 || Infinity),
   );
   const range = `from ${min} (▁) to ${max} (█)`;
-  const intro = `How ${describeSubject(explanation)} changes with each column alone: ${range}.`;
-  const head = ['column', 'importance', 'by its value'];
+  const intro = `Feature importance, and partial dependence of ${describeSubject(explanation)} ${range}`;
+  const head = ['feature', 'importance', 'partial dependence'];
   const leftAligned = new Set([0, head.length - 1]);
   return `${wrapText(intro, width)}\n\n${formatFittedTable([head, ...rows], { width, leftAligned })}`;
 }
 
 function formatRow(
   { number, prediction, mean, score, parts }: RowExplanation,
-  { unit, subject = '', resolution }: Explanation,
+  explanation: Explanation,
   { width }: Layout,
 ): string {
+  const { unit, resolution } = explanation;
   const scoreLabel = formatScore(unit, score, resolution);
   const outcome =
     unit === 'number'
       ? scoreLabel
-      : `${printable(prediction)}. For ${printable(subject)} it has ${scoreLabel}`;
-  const head = `Row ${number}: ${outcome}, where a mean row has ${formatScore(unit, mean, resolution)}.`;
+      : `${printable(prediction)}; ${describeSubject(explanation)} is ${scoreLabel}`;
+  const head = `Row ${number}: predicted ${outcome} (base value ${formatScore(unit, mean, resolution)}).${parts.length === 0 ? '' : ' SHAP values:'}`;
   const rows = parts
     .slice(0, 20)
     .map(({ name, cell, adds }) => [
@@ -139,9 +141,9 @@ function formatNotes(explanation: Explanation, { width, all }: Layout): string {
   const names = minor.map(({ name }) => printable(name));
   const quality = formatQuality(explanation);
   const notes = [
-    !all && names.length > 0 && `Hardly matter: ${names.join(', ')}.`,
+    !all && names.length > 0 && `Negligible effect: ${names.join(', ')}.`,
     intercept !== undefined &&
-      `Intercept ${formatSignificant(intercept, resolution)}; rows have ${formatScore(unit, mean, resolution)} on average.`,
+      `Intercept ${formatSignificant(intercept, resolution)}; mean prediction ${formatScore(unit, mean, resolution)}.`,
     quality !== undefined && `${quality} ${importanceNote}`,
   ].filter((note) => note !== false);
   return notes.length === 0 ? '' : `\n${wrapText(notes.join('\n'), width)}\n`;
@@ -154,7 +156,7 @@ function formatMain(explanation: Explanation, layout: Layout): string {
   const { columns, clusters, factors, score: heading } = explanation;
   if (clusters !== undefined) return formatClusters(clusters, layout);
   if (factors !== undefined) return formatFactors(factors, { ...layout, heading });
-  if (columns.length === 0) return 'No column decides: the model says the same of all rows.\n';
+  if (columns.length === 0) return 'No feature has any effect: the model predicts a constant.\n';
   const hasEffects = columns.some(({ effect }) => effect !== undefined);
   const table = (hasEffects ? formatEffects : formatCurves)(explanation, layout);
   return table + formatNotes(explanation, layout);

@@ -5,8 +5,9 @@
 import type { Fault } from '../../base/errors.ts';
 import type { Job, JobDone, JobEvent } from '../../jobs/job.ts';
 import type { OutputFlags } from './arguments/request.ts';
-import { formatBytes, formatSeconds, formatValues } from '../../base/format.ts';
+import { formatBytes, formatSeconds } from '../../base/format.ts';
 import type { BlockView } from '../../tools/dashboard/terminal-block.ts';
+import { formatProgress } from '../../models/metrics/progress.ts';
 import { printable, printableLines } from '../../base/printable.ts';
 import { wrapHanging, widthMax } from './results/text-layout.ts';
 import { createResultEvents, formatResult } from './result.ts';
@@ -106,6 +107,10 @@ export class Renderer {
   #drawnAtMs = -Infinity;
   /** If set, this block is shown instead of the progress line. */
   #block: Block | undefined;
+  /** The latest transient note, which is shown below the block. */
+  #transient: string | undefined;
+  /** The model being trained, which decides what a step is called. */
+  #model: string | undefined;
   readonly #statusLines = new StatusLines();
 
   constructor(screen: Screen, view: OutputFlags) {
@@ -116,7 +121,7 @@ export class Renderer {
 
   /** `from`: name of the reporting host, which precedes every line. */
   show(event: JobEvent, from = ''): void {
-    const { json, quiet } = this.#view;
+    const { json, quiet, verbose, details } = this.#view;
     switch (event.kind) {
       case 'load': {
         const { bytesDone, bytesTotal } = event;
@@ -126,7 +131,7 @@ export class Renderer {
       case 'progress': {
         const { clock, values } = event;
         if (json) this.#json({ event: 'clock', clock, ...values });
-        const text = `clock ${clock}, ${formatValues(values)}`;
+        const text = formatProgress(event, { model: this.#model, verbose });
         return this.#progress((elapsed) => `${text}, ${elapsed}`);
       }
       case 'schedule': {
@@ -134,6 +139,7 @@ export class Renderer {
         return json ? this.#json({ event: kind, ...phase }) : undefined;
       }
       case 'facts':
+        if (event.transient && !verbose && !details) return this.#showTransient(event.text);
         this.#endStage();
         return quiet ? undefined : this.#writeAbove(`${printableLines(event.text)}\n`);
       case 'restart':
@@ -164,6 +170,11 @@ export class Renderer {
   /** True if progress is rewritten in place. */
   get isLive(): boolean {
     return this.#screen.terminal && !this.#view.quiet;
+  }
+
+  /** Counts progress in the unit of this model: rounds, trees, epochs or iterations. */
+  setModel(model: string): void {
+    this.#model = model;
   }
 
   /** Shows `block` at the bottom of the terminal from now on, until there is a result. */
@@ -251,6 +262,11 @@ export class Renderer {
     this.#requestRedraw();
   }
 
+  #showTransient(text: string): void {
+    this.#transient = printable(text);
+    this.#progress(() => printable(text));
+  }
+
   /** Redraws the progress, throttled. */
   #requestRedraw(): void {
     this.#dirty = true;
@@ -272,7 +288,10 @@ export class Renderer {
     const seconds = (this.#screen.nowMs() - this.#startMs) / 1000;
     const width = Math.max(1, this.#screen.columns() - 1);
     const { color, terminal } = this.#screen;
-    if (this.#block !== undefined) return this.#block.lines({ width, color, seconds });
+    if (this.#block !== undefined) {
+      const note = this.#transient === undefined ? [] : [this.#transient.slice(0, width)];
+      return [...this.#block.lines({ width, color, seconds }), ...note];
+    }
     const line = this.#line?.(formatSeconds(seconds));
     if (line === undefined) return [];
     return [terminal ? line.slice(0, width) : line];
@@ -282,6 +301,7 @@ export class Renderer {
   #endStage(): void {
     if (!this.#screen.terminal && this.#dirty) this.#draw();
     this.#line = undefined;
+    this.#transient = undefined;
     this.#dirty = false;
   }
 

@@ -34,10 +34,10 @@ function policyName({ consistency, staleness }: SimulatedPolicy): string {
 }
 
 function formatReplay({ model, hosts, objective, modelHash, runs }: ReplayDone): string {
-  const order = `${runs.replayed} in recorded order, ${runs.plain} that always end the same`;
+  const order = `${runs.replayed} in recorded order, ${runs.plain} deterministic`;
   const rows = [
     ['objective', formatNumber(objective)],
-    ['model hash', `${modelHash.slice(0, 12)}, equal to the recorded one`],
+    ['model hash', `${modelHash.slice(0, 12)}, matches the recording`],
     ['runs', order],
   ] as const;
   return `${model} replayed, ${hosts} ${hosts === 1 ? 'host' : 'hosts'}\n${formatPairs(rows)}`;
@@ -64,7 +64,7 @@ function formatSimulation(done: SimulateDone): string {
       formatBytes(row.bytesSentPerHost),
     ];
   });
-  const head = ['policy', 'to objective', '/ bsp', 'in all', 'objective', 'clocks', 'staleness'];
+  const head = ['policy', 'to objective', '/ bsp', 'total', 'objective', 'clocks', 'staleness'];
   const hasReport = policies.some(({ objectives }) => objectives.length > 0);
   const what = hasReport ? 'an objective' : 'a mean loss';
   const goal = target === null ? 'no losses reported' : `to ${what} of ${formatNumber(target)}`;
@@ -72,7 +72,7 @@ function formatSimulation(done: SimulateDone): string {
   return [
     `${done.model} on ${hosts} simulated hosts × ${threadsText}, seed ${seed}, ${goal}\n`,
     formatTable([[...head, 'waited', 'sent per host'], ...rows]),
-    `  times are virtual: a push takes ${formatNumber(pushMs)} ms, one really took ${real} here\n`,
+    `  times are virtual: a push takes ${formatNumber(pushMs)} ms, measured here: ${real}\n`,
     `  trace ${traceHash}\n`,
     predicted === undefined ? '' : `\n${predicted}`,
   ].join('');
@@ -81,7 +81,8 @@ function formatSimulation(done: SimulateDone): string {
 /** Metrics of models that are neither classifiers nor regressors. */
 function formatEvaluation({ model, rows, metrics }: Extract<JobDone, { command: 'evaluate' }>) {
   const shown = formatPairs(metricRows(withoutRanking(metrics)));
-  return `${model} on ${rows} rows\n${shown}${formatRanking(metrics)}`;
+  const ranking = formatRanking(metrics);
+  return `${model} on ${rows} rows\n${shown}${ranking && `\n${ranking}`}`;
 }
 
 /** The text for people on standard output. */

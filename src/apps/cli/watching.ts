@@ -100,6 +100,7 @@ export async function attachWatchers(
   run: WatchedRun,
 ): Promise<{ readonly job: TrainJob; readonly watcher?: Watcher }> {
   const { job } = run;
+  run.renderer.setModel(job.model);
   const { profile, ...lines } = request ?? {};
   const watched = run.showsProgressBlock || run.isListed || Object.keys(lines).length > 0;
   if (!watched && profile === undefined) return { job };

@@ -80,7 +80,7 @@ function requireUnambiguousZeros({ path }: FileHead, cells: readonly string[]): 
     return;
   const share = Math.round((100 * zeros) / cells.length);
   const what = `${path}: a table with a row for each user and a column for each item has no blank cell`;
-  const rule = `${what}, and ${share || 'under 1'} % of its cells are 0`;
+  const rule = `${what}, and ${share || 'under 1'}% of its cells are 0`;
   const next =
     '--missing-values 0 says that a 0 is not rated, --missing-values none that it is a rating; ' +
     'where each row is one rating, --user, --item and --rating name its columns';

@@ -214,7 +214,7 @@ function createStalenessBound(
       const change = adaptive?.step(clock, times);
       if (change === undefined) return;
       const { from, to, waited } = change;
-      const reason = `waited ${Math.round(waited * 100)} % of its time`;
+      const reason = `waited ${Math.round(waited * 100)}% of its time`;
       const line = `staleness ${from} → ${to} at clock ${clock}, ${reason}`;
       events.offer({ kind: 'log', line });
     },

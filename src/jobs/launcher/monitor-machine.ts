@@ -37,7 +37,8 @@ import { suggestRemedy, describeExit, detectLimit, type SilentEnd } from './exit
 import type { Report } from './reports.ts';
 import type { TerminalInput } from './terminal.ts';
 import type { FromHost } from './channel.ts';
-import { formatBytes, formatValues } from '../../base/format.ts';
+import { formatBytes } from '../../base/format.ts';
+import { formatProgress } from '../../models/metrics/progress.ts';
 
 /** End of a host process. */
 export type RankEnd = SilentEnd & {
@@ -75,6 +76,8 @@ export type MonitorConfig = {
   readonly deadlineMs: number | undefined;
   readonly silentTicksMax: number;
   /** The job's present activity: training, predicting, evaluating. */
+  /** The model being trained, which decides what a step is called. */
+  readonly model?: string | undefined;
   readonly activity: string;
   /** The job writes checkpoints. */
   readonly hasCheckpoints: boolean;
@@ -278,16 +281,15 @@ export class MonitorMachine {
     const { activity, follows = false } = this.#config;
     if (this.#phase === 'starting') return 'while starting';
     if (this.#progress) {
-      const { clock, values } = this.#progress;
-      const numbers = formatValues(values);
-      return `while ${activity}, at clock ${clock}${numbers === '' ? '' : ` (${numbers})`}`;
+      const step = formatProgress(this.#progress, { model: this.#config.model });
+      return `while ${activity}${step === '' ? '' : `, at ${step}`}`;
     }
     if (this.#loading && this.#loading.bytesDone < this.#loading.bytesTotal) {
       const { bytesDone, bytesTotal } = this.#loading;
       return `while loading, ${formatBytes(bytesDone)} of ${formatBytes(bytesTotal)} read`;
     }
     if (!this.#loading) return 'while loading';
-    return `while ${activity}${follows ? '' : ', before the first clock since its start'}`;
+    return `while ${activity}${follows ? '' : ', before its first progress report'}`;
   }
 
   #modelStatus(): string {

@@ -79,6 +79,7 @@ function createMachine({ job, deadlineMs, membership }: MonitorOptions): Monitor
     deadlineMs,
     silentTicksMax: limits.hostSilenceMs / limits.aliveMs,
     activity: activities[job.command],
+    model: job.command === 'train' ? job.model : undefined,
     isCustomProgram: job.command === 'train' && isProgramPath(job.model),
     hasCheckpoints: job.command === 'train' && job.checkpoint !== undefined,
     follows: (membership?.rankInfo.rank ?? 0) > 0,

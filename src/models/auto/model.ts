@@ -290,7 +290,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
     // If the job is asked to end, no time is left for trials.
     secondsLeft: () =>
       session.host.endedBy === undefined ? budgetSeconds - (performance.now() - started) / 1000 : 0,
-    log: (text) => session.say?.(text),
+    log: (text) => session.say?.(text, { transient: true }),
   };
   const entries = listCandidates(data, kind === 'auto' ? {} : { task }).map((candidate): Entry => {
     const name = formatCandidate(candidate);

@@ -2,7 +2,7 @@
 import type { Cluster } from '../core/listings.ts';
 import { listFields, formatValue, type ColumnMetadata, type Field } from '../explain/fields.ts';
 
-const formatPercent = (fraction: number) => `${Math.round(100 * fraction)} %`;
+const formatPercent = (fraction: number) => `${Math.round(100 * fraction)}%`;
 const maxWordsShown = 3;
 
 function formatField({ feature, columns }: Field, centre: ArrayLike<number>): string {

@@ -121,7 +121,7 @@ export type Session = {
   onEvent(event: Event, thread: number): void;
   warn(text: string): void;
   /** Prints a note during the training. */
-  say?(text: string): void;
+  say?(text: string, how?: { readonly transient: true }): void;
   /** First characters of training documents, by document number; documents without texts are left out. */
   excerpts?(documents: readonly number[]): Promise<ReadonlyMap<number, string>>;
   /** Reads a file whose rows have the columns of the training data. Every host reads it. */

@@ -59,30 +59,30 @@ export function formatImportance({ gain, share, margin = 0 }: ColumnExplanation)
   if (share === undefined) return formatShare(gain);
   const digits = margin < 0.01 ? 1 : 0;
   const [value, error] = [share, margin].map((part) => (100 * part).toFixed(digits));
-  return `${value} ± ${error} %`;
+  return `${value}% ± ${error}`;
 }
 
 export const importanceNote =
-  'Importance is how much worse predictions are when the column is shuffled, as a share of all columns.';
+  'Permutation importance: the increase in loss when a feature is shuffled, as a share of the total.';
 
 export function formatHeading({ subject, clusters, factors }: Explanation): string {
-  if (factors !== undefined) return 'What rows are made of';
-  if (clusters !== undefined) return 'What is in each cluster';
-  return subject === undefined ? 'What the model looks at' : `What decides ${subject}`;
+  if (factors !== undefined) return 'Components';
+  if (clusters !== undefined) return 'Cluster centers';
+  return subject === undefined ? 'Feature importance' : `Feature importance for ${subject}`;
 }
 
-/** The explained value: `the chance of churned = yes`, or the number. */
+/** The explained value: `the probability of churned = yes`, or the number. */
 export function describeSubject({ unit, subject = '' }: Explanation): string {
   const name = printable(subject);
   if (unit === 'distance') return `the score of ${name}`;
-  return unit === 'share' || unit === 'log odds' ? `the chance of ${name}` : name;
+  return unit === 'share' || unit === 'log odds' ? `the probability of ${name}` : name;
 }
 
 /** Quality of the model on the rows with which it is explained; undefined without labels. */
 export function formatQuality({ metric, quality = 0, tried = 0 }: Explanation): string | undefined {
   if (metric === undefined) return undefined;
   const rows = `${formatCount(tried)} rows`;
-  if (metric === 'accuracy') return `Right for ${formatShare(quality)} of ${rows}.`;
-  const name = metric === 'rmse' ? 'Root mean squared error' : 'NDCG';
+  if (metric === 'accuracy') return `Accuracy ${formatShare(quality)} on ${rows}.`;
+  const name = metric === 'rmse' ? 'RMSE' : 'NDCG';
   return `${name} ${formatSignificant(quality)} on ${rows}.`;
 }

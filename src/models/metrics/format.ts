@@ -6,7 +6,7 @@ import type { ClassReport, Decile, NumberReport, ClassMetrics, Report } from './
 import { lossLabels } from './loss-report.ts';
 
 export const formatShare = (share: number | null) =>
-  share === null ? '-' : `${(100 * share).toFixed(1)} %`;
+  share === null ? '-' : `${(100 * share).toFixed(1)}%`;
 /** Formats 4000 as `4,000`. Intl would take 10 ms to load. */
 export const formatCount = (count: number) => String(count).replace(/\B(?=(\d{3})+$)/g, ',');
 /** Three significant digits, or more if needed to tell apart numbers that differ by `step`: 42.013 and 42.028. */
@@ -37,7 +37,7 @@ export const describeUnknownClasses = ({
 }: Pick<ClassReport, 'unknown'>): string | undefined =>
   unknown === 0
     ? undefined
-    : `Counted as wrong: ${formatRowCount(unknown)} of a class that the model does not know.`;
+    : `Counted as errors: ${formatRowCount(unknown)} of a class that is not in the training set.`;
 
 const labelMax = 16;
 /** Labels in tables; long ones are cut. */
@@ -46,18 +46,17 @@ export function formatClassLabel({ label }: Pick<ClassMetrics, 'label'>): string
   return text.length > labelMax ? `${text.slice(0, labelMax - 1)}…` : text;
 }
 
-/** Precision and recall of the positive class, as a sentence. */
+/** Precision and recall of the positive class. */
 export function describePrecisionRecall(report: ClassReport): string | undefined {
   const positive = report.classes.find(({ label }) => label === report.wanted);
   if (positive === undefined || positive.rows === 0) return undefined;
   const { rows, said, right } = positive;
   const name = `"${formatClassLabel(positive)}"`;
-  const text = `Finds ${formatCount(right)} of ${formatCount(rows)} ${name} (${formatShare(right / rows)})`;
-  if (said === 0) return `${text}: it never says so.`;
-  return `${text}; of ${formatCount(said)} that it calls ${name}, ${formatCount(right)} are.`;
+  if (said === 0) return `Recall ${formatShare(0)}: ${name} is never predicted`;
+  return `Precision ${formatShare(right / said)}, recall ${formatShare(right / rows)} for ${name}`;
 }
 
-/** The cost of a model's mistakes, compared with the cost of the cheaper constant answer. */
+/** The misclassification cost, with the cheaper constant prediction as its baseline. */
 export function describeCost(
   report: ClassReport,
   { missed, falseAlarm }: Costs,
@@ -67,69 +66,84 @@ export function describeCost(
   const { rows, said, right } = positive;
   const cost = missed * (rows - right) + falseAlarm * (said - right);
   const [never, always] = [missed * rows, falseAlarm * (report.rows - rows)];
-  const baseline = `${always < never ? 'always' : 'never'} saying "${formatClassLabel(positive)}"`;
-  return `Its mistakes cost ${formatSignificant(cost)}; ${baseline} would cost ${formatSignificant(Math.min(never, always))}.`;
+  const rule = `${always < never ? 'always' : 'never'} predict "${formatClassLabel(positive)}"`;
+  return `Misclassification cost ${formatSignificant(cost)} (baseline ${formatSignificant(Math.min(never, always))}: ${rule})`;
 }
 
 /** Interval coverage is reported as too low if it misses its target by more than this many standard deviations. */
 const deviationsMax = 4;
 
-/** The share of the rows that lies in the intervals of a model, as a sentence. */
+/** Coverage and width of a model's prediction intervals. */
 export function describeCoverage({ interval, rows }: NumberReport): string | undefined {
   if (interval === undefined) return undefined;
   const { percent: target, inside, meanWidth } = interval;
-  const text = `${formatCount(inside)} of ${formatRowCount(rows)} (${formatShare(inside / rows)})`;
   const share = target / 100;
   const isTooFew = inside < rows * share - deviationsMax * Math.sqrt(rows * share * (1 - share));
   const warning = isTooFew
-    ? ' That is too few: these rows may differ from those of the training.'
+    ? ' Coverage is too low: these rows may be distributed differently from the training set.'
     : '';
-  return `Intervals for ${target} % hold ${text}, ${formatSignificant(meanWidth)} wide on average.${warning}`;
+  return `${target}% prediction intervals: coverage ${formatShare(inside / rows)}, mean width ${formatSignificant(meanWidth)}.${warning}`;
 }
 
-/** Joins a number to its sign and unit with non-breaking spaces, for pages. */
-export const withNoBreakSpaces = (text: string) => text.replace(/(?<=[±×]) | (?=%)/g, '\u00a0');
+/** Joins a number to its sign with non-breaking spaces, for pages. */
+export const withNoBreakSpaces = (text: string) => text.replace(/(?<=[±×]) /g, '\u00a0');
 
-/** A score's margin of error, in brackets. Empty for records of earlier versions, which have none. */
+/** Half the 95% confidence interval. Empty for records of earlier versions, which have none. */
 const formatMargin = (margin: number | undefined, text: (margin: number) => string) =>
-  margin === undefined ? '' : ` (± ${text(margin)})`;
+  margin === undefined ? '' : ` ± ${text(margin)}`;
 
-/** The main metric of the model, and of a trivial baseline. `which`: a description of the rows, such as "held back". */
+/** The primary metric with its confidence interval, and the baseline's score. */
+export function formatPrimaryMetric(report: Report): readonly [model: string, baseline: string] {
+  if (report.kind === 'classes') {
+    const { accuracy, margin, guess } = report;
+    const points = formatMargin(margin, (share) => (100 * share).toFixed(1));
+    return [`Accuracy ${formatShare(accuracy)}${points}`, formatShare(guess.accuracy)];
+  }
+  const { meanAbsoluteError, margin, guess, loss, dated } = report;
+  const size = (x: number) => String(Number(x.toPrecision(2)));
+  if (loss !== undefined) {
+    const value = `${formatSignificant(loss.value)}${formatMargin(loss.margin, size)}`;
+    return [`${lossLabels[loss.name]} ${value}`, formatSignificant(loss.guess)];
+  }
+  return [
+    `MAE ${formatSignificant(meanAbsoluteError)}${formatMargin(margin, size)}${dated ? ' days' : ''}`,
+    formatSignificant(guess.meanAbsoluteError),
+  ];
+}
+
+/** `Accuracy 80.0% ± 4.2 (baseline 74.5%)` */
+export function formatScoreLine(report: Report): string {
+  const [model, baseline] = formatPrimaryMetric(report);
+  return `${model} (baseline ${baseline})`;
+}
+
+/** What the baseline predicts: `always predict "no"`. */
+export function describeBaseline(report: Report): string {
+  if (report.kind === 'classes') return `always predict "${formatClassLabel(report.guess)}"`;
+  if (report.loss !== undefined) return 'predict a constant';
+  return `always predict ${formatTrueValue(report.guess.value, report)}`;
+}
+
+/** The two lines that head a page: the model's score, and the baseline's. `which` follows the row count: "of a.csv". */
 export function formatHeadline(
   report: Report,
   which = '',
-): readonly [found: string, guess: string] {
-  const rows = `${formatRowCount(report.rows)}${which === '' ? '' : ` ${which}`}`;
-  if (report.kind === 'numbers') {
-    const { meanAbsoluteError, margin, guess, loss, dated } = report;
-    const size = (x: number) => String(Number(x.toPrecision(2)));
-    if (loss !== undefined) {
-      const value = `${formatSignificant(loss.value)}${formatMargin(loss.margin, size)}`;
-      return [
-        `${lossLabels[loss.name]} ${value} for ${rows}`,
-        `of a plain guess: ${formatSignificant(loss.guess)}`,
-      ];
-    }
-    return [
-      `Off by ${formatSignificant(meanAbsoluteError)}${formatMargin(margin, size)}${dated ? ' days' : ''} on average for ${rows}`,
-      `always saying ${formatTrueValue(guess.value, report)}: by ${formatSignificant(guess.meanAbsoluteError)}`,
-    ];
-  }
-  const { accuracy, margin, guess } = report;
+): readonly [model: string, baseline: string] {
+  const [model, baseline] = formatPrimaryMetric(report);
   return [
-    `Right for ${formatShare(accuracy)}${formatMargin(margin, formatShare)} of ${rows}`,
-    `always saying "${formatClassLabel(guess)}": ${formatShare(guess.accuracy)}`,
+    `${model} on ${formatRowCount(report.rows)}${which === '' ? '' : ` ${which}`}`,
+    `baseline ${baseline} (${describeBaseline(report)})`,
   ];
 }
 
 const scoreNames = [
-  ['auc', 'area under the ROC curve'],
+  ['auc', 'ROC AUC'],
   ['averagePrecision', 'average precision'],
   ['logLoss', 'log loss'],
   ['brier', 'Brier score'],
 ] as const;
 
-/** `area under the ROC curve 0.913, log loss 0.412` */
+/** `ROC AUC 0.913, log loss 0.412` */
 export const formatClassScores = (report: ClassReport): string =>
   scoreNames
     .flatMap(([name, words]) => {
@@ -138,9 +152,9 @@ export const formatClassScores = (report: ClassReport): string =>
     })
     .join(', ');
 
-/** `Root mean squared error 3.21, r2 0.871.` */
+/** `RMSE 3.21, R² 0.871` */
 export const describeRmse = ({ rmse, r2 }: NumberReport): string =>
-  `Root mean squared error ${formatSignificant(rmse)}${r2 === null ? '' : `, r2 ${r2.toFixed(3)}`}.`;
+  `RMSE ${formatSignificant(rmse)}${r2 === null ? '' : `, R² ${r2.toFixed(3)}`}`;
 
 /** Table rows for each decile of the true values: range, rows, mean absolute error, and bias. */
 export const formatDecileRows = (report: NumberReport): readonly (readonly string[])[] =>
@@ -148,5 +162,5 @@ export const formatDecileRows = (report: NumberReport): readonly (readonly strin
     formatDecileRange(decile, report),
     formatCount(decile.rows),
     formatSignificant(decile.meanAbsoluteError),
-    `${formatSignificant(Math.abs(decile.meanError))} ${decile.meanError < 0 ? 'low' : 'high'}`,
+    `${decile.meanError < 0 ? '' : '+'}${formatSignificant(decile.meanError)}`,
   ]);

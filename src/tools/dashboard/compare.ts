@@ -8,7 +8,7 @@ import {
   toComparisonRows,
   type ComparisonRow,
 } from './reading/compare.ts';
-import { metricName } from './reading/progress.ts';
+import { metricName } from '../../models/metrics/progress.ts';
 import type { Run } from './reading/run.ts';
 import { formatTimeSpan, formatNumber } from './reading/format.ts';
 

@@ -1,13 +1,14 @@
 // A run as a few lines at the bottom of a terminal: its progress, its objective, and the cause of delays. Pure:
 // src/apps/cli/render.ts draws it in place. If the lines are too long, the least important parts are left out.
 //
-//   mlr  ━━━━━━━━━━━━━━━━━━━━━─────────  pass 35 of 50  4.2 s, 1.8 s left
-//   loss 0.1834  █▇▅▄▃▃▂▂▂▁▁▁  8.3 passes/s
+//   mlr  ━━━━━━━━━━━━━━━━━━━━━─────────  epoch 35/50  4.2 s, 1.8 s left
+//   loss 0.1834  █▇▅▄▃▃▂▂▂▁▁▁  8.3 epochs/s
 //   staleness 0.45 of 1  host 1 holds host 0 back, which waits 61 % of its time for it
 import { printable } from '../../base/printable.ts';
 import type { LogLine } from './log-line.ts';
 import { estimateSecondsLeft, computeRate, readProgress } from './reading/pace.ts';
-import { metricName, listMetrics } from './reading/progress.ts';
+import { listMetrics } from './reading/progress.ts';
+import { getStepUnit, metricName } from '../../models/metrics/progress.ts';
 import { Run } from './reading/run.ts';
 import { findStraggler } from './reading/straggler.ts';
 import { toPlainText, buildVerdict } from './reading/verdict.ts';
@@ -103,6 +104,10 @@ export class TerminalBlock {
       .map((segments) => renderLine(segments, view));
   }
 
+  get #unit(): string {
+    return getStepUnit(this.#run.begin?.model);
+  }
+
   #name(): Segment {
     return { text: printable(fileName(this.#run.begin?.model ?? 'training')), priority: 3 };
   }
@@ -142,13 +147,13 @@ export class TerminalBlock {
     const spent = formatTimeSpan(view.seconds);
     if (share === undefined) {
       const { pass } = last.values;
-      const text = pass === undefined ? `clock ${last.clock}` : `pass ${pass}`;
+      const text = pass === undefined ? 'training' : `${this.#unit} ${pass}`;
       return [this.#name(), { text, priority: 5 }, { text: spent, priority: 4, tint: dim }];
     }
     const { done, all, noun } = share;
     const seconds = estimateSecondsLeft(this.#run);
     const left = seconds === undefined ? undefined : `${formatTimeSpan(seconds)} left`;
-    const count = `${noun} ${String(done).padStart(String(all).length)} of ${all}`;
+    const count = `${noun === 'pass' ? this.#unit : 'path'} ${String(done).padStart(String(all).length)}/${all}`;
     const time: Segment = {
       text: left === undefined ? spent : `${spent}, ${left}`,
       priority: 4,
@@ -168,7 +173,8 @@ export class TerminalBlock {
     const number: Segment = { text: `${metricName(name)} ${formatNumber(latest)}`, priority: 5 };
     const rate = computeRate(this.#run);
     const perSecond = rate && Number(rate.perSecond.toPrecision(2));
-    const speed = rate && { text: `${perSecond} ${rate.unit}/s`, priority: 3, tint: dim };
+    const unit = rate?.unit === 'passes' ? `${this.#unit}s` : 'steps';
+    const speed = rate && { text: `${perSecond} ${unit}/s`, priority: 3, tint: dim };
     const others = speed ? [number, speed] : [number];
     const available = Math.min(maxSparkWidth, width - totalWidth(others) - gap.length);
     if (available < minSparkWidth || values.length < 2) return others;

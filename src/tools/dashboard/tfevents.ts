@@ -9,7 +9,8 @@
 import { encodeMessage, type Fields } from '../../models/interop/onnx/protobuf.ts';
 import type { HostStatus } from '../../engine/program/events.ts';
 import type { LogLine } from './log-line.ts';
-import { isCount, pickNumbers } from './reading/progress.ts';
+import { pickNumbers } from './reading/progress.ts';
+import { isCount } from '../../models/metrics/progress.ts';
 
 /** Beginning of the file names that TensorBoard looks for. */
 export const tensorBoardName = 'events.out.tfevents';

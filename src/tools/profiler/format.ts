@@ -27,7 +27,7 @@ export function formatColumns(rows: readonly (readonly string[])[], textColumns:
 
 /** Formats a limit as `93 % bandwidth`: the best possible time over the measured time, and the limiting resource. */
 export const formatLimit = ({ share, by }: Limit | Cause): string =>
-  `${Math.min(100, 100 * share).toFixed(0)} % ${by}`;
+  `${Math.min(100, 100 * share).toFixed(0)}% ${by}`;
 
 /** The rates of a kernel in GB/s and GFLOP/s; blank without such work. */
 export const formatRates = (work: Work | undefined, ns: number): readonly string[] =>

@@ -31,7 +31,7 @@ function describeSlowestKernel(kernels: readonly KernelRow[]): string {
   const far = ', far from every limit of this machine.';
   return reached < 0.01
     ? took + far
-    : `${took}, at ${Math.round(100 * reached)} % of what ${by} allows.`;
+    : `${took}, at ${Math.round(100 * reached)}% of what ${by} allows.`;
 }
 
 const maxListedParts = 3;
@@ -44,7 +44,7 @@ function largestParts([workers]: Profile['times']): string {
     .sort((a, b) => b.ms - a.ms)
     .filter((row) => row.ms >= minNotableShare * ms)
     .slice(0, maxListedParts)
-    .map((row) => `${Math.round((100 * row.ms) / ms)} % ${row.name}`);
+    .map((row) => `${Math.round((100 * row.ms) / ms)}% ${row.name}`);
   return parts.length === 0 ? '' : withNoBreakSpaces(`The time of workers: ${parts.join(', ')}.`);
 }
 

@@ -116,6 +116,6 @@ export function furthestText(results: readonly KernelTimes[]): string {
   });
   if (shares.length <= furthestShown) return '';
   const furthest = shares.toSorted((a, b) => a.share - b.share).slice(0, furthestShown);
-  const names = furthest.map(({ name, share }) => `${name} (${(100 * share).toFixed(0)} %)`);
+  const names = furthest.map(({ name, share }) => `${name} (${(100 * share).toFixed(0)}%)`);
   return `\nFurthest from their limits in memory: ${names.join(', ')}.\n`;
 }

@@ -23,7 +23,7 @@ const none = '–';
 /** Below this share of its nearest limit, a kernel is bound by something else, such as dependency chains. */
 const nearShare = 0.01;
 
-const percent = (share: number) => `${(100 * share).toFixed(1)} %`;
+const percent = (share: number) => `${(100 * share).toFixed(1)}%`;
 const rate = (value: number) => (value === 0 ? none : value.toFixed(value < 10 ? 2 : 1));
 
 function columnName({ role, threads }: TimeColumn): string {
@@ -65,9 +65,9 @@ const aboveShare = 1.2;
  * come from main memory, and that matrix products skip no zeros.
  */
 function limitText({ share, by }: Limit): string {
-  if (share < nearShare) return 'under 1 %';
-  if (share <= aboveShare) return `${Math.round(100 * share)} % ${by}`;
-  return by === 'arithmetic' ? 'over 100 %: skips zeros' : 'over 100 %: in caches';
+  if (share < nearShare) return 'under 1%';
+  if (share <= aboveShare) return `${Math.round(100 * share)}% ${by}`;
+  return by === 'arithmetic' ? 'over 100%: skips zeros' : 'over 100%: in caches';
 }
 
 const cells = ({ name, own, calls, seconds, share, cost }: KernelRow): readonly string[] => [

@@ -46,14 +46,14 @@ const churn: Explanation = {
 test('explain: a linear model says what a change of a column does', () => {
   assert.is(
     formatExplanation(churn, usual),
-    `What changes the odds of churned = yes
+    `Feature effects on the odds of churned = yes
 
-  column           change           odds  coefficient
-  last_login_days  10 more         × 1.8       0.0588
-  plan             free, not team  × 5.8         1.76
+  feature          change          odds ratio  coefficient
+  last_login_days  10 more              × 1.8       0.0588
+  plan             free, not team       × 5.8         1.76
 
-Hardly matter: age.
-Intercept -2.31; rows have 31.0 % on average.
+Negligible effect: age.
+Intercept -2.31; mean prediction 31.0%.
 `,
   );
   const all = formatExplanation(churn, { width: 80, all: true });
@@ -69,9 +69,9 @@ test('explain: a linear model says how sure it is', () => {
   assert.match(
     formatExplanation({ ...churn, columns: sure }, usual),
     `
-  column           change                odds (95 %)  coefficient
-  last_login_days  10 more         × 1.8 (1.5 … 2.2)       0.0588
-  plan             free, not team  × 5.8 (4.8 … 7.1)         1.76
+  feature          change          odds ratio (95% CI)  coefficient
+  last_login_days  10 more           × 1.8 (1.5 … 2.2)       0.0588
+  plan             free, not team    × 5.8 (4.8 … 7.1)         1.76
 `,
   );
   const prices = formatExplanation(
@@ -122,45 +122,46 @@ const forest: Explanation = {
 test('explain: curves have one scale, and columns an importance with its margin', () => {
   assert.is(
     formatExplanation(forest, usual),
-    `How the chance of churned = yes changes with each column alone: from 20.0 % (▁)
-to 80.0 % (█).
+    `Feature importance, and partial dependence of the probability of churned = yes
+from 20.0% (▁) to 80.0% (█)
 
-  column           importance  by its value
-  last_login_days    96 ± 4 %  ▁▃█  0 … 154
-  city                4 ± 6 %  ▂▂  Rome … Paris
+  feature          importance  partial dependence
+  last_login_days     96% ± 4  ▁▃█  0 … 154
+  city                 4% ± 6  ▂▂  Rome … Paris
 
-Right for 76.2 % of 1,000 rows. Importance is how much worse predictions are
-when the column is shuffled, as a share of all columns.
+Accuracy 76.2% on 1,000 rows. Permutation importance: the increase in loss when
+a feature is shuffled, as a share of the total.
 
-Row 3: no. For churned = yes it has 12.0 %, where a mean row has 30.0 %.
+Row 3: predicted no; the probability of churned = yes is 12.0% (base value
+30.0%). SHAP values:
 
-  -18.0 %  last_login_days  4
+  -18.0%  last_login_days  4
 `,
   );
 });
 
 const centre = (age: string, apart: number, plan: string) => [
   { name: 'age', value: age, overall: '46', apart },
-  { name: 'plan', value: plan, overall: 'free 40 %', apart: 0.1 },
+  { name: 'plan', value: plan, overall: 'free 40%', apart: 0.1 },
 ];
 const segments: Explanation = {
   score: 'clusters',
   columns: [],
   clusters: [
-    { cluster: 0, rows: 1060, centre: centre('24.6', -1.3, 'free 41 %') },
-    { cluster: 1, rows: 940, centre: centre('65', 1.2, 'pro 38 %') },
+    { cluster: 0, rows: 1060, centre: centre('24.6', -1.3, 'free 41%') },
+    { cluster: 1, rows: 940, centre: centre('65', 1.2, 'pro 38%') },
   ],
 };
 
 test('explain: clusters stand side by side, with their rows and centres', () => {
   assert.is(
     formatExplanation(segments, usual),
-    `  cluster          0          1         all
-  rows         1,060        940       2,000
-  age           24.6*        65*         46
-  plan     free 41 %   pro 38 %   free 40 %
+    `  cluster         0         1        all
+  rows        1,060       940      2,000
+  age          24.6*       65*        46
+  plan     free 41%   pro 38%   free 40%
 
-* far from the mean of all rows
+* far from the overall mean
 `,
   );
   const [first] = segments.clusters!;
@@ -168,7 +169,7 @@ test('explain: clusters stand side by side, with their rows and centres', () => 
   const text = formatExplanation({ ...segments, clusters }, usual);
   assert.match(
     text,
-    /^  cluster +rows +age +plan +differs most in\n  0 +1,060 +24\.6\* +free 41 % +age\n/,
+    /^  cluster +rows +age +plan +distinctive features\n  0 +1,060 +24\.6\* +free 41% +age\n/,
   );
 });
 
@@ -186,17 +187,17 @@ test('explain: texts fit 60 columns', () => {
 test('explain: curves between numbers that are close together say which', () => {
   const near = { ...forest.columns[0]!, curve: curve([42.013, 42.041], '0', '9') };
   const text = formatExplanation({ ...forest, unit: 'number', mean: 42, columns: [near] }, usual);
-  assert.match(text, 'from 42.013 (▁) to 42.041 (█)');
+  assert.match(text.replaceAll('\n', ' '), 'from 42.013 (▁) to 42.041 (█)');
 });
 
 test('explain: a linear model without any weight has no empty table', () => {
   const minor = columns.map((column) => ({ ...column, minor: true as const }));
   assert.is(
     formatExplanation({ ...churn, columns: minor }, usual),
-    `No column changes the odds of churned = yes much.
+    `No feature has a notable effect on the odds of churned = yes.
 
-Hardly matter: last_login_days, plan, age.
-Intercept -2.31; rows have 31.0 % on average.
+Negligible effect: last_login_days, plan, age.
+Intercept -2.31; mean prediction 31.0%.
 `,
   );
 });

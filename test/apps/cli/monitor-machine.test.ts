@@ -95,7 +95,7 @@ const stopping = ['sendStop', 'startGrace'];
 const stoppingAfter = (by: EarlyEnd) => [`sendStop after ${by}`, 'startGrace'];
 const endsAfter = (what: string) =>
   `warn ${what}: the run ends after this pass, with the model that it has; a second signal ends it now`;
-const at12 = 'while training, at clock 12 (pass 3 of 10, objective 0.5)';
+const at12 = 'while training, at iteration 3/10, objective 0.5';
 const unsaved = '; the model was not saved';
 const unscored = '; the model is saved in m, without its scores';
 const ended = '; the result is from the end of the last pass';
@@ -170,7 +170,7 @@ const paths: readonly Path[] = [
       ...stopping,
       'kill',
       'startGrace',
-      `failure 130 ERR_ABORTED stopped by SIGINT while training, before the first clock since its start${unsaved}`,
+      `failure 130 ERR_ABORTED stopped by SIGINT while training, before its first progress report${unsaved}`,
       'exit 130',
     ],
   ],
@@ -239,7 +239,7 @@ const paths: readonly Path[] = [
       'sendJob',
       'show load',
       ...stoppingAfter('deadline'),
-      'failure 124 ERR_DEADLINE --deadline 5 s passed while evaluating, before the first clock since its start\n' +
+      'failure 124 ERR_DEADLINE --deadline 5 s passed while evaluating, before its first progress report\n' +
         'allow more seconds, or use more --threads',
       'exit 124',
     ],
@@ -549,7 +549,7 @@ for (const [name, inputs, outputs, changes] of paths) {
 test('monitor: a rank that reports no clocks is not said to be before its first', () => {
   const describeExit = (follows: boolean) =>
     run([ready, loaded, gone(null, 'SIGKILL')], { follows }).join();
-  assert.match(describeExit(false), 'while training, before the first clock');
+  assert.match(describeExit(false), 'while training, before its first progress');
   assert.match(describeExit(true), 'while training');
   assert.not.match(describeExit(true), 'first clock');
 });

@@ -134,7 +134,7 @@ test('parts of tables are called shares of columns, not of words', async () => {
     assert.match((await perpetuum(['topics', out])).out, /share {2}columns\n/);
     assert.match(
       (await perpetuum(['topics', out, '--topic', '1'])).out,
-      /of all numbers\n {2}column /,
+      /of all values\n {2}column /,
     );
   });
 });

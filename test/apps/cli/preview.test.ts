@@ -23,19 +23,22 @@ test('glance: a terminal gets ten rows, a pipe a line for each', () =>
     writeFileSync(table, ['kunde_id,tage,weg', ...rows, ''].join('\n'));
     await perpetuum(['train', 'logistic', table, '--label', 'weg', '--out', model, '--quiet']);
     const shown = (await onTerminal(['predict', model, table])).trim().split('\n');
-    assert.match(shown[0]!, /^ *kunde_id +weg +chance of ja$/);
-    assert.match(shown[1]!, /^ *K-100 +ja +\d+\.\d %$/);
+    assert.match(shown[0]!, /^ *kunde_id +weg +probability of ja$/);
+    assert.match(shown[1]!, /^ *K-100 +ja +\d+\.\d%$/);
     assert.is(
       shown.findIndex((line) => line === ''),
       11,
     );
-    assert.match(shown.slice(12).join(' '), /10 of 60 rows likeliest to be "ja".* --as csv --out/);
+    assert.match(
+      shown.slice(12).join(' '),
+      /10 of 60 rows with the highest probability of "ja".* --as csv --out/,
+    );
     const piped = await perpetuum(['predict', model, table]);
     assert.is(piped.out, 'ja\n'.repeat(20) + 'nein\n'.repeat(40));
     const asked = await onTerminal(['predict', model, table, '--as', 'csv']);
     assert.is(asked.trim().split('\n').length, 61);
     writeFileSync(table, ['kunde_id,tage,weg', 'Summe,-900,', ...rows, ''].join('\n'));
-    assert.match(await onTerminal(['predict', model, table]), /chance of ja\n +K-100 /);
+    assert.match(await onTerminal(['predict', model, table]), /probability of ja\n +K-100 /);
   }));
 
 test('glance: the likeliest rows of all parts, by number where they have no names', () => {
@@ -55,10 +58,10 @@ test('glance: the likeliest rows of all parts, by number where they have no name
   const rows = [18, 35, 12].map((row, i) => [
     String(row),
     'left',
-    `${(97.5 - 2.5 * i).toFixed(1)} %`,
+    `${(97.5 - 2.5 * i).toFixed(1)}%`,
   ]);
   assert.equal(glance.end(), {
-    columns: ['row', 'prediction', 'chance of left'],
+    columns: ['row', 'prediction', 'probability of left'],
     by: 'left',
     rows,
   });
@@ -69,7 +72,7 @@ test('glance: numbers stay in the order of the file', () => {
   const values = Float64Array.of(1234.5678, 3, 99);
   glance.add({ kind: 'numbers', values }, undefined, 0);
   const text = formatPreview(glance.end(), 3, 80);
-  assert.match(text, /row +price\n +1 +1234\.57\n +2 +3\n\nThese are the first 2 of 3 rows\./);
+  assert.match(text, /row +price\n +1 +1234\.57\n +2 +3\n\nShowing the first 2 of 3 rows\./);
 });
 
 test.run();

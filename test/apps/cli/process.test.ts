@@ -95,7 +95,7 @@ test('a job that succeeds: result on stdout, everything else on stderr', async (
   const { code, out, err } = await run.ended;
   assert.is(code, 0, err);
   assert.match(out, '\nmlr on 2 threads, essp, staleness 1, seed 1\n');
-  assert.ok(out.includes('accuracy      84.93 %'));
+  assert.ok(out.includes('accuracy      84.93%'));
   assert.match(out, /\nNext: .*\n +perpetuum predict model FILE +for new rows\n$/);
   for (const words of ['10 rows, 3 columns', 'warning: two rows', '[worker 1] hello', 'a print']) {
     assert.ok(err.includes(words), `${words} in ${err}`);
@@ -140,7 +140,7 @@ const ends: readonly (readonly [string, number, string])[] = [
     'ERR_DEADLINE --deadline 4 s passed while training, at clo',
   ],
   ['train mlr loading --deadline 4', 124, 'while loading, 500.0 kB of 1.0 MB read'],
-  ['train mlr deaf --deadline 4', 124, 'at clock 2 (pass 2 of 10, objective 0.5)'],
+  ['train mlr deaf --deadline 4', 124, 'at epoch 2/10, objective 0.5'],
   ['train mlr blocked --deadline 4', 124, 'ERR_DEADLINE --deadline 4 s passed'],
   [
     'evaluate m flood --deadline 4 --quiet',
@@ -295,7 +295,7 @@ test('demo: prints the train line first and what to try next', async () => {
   assert.is(code, 0, err);
   assert.match(err, /^perpetuum train lda \S*sotu\.tsv\.gz --topics 20 .* --out m --threads 2\n/);
   assert.match(err, /What to try next:\n {2}perpetuum topics m \S*sotu\.tsv\.gz --topic 0\n/);
-  assert.match(out, /^Saved in m, trained in /m);
+  assert.match(out, /^Trained in .* Saved to m\.$/m);
 });
 
 test('the command itself: its host answers with an error of the world, not a crash', async () => {

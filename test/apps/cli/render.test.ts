@@ -6,7 +6,6 @@ import {
   formatMetric,
   formatNumber,
   quoteArgument,
-  formatValues,
 } from '../../../src/base/format.ts';
 import {
   checkHugePages,
@@ -22,6 +21,7 @@ import { formatResult } from '../../../src/apps/cli/result.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { OutputFlags } from '../../../src/apps/cli/arguments/request.ts';
 import type { Job, TrainDone } from '../../../src/jobs/job.ts';
+import { formatProgress } from '../../../src/models/metrics/progress.ts';
 import { fakeModels } from '../../helpers/fake-models.ts';
 import { TerminalScreen } from '../../helpers/screen.ts';
 
@@ -122,9 +122,9 @@ test('pipe: at most one line a second, and the last', () => {
   clock(6);
   renderer.result({ command: 'predict', rows: 1, out: null }, trainJob('predict m a'));
   assert.equal(now.err.split('\n'), [
-    'clock 1, pass 1 of 9, 0.00 s',
-    'clock 5, pass 5 of 9, 1.20 s',
-    'clock 6, pass 6 of 9, 1.50 s',
+    'iteration 1/9, 0.00 s',
+    'iteration 5/9, 1.20 s',
+    'iteration 6/9, 1.50 s',
     '',
   ]);
 });
@@ -139,15 +139,15 @@ test('terminal: one line in its place, cut to the width, below all text', () => 
   clock(1);
   now.ms = 50;
   clock(2);
-  assert.equal(renderScreen(), ['clock 1, pass 1 of 9, 0.00 s']);
+  assert.equal(renderScreen(), ['iteration 1/9, 0.00 s']);
   now.ms = 200;
   clock(1_000_000);
-  assert.equal(renderScreen(), ['clock 1000000, pass 1000000 of 9, 0.20']);
+  assert.equal(renderScreen(), ['iteration 1000000/9, 0.20 s']);
   renderer.show({ kind: 'log', thread: 1, line: 'hi' });
-  assert.equal(renderScreen(), ['[worker 1] hi', 'clock 1000000, pass 1000000 of 9, 0.20']);
+  assert.equal(renderScreen(), ['[worker 1] hi', 'iteration 1000000/9, 0.20 s']);
   renderer.passThrough('half a ');
   renderer.passThrough('line\n');
-  assert.equal(renderScreen().slice(1), ['half a line', 'clock 1000000, pass 1000000 of 9, 0.20']);
+  assert.equal(renderScreen().slice(1), ['half a line', 'iteration 1000000/9, 0.20 s']);
   renderer.failure({ code: 'ERR_DATA', message: 'bad' }, 3);
   assert.equal(renderScreen().slice(1), ['half a line', 'perpetuum: ERR_DATA bad']);
 });
@@ -225,24 +225,23 @@ const detailed = { width: 80, details: true };
 test('result of train: readable, with the next command', () => {
   const job = trainJob('train mlr a --test t.csv --format csv --no-header --delimiter tab');
   assert.equal(formatResult({ command: 'train', result }, job, detailed).split('\n'), [
-    '  test accuracy  84.93 %',
-    '  test loss      0.33',
+    'Trained in 12.8 s. Saved to my model.',
+    "Next:  perpetuum explain 'my model'                         feature importance",
+    "       perpetuum predict 'my model' FILE --format csv --delimiter tab --no-header   predict new rows",
     '',
     'mlr on 2 threads, essp, staleness 1, seed 1',
     '  objective     0.324512',
-    '  testAccuracy  84.93 %',
+    '  testAccuracy  84.93%',
     '  testLoss      0.33',
     '  converged     yes: gap 0.0009 <= tolerance 0.001',
     '  time          12.8 s (load 0.25 s, train 12.5 s)',
-    '  clocks        80 (10 passes)',
-    '  staleness     0: 75.00 %, 1: 25.00 % of reads',
+    '  clocks        80 (10 epochs)',
+    '  staleness     0: 75.00%, 1: 25.00% of reads',
     '  memory        123.5 MB',
     '  model hash    0123456789ab',
     '',
-    'Saved in my model, trained in 12.8 s.',
-    '',
-    "Next:  perpetuum explain 'my model'                         what decides?",
-    "       perpetuum predict 'my model' FILE --format csv --delimiter tab --no-header   for new rows",
+    '  test accuracy  84.93%',
+    '  test loss      0.33',
     '',
   ]);
 });
@@ -266,14 +265,14 @@ test('result of train: a relative tolerance says of what; a path shows what was 
     read({ gapScale: 12.5 }),
     'converged     yes: gap 0.0009 <= tolerance 0.001 × 12.5\n',
   );
-  assert.match(read({ passes: 50.2105263 }), '80 (50.2105 passes)');
+  assert.match(read({ passes: 50.2105263 }), '80 (50.2105 epochs)');
   const long = read({ path: { values, chosen: 31 } });
-  const head = 'path of 50 values, 19 of them here; * is the model';
-  assert.match(long, `\n${head}\n     lambda  objective  gap  nonzeros  mean squared error`);
-  const row = '69         38  0.5        31                2.25           0.125\n';
+  const head = 'Regularization path: 50 values, 19 shown; * marks the selected one';
+  assert.match(long, `\n${head}\n     lambda  objective  gap  nonzeros`);
+  const row = '69         38  0.5        31  2.25           0.125\n';
   assert.match(long, `\n  *      ${row}`);
   assert.match(long, `\n         51         56  0.5        49 `);
-  assert.not.match(read({ path: { values: values.slice(0, 2), chosen: 1 } }), 'of them here');
+  assert.not.match(read({ path: { values: values.slice(0, 2), chosen: 1 } }), ' shown');
 });
 
 test('result of train: not converged names the remedy; nothing saved says how', () => {
@@ -284,18 +283,18 @@ test('result of train: not converged names the remedy; nothing saved says how', 
       trainJob('train mlr a'),
       detailed,
     );
-  const remedy = 'more --passes or a larger --tolerance';
-  assert.ok(read({}).includes(`no, after 10 passes: gap 0.0009 > tolerance 0.001; ${remedy}\n`));
-  assert.ok(read({ gap: null }).includes('no, after 10 passes: give it more --passes\n'));
+  const remedy = 'increase --passes or --tolerance';
+  assert.ok(read({}).includes(`no, after 10 epochs: gap 0.0009 > tolerance 0.001; ${remedy}\n`));
+  assert.ok(read({ gap: null }).includes('no, after 10 epochs: increase --passes\n'));
   for (const stalled of ['rounding', 'divergence'] as const) {
     const alone = read({ stalled });
-    assert.match(alone, /no, after 10 passes: gap 0.0009 > tolerance 0.001; /);
-    assert.not.match(alone, /more --passes or/, 'a solver that ended by itself');
+    assert.match(alone, /no, after 10 epochs: gap 0.0009 > tolerance 0.001; /);
+    assert.not.match(alone, /increase --passes or/, 'a solver that ended by itself');
   }
-  assert.ok(read({}).includes('Not saved: --out DIR saves the model.'));
+  assert.ok(read({}).includes('Not saved: add --out DIR to save the model.'));
   assert.not(read({}).includes('staleness   '));
   const rare = read({ stalenessHistogram: [4, 1, 1, 1, 1, 1, 1] });
-  assert.ok(rare.includes('4: 10.00 %, 5 and more: 20.00 % of reads'), rare);
+  assert.ok(rare.includes('4: 10.00%, 5 or more: 20.00% of reads'), rare);
 });
 
 test('numbers as people read them', () => {
@@ -304,9 +303,8 @@ test('numbers as people read them', () => {
     ['0.333333', '1e-9', 'NaN'],
   );
   assert.equal([formatBytes(0), formatBytes(999), formatBytes(1.25e9)], ['0 B', '999 B', '1.3 GB']);
-  assert.is(formatMetric('accuracy', 0.5), '50.00 %');
+  assert.is(formatMetric('accuracy', 0.5), '50.00%');
   assert.is(formatMetric('rmse', 0.5), '0.5');
-  assert.is(formatValues({ pass: 2, passes: 4, objective: 0.25 }), 'pass 2 of 4, objective 0.25');
   assert.is(quoteArgument("it's", false), `'it'\\''s'`);
   assert.is(quoteArgument('C:\\my data\\a.csv', true), '"C:\\my data\\a.csv"');
   assert.is(quoteArgument('C:\\data\\a.csv', true), 'C:\\data\\a.csv');
@@ -348,6 +346,17 @@ test('doctor: verdict and advice', () => {
   for (const word of ['cores', 'memory', 'SIMD', 'relaxed SIMD', 'shared memory', 'free disk']) {
     assert.ok(formatChecks(checks).includes(word), word);
   }
+});
+
+test('progress: steps are counted in the unit of the model, and clocks are for --verbose', () => {
+  const step = { clock: 27, values: { pass: 37, passes: 200, trainLoss: 0.25 } };
+  assert.is(formatProgress(step, { model: 'boosting' }), 'round 37/200, training loss 0.25');
+  assert.is(
+    formatProgress(step, { model: 'dnn', verbose: true }),
+    'clock 27, epoch 37/200, training loss 0.25',
+  );
+  const path = { clock: 9, values: { value: 3, values: 20, nonzeros: 5 } };
+  assert.is(formatProgress(path, { model: 'lasso' }), 'path 3/20, nonzeros 5');
 });
 
 test.run();

@@ -8,7 +8,7 @@ import { evaluateNumbers } from '../../../src/models/metrics/numbers.ts';
 import { extractMetrics, type Report } from '../../../src/models/metrics/report.ts';
 import type { TopicsListing } from '../../../src/models/core/listings.ts';
 import type { Explanation } from '../../../src/models/explain/explanation.ts';
-import { metricName } from '../../../src/tools/dashboard/reading/progress.ts';
+import { metricName } from '../../../src/models/metrics/progress.ts';
 import { fakeModels } from '../../helpers/fake-models.ts';
 import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
 import type { HoldoutEvaluation } from '../../../src/jobs/holdout-types.ts';
@@ -74,7 +74,7 @@ test('train: with --cost, what its mistakes cost beside the cheaper baseline', (
   // 157 are missed, and 58 are false alarms; 541 are "no".
   assert.match(
     train({ unseen }, 'train mlr a --cost fn=5,fp=1'),
-    'cost 843; always saying "yes" would cost 541.',
+    'cost 843 (baseline 541: always predict "yes")',
   );
   assert.not.match(train({ unseen }), 'cost');
 });
@@ -83,20 +83,19 @@ test('train: two classes beside a baseline, and what comes next', () => {
   const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(churned) });
   assert.is(
     text,
-    `Predicts churned (no or yes) from 7 columns.
+    `Trained in 0.70 s. Saved to churn.
+Next:  perpetuum explain churn        feature importance
+       perpetuum predict churn FILE   predict new rows
 
-Right for 73.1 % (± 3.2 %) of 800 rows held back; always saying "no": 67.6 %
+Target: churned (no, yes); 7 features.
+Test set: 800 held-out rows. Baseline: always predict "no".
 
-              said no  said yes
-  really no       483        58
-  really yes      157       102
+              predicted no  predicted yes
+  actual no            483             58
+  actual yes           157            102
 
-Finds 102 of 259 "yes" (39.4 %); of 160 that it calls "yes", 102 are.
-
-Saved in churn, trained in 0.70 s.
-
-Next:  perpetuum explain churn        what decides?
-       perpetuum predict churn FILE   for new rows
+Precision 63.7%, recall 39.4% for "yes"
+Accuracy 73.1% ± 3.2 (baseline 67.6%)
 `,
   );
 });
@@ -111,8 +110,8 @@ test('train: the next command has rows where explain needs them', () => {
     const text = formatResult({ command: 'train', result }, { ...job, options }, layout);
     return /perpetuum explain .*/.exec(text)?.[0];
   };
-  const alone = 'perpetuum explain churn        what decides?';
-  const byRows = 'perpetuum explain churn FILE   what decides in these rows?';
+  const alone = 'perpetuum explain churn        feature importance';
+  const byRows = 'perpetuum explain churn FILE   permutation importance';
   assert.is(next({ model: 'svm' }), alone);
   assert.is(next({ model: 'svm' }, { kernel: 'rbf' }), byRows);
   assert.is(next({ model: 'dnn' }), byRows);
@@ -130,10 +129,10 @@ test('train: a model that is no better than the baseline is flagged', () => {
   const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(report) });
   assert.match(
     text,
-    'no better than the plain guess: the columns seem to say nothing about\n"churned".',
+    /does not beat the baseline: the features may carry no\sinformation about "churned"/,
   );
   const good = train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(churned) });
-  assert.not.match(good, 'no better');
+  assert.not.match(good, 'does not beat');
 });
 
 test('train: a rare class is described by its rows and its ranking, not by the share that is right', () => {
@@ -149,14 +148,14 @@ test('train: a rare class is described by its rows and its ranking, not by the s
   };
   assert.match(
     renderResult(6, 0),
-    /Only 6 rows of these are "yes": too few .* --cross-validate 5 tries/,
+    /only 6 rows of class "yes", too few .* --cross-validate 5 to test/,
   );
   assert.not.match(renderResult(6, 0, 5), '--cross-validate');
   assert.match(
     renderResult(60, 0.2),
-    /curve 1.00\), but gives few .* --cost fn=10,fp=1 --positive yes says/,
+    /ROC AUC is 1.00: .* --cost fn=10,fp=1 --positive yes to lower/,
   );
-  assert.match(renderResult(60, 0), 'the columns seem to say nothing');
+  assert.match(renderResult(60, 0), 'may carry no information');
 });
 
 test('train: numbers of which a few large ones decide alone have another loss', () => {
@@ -172,7 +171,7 @@ test('train: numbers of which a few large ones decide alone have another loss', 
     });
     return text.replaceAll('\n', ' ');
   };
-  assert.match(renderResult(12), /"churned" is 100 times its median or more, .* --loss tweedie/);
+  assert.match(renderResult(12), /"churned" is at least 100 times its median, .* --loss tweedie/);
   assert.not.match(renderResult(4), '--loss tweedie');
 });
 
@@ -187,7 +186,7 @@ test('train: a model that is hardly ever wrong is questioned', () => {
     );
     return train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(report) });
   };
-  assert.match(renderResult(1), 'almost perfect. Does a column follow from "churned"');
+  assert.match(renderResult(1), /almost perfect, .*derived\sfrom\s"churned"/s);
   assert.not.match(renderResult(9), 'almost perfect');
 });
 
@@ -201,17 +200,17 @@ test('train: what holds for rows drawn at random is not said of others', () => {
     const unseen = { ...createHoldout(churned), others };
     return train({ unseen }).replaceAll('\n', ' ');
   };
-  assert.match(renderSplit('time'), 'Later rows, by "sold on", are harder to predict. Right');
-  assert.match(renderSplit('time'), "count on this. --time 'sold on' tries models so.");
-  assert.match(renderSplit('copies'), '1,200 of 4,000 rows are copies of others. Right for');
-  assert.match(renderSplit('group'), `Rows of the same "sold on" tell each other's answer`);
-  assert.match(renderSplit('group'), "count on this. --group 'sold on' tries models so.");
+  assert.match(renderSplit('time'), 'by time ("sold on") scores worse than a random split. On the');
+  assert.match(renderSplit('time'), "future rows. Use --time 'sold on' to split this way.");
+  assert.match(renderSplit('copies'), '1,200 of 4,000 rows are duplicates. On test rows');
+  assert.match(renderSplit('group'), `Rows with the same "sold on" leak the label`);
+  assert.match(renderSplit('group'), "new groups. Use --group 'sold on' to split this way.");
 });
 
 test('train: a test on training rows says so', () => {
   const unseen = { ...createHoldout(churned), from: 'files' as const, learntFrom: 700 };
   const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen });
-  assert.match(text, '700 of these rows are among those that it learnt from');
+  assert.match(text, '700 test rows are also in the training set');
 });
 
 test('--quiet: the scores of a training, without advice; no files that were written', () => {
@@ -221,8 +220,8 @@ test('--quiet: the scores of a training, without advice; no files that were writ
   const both = (result: JobDone) =>
     [false, true].map((quiet) => formatResult(result, request.job, { ...look, quiet }));
   const [loud = '', quiet] = both({ command: 'train', result: { ...done, out: 'm' } });
-  assert.match(loud, /Saved in m, .*\n\nNext: /s);
-  assert.is(quiet, '  train accuracy  80.00 %\n');
+  assert.match(loud, /Saved to m\.\nNext: /);
+  assert.is(quiet, '  training accuracy  80.00%\n');
   const listing = { rows: [], details: [], page: 't.html' } as unknown as TopicsListing;
   const explanation = { columns: [], page: 'x.html', rows: 'x.csv' } as unknown as Explanation;
   for (const [result, files] of [
@@ -253,17 +252,15 @@ test('evaluate: the mean of squared distances is named so', () => {
   assert.is(metricName('meanDistance'), 'mean squared distance');
 });
 
-test('train: without other rows, the last line names the way to them', () => {
+test('train: without other rows, a hint names --test', () => {
   const text = train({ learnt: { rows: 4000, columns: 7, label }, out: null });
   assert.is(
     text,
-    `Predicts churned (no or yes) from 7 columns.
+    `Trained in 0.70 s. Not saved: add --out DIR to save the model.
+No test set: add --test 20% to hold one out.
 
-  train accuracy  80.00 %
-
-Trained in 0.70 s.
-Not saved: --out DIR saves the model.
-How good is it on rows that it has not seen? --test 20% holds some back.
+Target: churned (no, yes); 7 features.
+  training accuracy  80.00%
 `,
   );
 });
@@ -275,15 +272,16 @@ test('train: rows of a file, parts that differ, an end that came early', () => {
     metric: 'accuracy',
     scores: [0.7, 0.76, 0.71],
   };
-  assert.match(
-    train({ unseen: folds }),
-    'Tested 5 times, each on another part of the rows: accuracy 70.0 % to 76.0 %',
-  );
+  assert.match(train({ unseen: folds }), 'Per-fold accuracy: 70.0% to 76.0%');
+  assert.match(train({ unseen: folds }), '5-fold cross-validation on 800 rows.');
   const files = { ...createHoldout(churned), from: 'files' as const };
-  assert.match(train({ unseen: files }, 'train mlr a --test b.csv'), 'of 800 rows of b.csv;');
-  assert.match(train({ stoppedEarly: 'SIGTERM' }), 'Ended by SIGTERM, after 9 passes.');
+  assert.match(
+    train({ unseen: files }, 'train mlr a --test b.csv'),
+    'Test set: 800 rows of b.csv.',
+  );
+  assert.match(train({ stoppedEarly: 'SIGTERM' }), 'Stopped by SIGTERM after 9 iterations.');
   const open = train({ converged: false });
-  assert.match(open, 'It has not converged after 9 passes: more --passes or a larger --tolerance.');
+  assert.match(open, 'Did not converge in 9 iterations: increase --passes or --tolerance.');
 });
 
 test('evaluate: many classes, the largest first', () => {
@@ -302,11 +300,11 @@ test('evaluate: many classes, the largest first', () => {
   const request = parseCommandLine(['evaluate', 'm', 'a'], fakeModels);
   if (request.kind !== 'job') throw new Error('not a job');
   const text = formatResult(evaluated, request.job);
-  const start = `Right for 97.9 % (± 3.2 %) of 190 rows; always saying "class 11": 13.2 %
+  const start = `Test set: 190 rows. Baseline: always predict "class 11".
 
-  class     rows  precision   recall     F1
-  class 11    25    100.0 %   84.0 %  0.913
-  class 10    20    100.0 %  100.0 %  1.000
+  class     support  precision  recall     F1
+  class 11       25     100.0%   84.0%  0.913
+  class 10       20     100.0%  100.0%  1.000
 `;
   assert.is(text.slice(0, start.length), start);
 });
@@ -324,14 +322,11 @@ test('train: numbers, beside their mean', () => {
     unseen: createHoldout(report),
   });
   assert.is(
-    text.slice(0, text.indexOf('Saved')),
-    `Predicts the number price from 3 columns.
-
-Off by 1.5 (± 0.098) on average for 100 rows held back; always saying 49.5: by
-25
-
-Half of them are off by less than 1.5. Root mean squared error 1.58, r2 0.997.
-
+    text.slice(text.indexOf('Target')),
+    `Target: price (regression); 3 features.
+Test set: 100 held-out rows. Baseline: always predict 49.5.
+RMSE 1.58, R² 0.997, median absolute error 1.5
+MAE 1.5 ± 0.098 (baseline 25)
 `,
   );
 });
@@ -343,8 +338,8 @@ test('evaluate: true numbers that are close together look different', () => {
     truth.map((value) => value + 0.001),
   )!;
   const text = train({ model: 'lasso', unseen: createHoldout(report) }, 'train mlr a', true);
-  assert.match(text, 'always saying 42.00495: by\n0.0025\n');
-  assert.match(text, /\n  42 to 42\.0009 +10 +0\.001 +0\.001 high\n  42\.001 to 42\.0019 /);
+  assert.match(text, /always predict 42\.00495\.\n.*\(baseline 0\.0025\)\n$/s);
+  assert.match(text, /\n  42 to 42\.0009 +10 +0\.001 +\+0\.001\n  42\.001 to 42\.0019 /);
 });
 
 test('results: a simulated program without a loss has no objective, and no NaN', () => {

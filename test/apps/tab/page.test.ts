@@ -63,9 +63,9 @@ test('table page: the worker finds the model of `perpetuum train auto`, and desc
   const { last, before } = await learn('customers.csv', few);
   assert.ok(last.kind === 'done', JSON.stringify(last));
   const { found, guess, about, cardsHtml, files } = last.outcome;
-  assert.match(found, /^Right for [\d.]+\s% \(±\s[\d.]+\s%\) of \d+ rows held back$/);
-  assert.match(guess, /^always saying "no": [\d.]+\s%$/);
-  assert.is(about, 'What decides churned = yes');
+  assert.match(found, /^Accuracy [\d.]+% ±\s[\d.]+ on \d+ rows of the test set$/);
+  assert.match(guess, /^baseline [\d.]+% \(always predict "no"\)$/);
+  assert.is(about, 'Feature importance for churned = yes');
   assert.match(cardsHtml, '<h3>last_login_days</h3>');
   const [table] = before;
   assert.ok(table?.kind === 'table' && table.table.rows === 160);
@@ -91,13 +91,13 @@ longTest('table page: it warns about a model as the terminal does, without optio
   const { doubts, isAtBaseline } = later.last.outcome;
   assert.match(
     doubts.join(),
-    /^Later rows, by "date", are harder to predict\. Off by .* count on this\.$/,
+    /^A split by time \("date"\) scores worse .*: MAE .* on future rows\.$/,
   );
   assert.is(isAtBaseline, false);
   const coins = Array.from({ length: 300 }, () => `${prng.below(99)},${'ab'[prng.below(2)]}`);
   const chance = await learn('coins.csv', `age,side\n${coins.join('\n')}\n`);
   assert.ok(chance.last.kind === 'done', JSON.stringify(chance.last));
-  assert.match(chance.last.outcome.doubts.join(), 'no better than the plain guess');
+  assert.match(chance.last.outcome.doubts.join(), 'does not beat the baseline');
   assert.is(chance.last.outcome.isAtBaseline, true);
 });
 
@@ -196,8 +196,8 @@ if (browser !== undefined) {
         for (const key of ['Tab', 'Tab', 'Enter']) await press(key);
         await until(done);
         const text = await evaluate<string>('document.body.innerText');
-        assert.match(text, /Right for 80\.0\s% \(±\s4\.2\s%\) of 400 rows held back/);
-        assert.match(text, /always saying "no": 74\.5\s%/);
+        assert.match(text, /Accuracy 80\.0% ±\s4\.2 on 400 rows of the test set/);
+        assert.match(text, /baseline 74\.5% \(always predict "no"\)/);
         assert.equal(await barriers(), []);
         const zip = await evaluate<number[]>(`(async () => {
         let saved;
@@ -246,17 +246,17 @@ if (browser !== undefined) {
       const stars = Array.from({ length: 100 }, (_, i) => `${i % 5},${1 + (i % 5)},${i % 7}`);
       await paste(`service,stars,day\n${stars.join('\n')}\n`);
       await until(done);
-      assert.match(await text(), 'What decides day');
+      assert.match(await text(), 'Feature importance for day');
       await evaluate(`(() => {
         const select = document.getElementById('label');
         select.value = '1';
         select.dispatchEvent(new Event('change'));
       })()`);
       await until(done);
-      assert.match(await text(), /Right for [\d.]+\s%/);
+      assert.match(await text(), /Accuracy [\d.]+%/);
       await evaluate("document.querySelector('.choice button').click()");
       await until(done);
-      assert.match(await text(), /Off by [\d.e-]+ \(±\s[\d.e-]+\) on average/);
+      assert.match(await text(), /MAE [\d.e-]+ ±\s[\d.e-]+ on /);
       assert.equal([await barriers(), complaints], [[], []]);
     }));
 }

@@ -61,7 +61,7 @@ for (const size of [2, 3]) {
   });
 }
 
-test('network: 100 mbit and 2 % of all packets lost: the same model', async () => {
+test('network: 100 mbit and 2% of all packets lost: the same model', async () => {
   if (noRates !== undefined) return;
   const passes = all ? 20 : 3;
   const { modelHash } = await runSingleHost(mlr('bsp', passes));

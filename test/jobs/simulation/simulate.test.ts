@@ -65,7 +65,7 @@ test('simulate: with transient stragglers essp s=4 needs at most 0.7 of the time
   }
 });
 
-test('simulate: without stragglers essp is not slower than bsp by more than 5 %', async () => {
+test('simulate: without stragglers essp is not slower than bsp by more than 5%', async () => {
   for (const network of some([{ latency: '1ms', jitter: '200us', bandwidth: '1gbit' }, {}], 1)) {
     const done = await simulate({ network, policies: policies('bsp essp:1 essp:4') });
     const bsp = rowNamed(done, 'bsp', 0).secondsToObjective ?? 0;

@@ -115,9 +115,9 @@ if (browser !== undefined) {
         await open(url, { width: 390, height: 700 });
         const said = "document.querySelector('output').textContent";
         await until(`${said} !== '…'`);
-        const share = async () => Number(/Leaves: (\d+) %/.exec(await evaluate<string>(said))?.[1]);
+        const share = async () => Number(/Leaves: (\d+)%/.exec(await evaluate<string>(said))?.[1]);
         const before = await share();
-        assert.ok(before > 50 && before < 100, `${before} %`);
+        assert.ok(before > 50 && before < 100, `${before}%`);
         await evaluate(`(() => {
           const days = document.querySelector('[name=last_login_days]');
           days.value = '';

@@ -125,7 +125,7 @@ test('mf: planted factors are found: the error on held-out ratings is near the n
   });
 });
 
-longTest('mf: within 1 % of the best that alternating least squares finds', async () => {
+longTest('mf: within 1% of the best that alternating least squares finds', async () => {
   await withHost(2, async (host) => {
     for (const [seed, rank, lambda] of [
       [1, 2, 0.05],

@@ -48,7 +48,7 @@ function toComparable(variant: Variant, predictions: readonly Prediction[]): rea
   );
 }
 
-const percent = (share: number) => `${(100 * share).toPrecision(3)} %`;
+const percent = (share: number) => `${(100 * share).toPrecision(3)}%`;
 
 export function assertIdentical(
   actual: readonly Prediction[],

@@ -29,7 +29,7 @@ function computeCoverage(ends: readonly { low: number; high: number }[], truth: 
 }
 
 for (const [name, Model] of Object.entries({ Lasso, ElasticNet, Svr })) {
-  test(`${name}: intervals of 80 % hold about as many new rows`, async () => {
+  test(`${name}: intervals of 80% hold about as many new rows`, async () => {
     for (const rows of [known, few]) {
       const all = rows.map(({ x, z, y }) => ({ x, z, y }));
       const model = await new Model({ interval: 80, threads: 1 }).fit(all, 'y');

@@ -159,7 +159,7 @@ longTest('batch on raw pixels with little penalty: more passes do not lead away'
 });
 
 longTest(
-  'sgd on a9a: within 3 % of the optimum after 10 passes, whatever the consistency',
+  'sgd on a9a: within 3% of the optimum after 10 passes, whatever the consistency',
   async () => {
     await withHost(2, async (host) => {
       const hooks = { signal: new AbortController().signal, onEvent: () => undefined };

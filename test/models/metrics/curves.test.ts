@@ -95,8 +95,8 @@ test('page of an evaluated model: the result first, curves of the positive class
     curves,
   });
   const [, title] = /<h1>(.*?)<\/h1>/.exec(page)!;
-  assert.match(title!, /^Right for \d\d\.\d\u00a0% \(±\u00a0\d\.\d\u00a0%\) of 400 rows$/);
-  assert.match(page, /A plain guess, always saying &quot;no&quot;: \d/);
+  assert.match(title!, /^Accuracy \d\d\.\d% ±\u00a0\d\.\d on 400 rows$/);
+  assert.match(page, /baseline [\d.]+% \(always predict &quot;no&quot;\)/);
   assert.not.match(page, /<b>|<i>|https?:\/\/(?!www\.w3\.org)/);
   assert.match(page, /<option value="1" selected>&lt;b&gt;yes</);
   assert.match(page, /id="class-0" hidden>/);
@@ -104,7 +104,7 @@ test('page of an evaluated model: the result first, curves of the positive class
   const numbers = evaluateNumbers(truth, predicted)!;
   const own = { report: numbers, curves: computeNumberCurves(truth, predicted, numbers) };
   const other = renderEvaluationPage({ description: 'm', ...own });
-  assert.match(other, /<h1>Off by 2\.73 \(±\u00a00\.\d+\) on average for 1,000 rows<\/h1>/);
+  assert.match(other, /<h1>MAE 2\.73 ±\u00a00\.\d+ on 1,000 rows<\/h1>/);
   assert.not.match(other + page, /NaN|undefined/);
 });
 

@@ -47,7 +47,7 @@ test('margins: the true mean error lies within them', () => {
   assert.ok(Math.abs(margin! - 1.96 * Math.sqrt(1 / 3)) < 1e-12, String(margin));
 });
 
-test('margins: few rows do not show whether 82.5 % is more than 82.1 %', () => {
+test('margins: few rows do not show whether 82.5% is more than 82.1%', () => {
   const classes = ['no', 'yes'];
   const evaluateScaled = (times: number) => {
     const counts = [
@@ -64,9 +64,9 @@ test('margins: few rows do not show whether 82.5 % is more than 82.1 %', () => {
     })!;
   };
   const [few, many] = [evaluateScaled(1), evaluateScaled(10)];
-  assert.equal(formatHeadline(few, 'held back'), [
-    'Right for 82.5 % (± 5.3 %) of 240 rows held back',
-    'always saying "no": 82.1 %',
+  assert.equal(formatHeadline(few, 'of the test set'), [
+    'Accuracy 82.5% ± 5.3 on 240 rows of the test set',
+    'baseline 82.1% (always predict "no")',
   ]);
   assert.equal([few, many].map(isNoBetterThanBaseline), [true, false]);
 });

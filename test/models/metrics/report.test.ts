@@ -34,7 +34,7 @@ test('report: the baseline for dates is a date', () => {
   const report = evaluateNumbers([18628, 18630, 18632], [18629, 18630, 18631], { dated: true });
   assert.match(
     formatHeadline(report!).join('; '),
-    /^Off by 0.667.* days on .*; always saying 2021-01-03: by/,
+    /^MAE 0.667.* days on .*always predict 2021-01-03/,
   );
 });
 
@@ -52,7 +52,7 @@ test('report: intervals hold the rows whose number lies in them', () => {
   const ends = { percent: 50, low: [0, 2, 3, 9], high: [1, 4, 3.5, 10] };
   const report = evaluateNumbers([1, 5, 3.2, NaN], [0.5, 3, 3.2, 9.5], { ends });
   assert.equal(report?.interval, { percent: 50, inside: 2, meanWidth: 3.5 / 3 });
-  const said = 'Intervals for 50 % hold 2 of 3 rows (66.7 %), 1.17 wide on average.';
+  const said = 'Intervals for 50% hold 2 of 3 rows (66.7%), 1.17 wide on average.';
   assert.is(report && describeCoverage(report), said);
 });
 

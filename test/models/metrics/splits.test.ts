@@ -84,7 +84,7 @@ test('splits: any share of the rows is held out, to a row, and to a group where 
       assert.is(train.length + holdout.length, rows);
       assert.ok(
         Math.abs(holdout.length - share * rows) <= off,
-        `${percent} %: ${holdout.length} rows`,
+        `${percent}%: ${holdout.length} rows`,
       );
     }
   }

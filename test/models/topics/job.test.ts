@@ -256,7 +256,7 @@ test('topics: names and dates of the documents, as text and as JSON', async () =
   const lines = formatResult(done, job).split('\n');
   assert.match(lines[0]!, /^ +share +1900 ─+ 1975 +words$/, lines.join('|'));
   assert.is(lines.length, 5);
-  assert.match(lines[1]!, /^ +\d +\d+\.\d % +[▁-█ ]{16} +word\d+ word\d+ word\d+ word\d+$/);
+  assert.match(lines[1]!, /^ +\d +\d+\.\d% +[▁-█ ]{16} +word\d+ word\d+ word\d+ word\d+$/);
   const [first, , , last] = createResultEvents(done) as [
     { overTime: number[]; documents: { document: string; share: number }[] },
     ...unknown[],
@@ -268,9 +268,9 @@ test('topics: names and dates of the documents, as text and as JSON', async () =
   assert.equal(last, { event: 'done', model: 'lda', years: [1900, 1975] });
   const alone = { ...job, ask: { ...ask, topic: 1 } };
   const text = formatResult(await topicsJob(alone, hooks), alone);
-  assert.match(text, /^topic 1, \d+\.?\d* % of all tokens\n +word +weight +lift +relevance\n/);
+  assert.match(text, /^topic 1, \d+\.?\d*% of all tokens\n +word +weight +lift +relevance\n/);
   assert.match(text, /\nnearest topics \(distance\): \d \(0\.\d+\), /);
-  assert.match(text, /\nmost typical documents .*\n +\d+\.?\d* % {2}speech \d+\n/);
+  assert.match(text, /\nmost typical documents .*\n +\d+\.?\d*% {2}speech \d+\n/);
 });
 
 test('a page shows how documents begin; one of a training that is tried has all of them', async () => {

@@ -29,8 +29,8 @@ test('table: numbers, shares, words as far as they fit', () => {
     text,
     [
       '       share  words', //
-      '   0   8.1 %  war peace nations',
-      '  11   0.7 %  labor wages men',
+      '   0    8.1%  war peace nations',
+      '  11    0.7%  labor wages men',
       '',
     ].join('\n'),
   );
@@ -49,7 +49,7 @@ test('table: with a timeline under its years', () => {
   const rows = [row(3, 'gold silver', times)];
   assert.is(
     formatTopicTable(rows, { width: 60, years: [1790, 1900] }),
-    ['      share  1790 ── 1900  words', '  3   2.0 %  ▁▃▅█ ▁▁▁▁▁▃▃  gold silver', ''].join('\n'),
+    ['      share  1790 ── 1900  words', '  3    2.0%  ▁▃▅█ ▁▁▁▁▁▃▃  gold silver', ''].join('\n'),
   );
   const narrow = formatTopicTable([row(3, 'gold', [1, 2])], { width: 60, years: [1790, 1800] });
   assert.is(narrow.split('\n')[0], '      share  17  words', 'years are cut where they do not fit');

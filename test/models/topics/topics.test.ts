@@ -142,7 +142,7 @@ test('held out: words that the model does not have are not scored', async () => 
   assert.is(got.tokens, 1);
 });
 
-test('mixtures: a planted document’s topics, sorted, at least 1 %, on any threads', async () => {
+test('mixtures: a planted document’s topics, sorted, at least 1%, on any threads', async () => {
   const model = plantedModel(8);
   const bag = (k: number, n: number) => [0, 1, 2].map((rank) => [5 * k + rank, n] as const);
   const rows: Rows = [[...bag(2, 2), ...bag(5, 6)], [], bag(7, 1)];

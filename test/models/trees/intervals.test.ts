@@ -27,7 +27,7 @@ const models = {
 };
 
 for (const [name, learner] of Object.entries(models)) {
-  test(`${name}: four of five new rows lie in an interval of 80 %, wide where they spread`, async () => {
+  test(`${name}: four of five new rows lie in an interval of 80%, wide where they spread`, async () => {
     const model = await learner.fit(rows, 'y');
     const found = await model.predict(others, { interval: true });
     const inside = found.filter(({ low, high }, i) => others[i]!.y >= low && others[i]!.y <= high);

@@ -49,15 +49,15 @@ test('verdict: the host that others wait for is named, with what it costs them',
   // The others wait 30 of 80 ms in each clock.
   assert.match(
     describeRun(createLogLines(slowed)),
-    /Host 2 holds the others back: they wait 3[5-9] % of/,
+    /Host 2 holds the others back: they wait 3[5-9]% of/,
   );
   const two = describeRun(createLogLines({ ...even, clockMs: [100, 50] }));
-  assert.match(two, /Host 0 holds host 1 back, which waits (4[7-9]|5\d) % of its time for it\./);
+  assert.match(two, /Host 0 holds host 1 back, which waits (4[7-9]|5\d)% of its time for it\./);
   const past = describeRun([
     ...createLogLines(slowed),
     createEndLine(createLogLines(slowed), { done: createTrainDone(slowed) }),
   ]);
-  assert.match(past, /Host 2 held the others back: they waited 3[5-9] % of/);
+  assert.match(past, /Host 2 held the others back: they waited 3[5-9]% of/);
 });
 
 test('verdict: a slow host that nobody waits for yet is named, too', () => {
@@ -98,7 +98,7 @@ test('verdict: a host that says nothing is named at once, whoever waits for whom
 test('verdict: where all hosts are as fast, nothing holds them back', () => {
   assert.match(
     describeRun(createLogLines(even)),
-    /Nothing holds it back: workers compute (9\d|100) % of/,
+    /Nothing holds it back: workers compute (9\d|100)% of/,
   );
 });
 
@@ -125,11 +125,11 @@ test('verdict: workers that wait for their scheduler, or for each other', () => 
       ...[1, 250, 500].map((at) => status(at, waitsFor)),
     ]);
   const forWork = describeWaits(() => ({ scheduler: true }));
-  assert.match(forWork, /The scheduler holds workers back: they wait 60 % of their time for it\./);
+  assert.match(forWork, /The scheduler holds workers back: they wait 60% of their time for it\./);
   const mutual = describeWaits((worker) => ({ worker: 1 - worker }));
   assert.match(
     mutual,
-    /Workers wait 60 % of their time for each other: a clock has only 0\.4 ms of/,
+    /Workers wait 60% of their time for each other: a clock has only 0\.4 ms of/,
   );
 });
 
@@ -138,11 +138,11 @@ test('verdict: where the objective goes', () => {
     describeRun(createLogLines({ ...even, loss }));
   assert.match(
     describeProgress((pass) => 0.98 ** pass),
-    /^Converging: loss 0\.6676, falls 2\.0 % a pass\./,
+    /^Converging: loss 0\.6676, falls 2\.0% a pass\./,
   );
   assert.match(
     describeProgress((pass) => 0.5 + 0.01 * pass),
-    /^Getting worse: loss 0\.7000, rises 1\.\d % a/,
+    /^Getting worse: loss 0\.7000, rises 1\.\d% a/,
   );
   assert.match(
     describeProgress((pass) => 0.5 + 1e-6 * (pass % 2)),
@@ -197,20 +197,14 @@ test('verdict: the result first, best on rows that the model has not seen', () =
   const metrics = { trainAccuracy: 0.99 };
   assert.match(
     describeResult({ metrics, unseen }),
-    /^Right for 90\.0 % \(± 7\.4 %\) of 100 rows held back; always saying "no": 70\.0 %\. Finished: objective/,
+    /^Accuracy 90\.0% ± 7\.4 on 100 rows of the test set; baseline 70\.0% \(always predict "no"\)\. Finished: objective/,
   );
-  assert.match(
-    describeResult({ metrics }),
-    /^Right for 99\.0 % of the rows that it learnt from\. Finished/,
-  );
+  assert.match(describeResult({ metrics }), /^Accuracy 99\.0% on the training set\. Finished/);
   const trees = { nodes: 70, outOfBagAccuracy: 0.737, outOfBagLogLoss: 0.5 };
-  assert.match(
-    describeResult({ metrics: trees }),
-    /^Right for 73\.7 % of its rows, each by trees that have/,
-  );
+  assert.match(describeResult({ metrics: trees }), /^Accuracy 73\.7% on out-of-bag rows/);
   assert.match(
     describeResult({ metrics: { nonzeros: 3, trainRmse: 2.5 } }),
-    /^Train RMSE 2\.500\. Finished/,
+    /^Training RMSE 2\.500\. Finished/,
   );
   assert.match(describeResult({}), /^Finished: objective/);
   assert.match(describeResult({ metrics: { loss: 0.32 } }), /^Finished: objective/, 'said once');
@@ -249,7 +243,7 @@ test('comparison: the run that is first at what all reach, and the settings that
   };
   const runs = [named('slow', 80, 0), named('quick', 40, 1), named('middle', 50, 1)];
   const best =
-    'quick reaches loss 0.3200 first, 7.6 s after its first clock; middle, the next one, takes 25 % longer.';
+    'quick reaches loss 0.3200 first, 7.6 s after its first clock; middle, the next one, takes 25% longer.';
   assert.is(plain(toPlainText(describeComparison(runs))), best);
   assert.equal(findDifferences(runs), [{ name: 'staleness', values: ['0', '1', '1'] }]);
   const other = [named('a', 50, 1), named('b', 50, 1, { model: 'lda' })];
@@ -273,7 +267,7 @@ test('comparison: with another lambda models compare by their scores, not by obj
   };
   assert.is(
     plain(toPlainText(describeComparison([named('a', 0.1, 0.8), named('b', 0.01, 0.9)]))),
-    'b is better: train accuracy 90.0 %, a 80.0 %.',
+    'b is better: training accuracy 90.0%, a 80.0%.',
   );
   const given = [named('a', 0.1, 0.8), named('b', undefined, 0.9)];
   assert.equal(findDifferences(given), [{ name: 'lambda', values: ['0.1', 'default'] }]);
@@ -310,10 +304,10 @@ test('numbers are short', () => {
   ]);
   assert.equal([999.7, 0.99996].map(formatNumber), ['1,000', '1.000']);
   assert.equal([0.38, 0.024, 0.0003, 0].map(formatPercent).map(plain), [
-    '38 %',
-    '2.4 %',
-    '0.03 %',
-    '0 %',
+    '38%',
+    '2.4%',
+    '0.03%',
+    '0%',
   ]);
   const seconds = [0.34, 0.9996, 12.34, 59.97, 250, 11_100];
   const texts = ['340 ms', '1.0 s', '12.3 s', '1 min 0 s', '4 min 10 s', '3 h 5 min'];

@@ -45,12 +45,12 @@ test('run page: the headline has the test score, else a held-out one, else that 
     { trainAccuracy: 1, heldOutAccuracy: 0.75 },
     { trainAccuracy: 0.75 },
   ].map((metrics) => writeHeadline({ metrics }));
-  for (const headline of headlines) assert.match(headline, /0\.75|75\.0 %/);
+  for (const headline of headlines) assert.match(headline, /0\.75|75\.0%/);
   const [truth, best] = [Int32Array.of(0, 0, 1, 1), Int32Array.of(0, 0, 1, 0)];
   const report = evaluateAllClasses({ classes: ['a', 'b'], truth, best })!;
   const targets = [{ name: 'plan', metrics: {}, report }];
   const unseen = { from: 'files', metrics: {}, targets } as const;
-  assert.match(writeHeadline({ metrics: { trainAccuracy: 1 }, unseen }), /^plan: .* 75\.0 %/);
+  assert.match(writeHeadline({ metrics: { trainAccuracy: 1 }, unseen }), /^plan: .* 75\.0%/);
 });
 
 test('run page: a slow host lags, and a host or a worker that the schedule gives no work does not', () => {

@@ -27,13 +27,10 @@ test('block: how far, how well, how fast, and who holds it back', () => {
   });
   assert.match(
     first,
-    /^mlr {2}━{15,25}─{15,25} {2}pass 1\d of 25 {2}\d+\.\d\u00a0s, \d+\.\d\u00a0s left$/,
+    /^mlr {2}━{15,25}─{15,25} {2}epoch 1\d\/25 {2}\d+\.\d\u00a0s, \d+\.\d\u00a0s left$/,
   );
-  assert.match(second, /^loss 0\.3\d+ {2}█[▁-█]+ {2}\d\.\d passes\/s$/);
-  assert.match(
-    third,
-    /^staleness 0\.60 of 2 {2}host 1 holds host 0 back, which waits \d\d\u00a0% /,
-  );
+  assert.match(second, /^loss 0\.3\d+ {2}█[▁-█]+ {2}\d\.\d epochs\/s$/);
+  assert.match(third, /^staleness 0\.60 of 2 {2}host 1 holds host 0 back, which waits \d\d% /);
 });
 
 test('block: after a restart the rate is that of the passes since', () => {
@@ -55,7 +52,7 @@ test('block: after a restart the rate is that of the passes since', () => {
     color: false,
     seconds: at + 2,
   });
-  assert.match(shown.join('\n'), /pass {2}4 of 25.* 21\.0\u00a0s left\n.* 1 passes\/s/);
+  assert.match(shown.join('\n'), /epoch {2}4\/25.* 21\.0\u00a0s left\n.* 1 epochs\/s/);
 });
 
 test('block: fits any width, says less where there is less space, and colours change no text', () => {
@@ -74,7 +71,7 @@ test('block: fits any width, says less where there is less space, and colours ch
     before = said;
   }
   const narrow = block.lines({ width: 39, color: false, seconds: 9 }).join('\n');
-  assert.match(narrow, /pass 1\d of 25.*left\nloss .*\nstaleness .* host 1 is slow/);
+  assert.match(narrow, /epoch 1\d\/25.*left\nloss .*\nstaleness .* host 1 is slow/);
 });
 
 test('sparkline: falls as its logarithm does, also where nothing changes or is negative', () => {

@@ -87,7 +87,7 @@ test('against: people get a table, programs an object, and CI a failure', () => 
   assert.is(event.sizes[0]!.verdict, 'slower');
   assert.match(
     formatRegressions(compared, 0.05) ?? '',
-    /more than 5 %: sums by \+\d+\.\d % with 16 KiB/,
+    /more than 5%: sums by \+\d+\.\d% with 16 KiB/,
   );
   assert.is(formatRegressions(compared, 20), undefined);
 });

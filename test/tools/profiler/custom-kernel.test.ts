@@ -177,7 +177,7 @@ test('profile kernel: integers may have 64 bits', () => {
 test('profile kernel: lines stand with their share beside what they became', () => {
   assert.match(
     extractReport('single'),
-    /\d+ % +10 +sum = f32x4\.add\(.*\n +v128\.load v128\.load f32x4\.mul/,
+    /\d+% +10 +sum = f32x4\.add\(.*\n +v128\.load v128\.load f32x4\.mul/,
   );
 });
 

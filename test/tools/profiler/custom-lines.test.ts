@@ -15,7 +15,7 @@ test.after(() => rmSync(folder, { recursive: true, force: true }));
 const file = join(folder, 'known.kernel.ts');
 writeFileSync(
   file,
-  `/** Steps of 10, 30 and 60 %. */
+  `/** Steps of 10, 30 and 60%. */
 export function loops(n: i32, x: usize): f32 {
   const once = n << 1;
   let a = load<f32>(x);
@@ -24,7 +24,7 @@ export function loops(n: i32, x: usize): f32 {
   for (let i = 0; i < 3 * once; i++) a = a * 0.5 + 1;
   return a;
 }
-/** Steps of 25 and 75 %. */
+/** Steps of 25 and 75%. */
 export function lines(n: i32, x: usize): f32 {
   let a = load<f32>(x);
   for (let i = 0; i < n; i++) {

@@ -51,7 +51,7 @@ test('profile kernel: one in C is shown with its lines', async () => {
     const asked = { file, names: [], columns: 100, annotations: new Map<string, string>() };
     const { text } = await profileFile(asked, new Map());
     assert.match(text, /^dot, n 4096$/m);
-    assert.match(text, /\d+ % +11 +sum \+= x\[i\] \* y\[i\];/);
+    assert.match(text, /\d+% +11 +sum \+= x\[i\] \* y\[i\];/);
   } finally {
     rmSync(folder, { recursive: true });
   }

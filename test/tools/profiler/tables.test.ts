@@ -121,18 +121,18 @@ test('text: shares by cause, and a dash where nothing is known', () => {
   const lines = profileText(profile).split('\n');
   const line = (start: string) => lines.find((one) => one.trim().startsWith(start))!;
   assert.match(line('time of each'), /2 workers +main thread/);
-  assert.match(line('kernels'), /85.0 % +1.0 %/);
-  assert.match(line('waiting for worker 1'), /5.0 %/);
-  assert.match(line('nothing to do'), /99.0 %/);
-  assert.match(line('f32_dot'), /20 +1.40 +73.3 % +5.6 GB +1,400 +4.00 +1.00 +80 % bandwidth/);
-  assert.match(line('mine (own)'), /10 +0.30 +15.7 %( +–){5}/);
+  assert.match(line('kernels'), /85.0% +1.0%/);
+  assert.match(line('waiting for worker 1'), /5.0%/);
+  assert.match(line('nothing to do'), /99.0%/);
+  assert.match(line('f32_dot'), /20 +1.40 +73.3% +5.6 GB +1,400 +4.00 +1.00 +80% bandwidth/);
+  assert.match(line('mine (own)'), /10 +0.30 +15.7%( +–){5}/);
   const above = profile.kernels.map(({ cost, ...row }) => {
     return {
       ...row,
       ...(cost && { cost: { ...cost, limit: { share: 9, by: 'arithmetic' } as const } }),
     };
   });
-  assert.match(profileText({ ...profile, kernels: above }), /over 100 %: skips zeros/);
+  assert.match(profileText({ ...profile, kernels: above }), /over 100%: skips zeros/);
 });
 
 test('figures of kernels have three digits, and never lose a power of ten', () => {

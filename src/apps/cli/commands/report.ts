@@ -43,7 +43,7 @@ function createProgressReporter(environment: Environment, quiet: boolean) {
     show({ share, done, runs, label }: Progress): void {
       if (quiet) return;
       const seconds = (performance.now() - startMs) / 1000;
-      const percent = `${Math.floor(100 * share)} %`;
+      const percent = `${Math.floor(100 * share)}%`;
       const line = `${percent}, ${done} of ${runs} runs${formatTimeLeft(share, seconds)}: ${label}`;
       if (terminal) return err(statusLines.draw([line.slice(0, columns() - 1)]));
       if (Math.floor(10 * share) <= tenths) return;

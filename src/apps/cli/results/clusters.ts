@@ -1,6 +1,6 @@
 // Prints clusters as a table: side by side if they fit, else one below the other.
 //
-//             0      1      2      all          cluster  rows   age  visits  differs most in
+//             0      1      2      all          cluster  rows   age  visits  distinctive features
 //   rows     60     41     49      150          0          45  24.6   19.8*  visits, age
 //   age    45.0   24.6*  65.0*    46.0
 import type { CentreCell, Cluster } from '../../../models/core/listings.ts';
@@ -29,7 +29,7 @@ function rankColumns(clusters: readonly Cluster[]): readonly number[] {
 }
 
 const formatRowCount = ({ rows }: Pick<Cluster, 'rows'>) =>
-  rows === undefined ? 'not known' : formatCount(rows);
+  rows === undefined ? 'unknown' : formatCount(rows);
 
 function sumRows(clusters: readonly Cluster[]): Pick<Cluster, 'rows'> {
   if (clusters.some(({ rows }) => rows === undefined)) return {};
@@ -80,7 +80,7 @@ function formatStacked(clusters: readonly Cluster[], columns: readonly number[])
   const last = columns.length + 2;
   return formatTable(
     [
-      ['cluster', 'rows', ...head, 'differs most in'],
+      ['cluster', 'rows', ...head, 'distinctive features'],
       ...rows,
       ['all', formatRowCount(sumRows(clusters)), ...mean, ''],
     ],
@@ -88,15 +88,21 @@ function formatStacked(clusters: readonly Cluster[], columns: readonly number[])
   );
 }
 
-/** `all`: shows every cluster and every column, for any width. */
+type ClusterLayout = {
+  readonly width: number;
+  /** Shows every cluster and every column, for any width. */
+  readonly all: boolean;
+  readonly columnsMax?: number | undefined;
+};
+
 export function formatClusters(
   clusters: readonly Cluster[],
-  { width, all }: { readonly width: number; readonly all: boolean },
+  { width, all, columnsMax = columnsShown }: ClusterLayout,
 ): string {
   const shown = all ? clusters : clusters.slice(0, clustersShown);
   const order = rankColumns(shown);
   const fits = (text: string) => text.split('\n').every((line) => textWidth(line) <= width);
-  let count = all ? order.length : Math.min(order.length, columnsShown);
+  let count = all ? order.length : Math.min(order.length, columnsMax);
   let table = formatSideBySide(shown, order.slice(0, count), true);
   if (!fits(table)) table = formatSideBySide(shown, order.slice(0, count), false);
   if (!fits(table)) {
@@ -105,9 +111,11 @@ export function formatClusters(
   }
   const [more, hidden] = [clusters.length - shown.length, order.length - count];
   const notes = [
-    shown.some(({ centre }) => centre.some(isFar)) && '* far from the mean of all rows',
-    more > 0 && `${formatCount(more)} more ${more === 1 ? 'cluster' : 'clusters'}: --show N`,
-    hidden > 0 && `${formatCount(hidden)} more ${hidden === 1 ? 'column' : 'columns'}: --show N`,
+    shown.some(({ centre }) => centre.some(isFar)) && '* far from the overall mean',
+    more > 0 &&
+      `${formatCount(more)} more ${more === 1 ? 'cluster' : 'clusters'}: explain --show N`,
+    hidden > 0 &&
+      `${formatCount(hidden)} more ${hidden === 1 ? 'feature' : 'features'}: explain --show N`,
   ].filter((note) => note !== false);
-  return notes.length === 0 ? table : `${table}\n${wrapText(notes.join('\n'), width)}\n`;
+  return notes.length === 0 ? table : `${table}\n${wrapText(notes.join('; '), width)}\n`;
 }

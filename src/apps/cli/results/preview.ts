@@ -4,7 +4,7 @@ import type { Preview } from '../../../jobs/preview.ts';
 import { formatRowCount } from '../../../models/metrics/format.ts';
 import { formatFittedTable, wrapText } from './text-layout.ts';
 
-const isNumber = (cell = '') => Number.isFinite(Number(cell.replace(/ %$/, '')));
+const isNumber = (cell = '') => Number.isFinite(Number(cell.replace(/%$/, '')));
 
 /** `rows`: total number of predicted rows, shown or not. */
 export function formatPreview({ columns, rows: shown, by }: Preview, rows: number, width: number) {
@@ -13,9 +13,11 @@ export function formatPreview({ columns, rows: shown, by }: Preview, rows: numbe
   const table = [columns, ...shown].map((cells) => cells.map(printable));
   const portion = `${shown.length} of ${formatRowCount(rows)}`;
   const which =
-    by === undefined ? `the first ${portion}` : `the ${portion} likeliest to be "${printable(by)}"`;
+    by === undefined
+      ? `the first ${portion}`
+      : `the ${portion} with the highest probability of "${printable(by)}"`;
   const add = 'Add --as csv --out predictions.csv';
   const note =
-    rows > shown.length ? `These are ${which}. ${add} for all of them.` : `${add} to save them.`;
+    rows > shown.length ? `Showing ${which}. ${add} to save all.` : `${add} to save them.`;
   return `${formatFittedTable(table, { width, leftAligned })}\n${wrapText(note, width)}\n`;
 }

@@ -12,8 +12,8 @@ function findTopK(metrics: Metrics): number | undefined {
 }
 
 const remedy =
-  '\nThe most popular items do better: recommend these, or train on more ratings.\n' +
-  'With --implicit, a smaller --confidence trusts counts less.\n';
+  'Warning: the popularity baseline scores higher. Recommend popular items, or train on more\n' +
+  'ratings. With --implicit, a lower --confidence gives counts less weight.\n\n';
 
 /** The metrics that `formatRanking` does not show. */
 export function withoutRanking(metrics: Metrics): Metrics {
@@ -37,10 +37,10 @@ export function formatRanking(metrics: Metrics): string {
   };
   const table = formatTable([
     ['', 'precision', 'recall', 'NDCG'],
-    row('this model', modelMetricName),
-    row('most popular items', (name) => `popular${name}`),
+    row('model', modelMetricName),
+    row('popularity baseline', (name) => `popular${name}`),
   ]);
   const isWorse = (metrics[`ndcg${k}`] ?? 0) < (metrics[`popularNdcg${k}`] ?? 0);
-  const title = `${k} items for each user, compared with those that they like:`;
-  return `\n${title}\n${table}${isWorse ? remedy : ''}`;
+  const title = `Top-${k} recommendations, scored on held-out interactions:`;
+  return `${isWorse ? remedy : ''}${title}\n${table}`;
 }

@@ -1,10 +1,13 @@
 // Prints the evaluation of a model in a terminal of 60 columns or more.
 //
-//   Right for 73.1 % (± 3.2 %) of 800 rows held back; always saying "no": 67.6 %
+//   Test set: 800 held-out rows. Baseline: always predict "no".
 //
-//                said no  said yes
-//   really no        483        58
-//   really yes       157       102
+//                 predicted no  predicted yes
+//     actual no            483             58
+//     actual yes           157            102
+//
+//   Precision 63.7%, recall 39.4% for "yes"
+//   Accuracy 73.1% ± 3.2 (baseline 67.6%)
 import { formatTable } from '../../../base/format.ts';
 import { printable } from '../../../base/printable.ts';
 import type { ClassReport, NumberReport, Report } from '../../../models/metrics/report.ts';
@@ -12,7 +15,9 @@ import {
   formatCount,
   formatDecileRows,
   describePrecisionRecall,
-  formatHeadline,
+  describeBaseline,
+  formatPrimaryMetric,
+  formatScoreLine,
   describeCoverage,
   formatClassLabel,
   formatShare,
@@ -25,23 +30,31 @@ import {
 import type { TargetEvaluation } from '../../../models/core/evaluate.ts';
 import { wrapText } from './text-layout.ts';
 
-/** Confusion matrix: true classes by predicted ones; undefined if it is too wide. */
+/** Confusion matrix: actual classes by predicted ones, with shorter headers if needed. Undefined if it is too wide. */
 function formatConfusion({ classes, confusion }: ClassReport, width: number): string | undefined {
   if (confusion === undefined || classes.length > 10) return undefined;
   const names = classes.map(formatClassLabel);
-  const rows = [
-    ['', ...names.map((name) => `said ${name}`)],
-    ...confusion.map((counts, i) => [`really ${names[i]}`, ...counts.map(formatCount)]),
+  const counts = confusion.map((row) => row.map(formatCount));
+  const full = [
+    ['', ...names.map((name) => `predicted ${name}`)],
+    ...counts.map((row, i) => [`actual ${names[i]}`, ...row]),
   ];
-  const text = formatTable(rows);
-  return text.indexOf('\n') <= width ? text : undefined;
+  const compact = [
+    ['actual \\ predicted', ...names],
+    ...counts.map((row, i) => [names[i]!, ...row]),
+  ];
+  return [full, compact]
+    .map((rows) => formatTable(rows))
+    .find((text) => text.indexOf('\n') <= width);
 }
 
-const classesShown = 20;
+/** Number of classes in the table of per-class metrics. */
+const classesShown = { brief: 5, detailed: 20 };
 
-function formatClasses({ classes }: ClassReport): string {
+function formatClasses({ classes }: ClassReport, details: boolean): string {
   const present = classes.filter(({ rows, said }) => rows + said > 0);
-  const shown = [...present].sort((a, b) => b.rows - a.rows).slice(0, classesShown);
+  const max = details ? classesShown.detailed : classesShown.brief;
+  const shown = [...present].sort((a, b) => b.rows - a.rows).slice(0, max);
   const rows = shown.map((entry) => [
     formatClassLabel(entry),
     formatCount(entry.rows),
@@ -53,70 +66,80 @@ function formatClasses({ classes }: ClassReport): string {
     present.length > shown.length
       ? `  and ${formatCount(present.length - shown.length)} smaller classes\n`
       : '';
-  return formatTable([['class', 'rows', 'precision', 'recall', 'F1'], ...rows]) + more;
+  return formatTable([['class', 'support', 'precision', 'recall', 'F1'], ...rows]) + more;
 }
 
-function formatRegression(report: NumberReport, details: boolean): string {
-  const half = `Half of them are off by less than ${formatSignificant(report.medianAbsoluteError)}.`;
-  const ranges = describeCoverage(report);
-  const head = `${half} ${describeRmse(report)}\n${ranges ? `${ranges}\n` : ''}`;
-  const rows = formatDecileRows(report);
-  if (!details || rows.length < 2) return head;
-  return `${head}\n${formatTable([['true value', 'rows', 'off by', 'too high or low'], ...rows])}`;
+type ReportStyle = {
+  readonly width: number;
+  readonly details: boolean;
+  /** Describes the evaluated rows, given their number. */
+  readonly describeRows?: (rows: number) => string;
+  /** More lines of metrics, printed above the primary one. */
+  readonly extraLines?: readonly (string | undefined)[];
+};
+
+type ReportBody = {
+  readonly tables: readonly (string | undefined)[];
+  readonly lines: readonly (string | undefined)[];
+};
+
+function formatRegression(report: NumberReport, { details }: ReportStyle): ReportBody {
+  const deciles = formatDecileRows(report);
+  const median = `median absolute error ${formatSignificant(report.medianAbsoluteError)}`;
+  const head = ['actual value', 'rows', 'MAE', 'bias'];
+  return {
+    tables: details && deciles.length > 1 ? [formatTable([head, ...deciles])] : [],
+    lines: [describeCoverage(report), `${describeRmse(report)}, ${median}`],
+  };
 }
 
-/** `rowsPhrase`: a phrase that says which rows were evaluated. */
-type ReportStyle = { readonly width: number; readonly details: boolean; readonly which?: string };
-
-/** The whole evaluation; without `details` a few lines. */
-export function formatReport(report: Report, { width, which, details }: ReportStyle): string {
-  const head = `${wrapText(formatHeadline(report, which).join('; '), width)}\n\n`;
-  if (report.kind === 'numbers') return head + wrapText(formatRegression(report, details), width);
+function formatClassification(report: ClassReport, { width, details }: ReportStyle): ReportBody {
   const matrix = formatConfusion(report, width);
-  const positiveSummary = describePrecisionRecall(report);
-  const parts = [
-    matrix,
-    positiveSummary && `${wrapText(positiveSummary, width)}\n`,
-    details || matrix === undefined ? formatClasses(report) : undefined,
-    details ? `${wrapText(formatClassScores(report), width)}\n` : undefined,
-  ].filter((part) => part !== undefined && part !== '\n');
-  const unknown = describeUnknownClasses(report);
-  return head + parts.join('\n') + (unknown === undefined ? '' : `\n${unknown}\n`);
+  return {
+    tables: [matrix, details || matrix === undefined ? formatClasses(report, details) : undefined],
+    lines: [
+      describeUnknownClasses(report),
+      details ? formatClassScores(report) : undefined,
+      describePrecisionRecall(report),
+    ],
+  };
 }
 
-/** The model's main metric, and the same metric for the baseline. */
-function formatScores(report: Report): readonly [found: string, guess: string] {
-  if (report.kind === 'classes') {
-    return [`right ${formatShare(report.accuracy)}`, `right ${formatShare(report.guess.accuracy)}`];
-  }
-  const { loss, meanAbsoluteError, guess } = report;
-  if (loss !== undefined)
-    return [`loss ${formatSignificant(loss.value)}`, `loss ${formatSignificant(loss.guess)}`];
-  return [
-    `off by ${formatSignificant(meanAbsoluteError)}`,
-    `off by ${formatSignificant(guess.meanAbsoluteError)}`,
-  ];
+const describeTestSet = (rows: number) => `Test set: ${formatRowCount(rows)}`;
+
+/** The whole evaluation, with the primary metric last; without `details` a few lines. */
+export function formatReport(report: Report, style: ReportStyle): string {
+  const { width, describeRows = describeTestSet, extraLines = [] } = style;
+  const { tables, lines } =
+    report.kind === 'numbers'
+      ? formatRegression(report, style)
+      : formatClassification(report, style);
+  const heading = `${describeRows(report.rows)}. Baseline: ${describeBaseline(report)}.\n`;
+  const metrics = [...lines, ...extraLines, formatScoreLine(report)].filter(Boolean);
+  const shown = tables.filter((table) => table !== undefined);
+  const blocks = [wrapText(heading, width), ...shown, wrapText(`${metrics.join('\n')}\n`, width)];
+  return blocks.join(shown.length === 0 ? '' : '\n');
 }
 
 /**
- * How well several columns are predicted, each beside its baseline:
+ * The scores of several targets, each beside its baseline:
  *
- *     column      it is         a plain guess
- *     price       off by 3.2    off by 10.1
- *     furnished   right 81.2 %  right 67.6 %
+ *     target     score                 baseline
+ *     price      MAE 3.2 ± 0.4         10.1
+ *     furnished  Accuracy 81.2% ± 2.7  67.6%
  */
 export function formatTargets(targets: readonly TargetEvaluation[], style: ReportStyle): string {
+  const { width, details, describeRows = describeTestSet } = style;
   const evaluated = targets.flatMap(({ name, report }) => (report ? [{ name, report }] : []));
-  const rows = evaluated.map(({ name, report }) => [printable(name), ...formatScores(report)]);
-  const left = new Set([0, 1, 2]);
-  const which = style.which === undefined ? '' : ` ${style.which}`;
-  const head = `On ${formatRowCount(evaluated[0]?.report.rows ?? 0)}${which}:\n\n`;
-  const table = formatTable([['column', 'it is', 'a plain guess'], ...rows], left);
-  if (!style.details) return head + table;
-  const { width } = style;
-  const sections = evaluated.map(
+  const rows = evaluated.map(({ name, report }) => [
+    printable(name),
+    ...formatPrimaryMetric(report),
+  ]);
+  const heading = `${describeRows(evaluated[0]?.report.rows ?? 0)}\n\n`;
+  const table = formatTable([['target', 'score', 'baseline'], ...rows], new Set([0, 1, 2]));
+  const sections = (details ? evaluated : []).map(
     ({ name, report }) =>
-      `\n${printable(name)}\n\n${formatReport(report, { width, details: true })}`,
+      `Target: ${printable(name)}\n${formatReport(report, { width, details, describeRows })}\n`,
   );
-  return head + table + sections.join('');
+  return sections.join('') + heading + table;
 }

@@ -30,13 +30,13 @@ export function formatPrediction(prediction: Prediction, threads: string): strin
     formatSeconds(time.communicationSeconds),
     bottlenecks[time.limitedBy],
   ]);
-  const head = ['hosts', 'time', 'speed-up', 'loading', 'computing', 'network', 'limited by'];
+  const head = ['hosts', 'time', 'speedup', 'loading', 'computing', 'network', 'limited by'];
   const latency = formatNumber(Number(prediction.latencyMs.toPrecision(2)));
   return [
     `Predicted time on hosts like this one, ${threads} each\n`,
     formatTable([head, ...rows]),
     `  * estimated from 2 and 8 hosts. Network: ${formatBytes(prediction.bytesPerSecond)}/s, ${latency} ms\n`,
-    '  --bandwidth and --latency describe yours\n',
+    '  set --bandwidth and --latency to match your network\n',
     describePasses(prediction),
   ].join('');
 }
@@ -45,7 +45,7 @@ export function formatPrediction(prediction: Prediction, threads: string): strin
 export function formatTimeShares({ timeShares, hosts }: TrainDone): string {
   if (timeShares === undefined) return '';
   const { sharedCores, trainedAlone, ...shares } = timeShares;
-  if (trainedAlone) return `Time on ${hosts} hosts: rank 0 trained alone, as the job is small\n`;
+  if (trainedAlone) return `Time on ${hosts} hosts: the job is small, so rank 0 trained alone\n`;
   const parts = Object.entries(shares).map(
     ([name, share]) => `${name} ${Math.round(100 * share)}%`,
   );

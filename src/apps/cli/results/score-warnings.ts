@@ -3,7 +3,7 @@ import { quoteForShell } from '../../../base/format.ts';
 import { printable } from '../../../base/printable.ts';
 import { isNoBetterThanBaseline } from '../../../models/metrics/margins.ts';
 import type { ClassReport, NumberReport, Report } from '../../../models/metrics/report.ts';
-import { formatCount, formatHeadline, formatRowCount } from '../../../models/metrics/format.ts';
+import { formatCount, formatRowCount, formatScoreLine } from '../../../models/metrics/format.ts';
 import type { HoldoutEvaluation } from '../../../jobs/holdout-types.ts';
 
 export type ScoreWarning = {
@@ -22,22 +22,22 @@ function findScoreWarning(
 ): ScoreWarning | undefined {
   if (report === undefined) return undefined;
   if (learntFrom !== undefined) {
-    const known = `${formatCount(learntFrom)} of these rows are among those that it learnt from`;
-    const remedy = '--test 20% holds rows back.';
-    return { text: `${known}: that says little of new ones.`, remedy };
+    const known = `${formatCount(learntFrom)} test rows are also in the training set`;
+    const remedy = 'Use --test 20% for a held-out test set.';
+    return { text: `${known}, so the score is optimistic.`, remedy };
   }
   const what = label === '' ? 'the label' : `"${label}"`;
   const imbalance =
     report.kind === 'classes' ? findRareClassWarning(report, folds) : findSkewWarning(report, what);
   if (imbalance !== undefined) return imbalance;
   if (isAtBaseline(report)) {
-    const text = `That is no better than the plain guess: the columns seem to say nothing about ${what}.`;
-    return { text, remedy: '--label NAME predicts another column.' };
+    const text = `The model does not beat the baseline: the features may carry no information about ${what}.`;
+    return { text, remedy: 'Use --label NAME to choose another target.' };
   }
   if (others !== undefined || !isAlmostPerfect(report)) return undefined;
   return {
-    text: `That is almost perfect. Does a column follow from ${what}, so that new rows will lack it?`,
-    remedy: 'perpetuum explain shows what decides, --drop COLUMN leaves it out.',
+    text: `The score is almost perfect, which suggests leakage: a feature may be derived from ${what}.`,
+    remedy: 'Find it with perpetuum explain, and exclude it with --drop COLUMN.',
     suspectsLeakage: true,
   };
 }
@@ -55,14 +55,14 @@ function findRareClassWarning(report: ClassReport, folds = 1): ScoreWarning | un
   const { label, rows, right, auc } = rarer!;
   const name = `"${printable(label)}"`;
   if (rows < rareRowsMin && rows < report.rows / 10) {
-    const few = `Only ${formatRowCount(rows)} of these ${rows === 1 ? 'is' : 'are'} ${name}`;
-    const text = `${few}: too few to say how well it finds them.`;
-    return folds > 1 ? { text } : { text, remedy: '--cross-validate 5 tries it on all rows.' };
+    const few = `The test set has only ${formatRowCount(rows)} of class ${name}`;
+    const text = `${few}, too few to estimate recall.`;
+    return folds > 1 ? { text } : { text, remedy: 'Use --cross-validate 5 to test on every row.' };
   }
   if (auc === null || auc < usefulAucMin || 2 * right > rows) return undefined;
-  const finding = `It ranks rows usefully (area under the ROC curve ${auc.toFixed(2)}), but gives few a chance of ${name} above 50 %`;
-  const remedy = `--cost fn=10,fp=1 --positive ${quoteForShell(printable(label))}`;
-  const effect = 'says that missing one is worse than a false alarm, and finds more.';
+  const finding = `Recall is low although ROC AUC is ${auc.toFixed(2)}: the probability of ${name} rarely exceeds 50%`;
+  const remedy = `Use --cost fn=10,fp=1 --positive ${quoteForShell(printable(label))}`;
+  const effect = 'to lower the threshold.';
   return { text: `${finding}.`, remedy: `${remedy} ${effect}` };
 }
 
@@ -77,9 +77,8 @@ function findSkewWarning({ deciles, loss }: NumberReport, what: string): ScoreWa
   }
   if (min < 0 || median === 0 || large < timesMedian * median) return undefined;
   const times = formatCount(Number((large / median).toPrecision(1)));
-  const finding = `In a tenth of the rows ${what} is ${times} times its median or more, and these decide what is learnt`;
-  const remedy =
-    'perpetuum train boosting --loss tweedie counts errors less, the larger the number is.';
+  const finding = `The target is heavily skewed: in 10% of the rows ${what} is at least ${times} times its median, and these rows dominate the squared error`;
+  const remedy = 'Try perpetuum train boosting --loss tweedie.';
   return { text: `${finding}.`, remedy };
 }
 
@@ -87,22 +86,22 @@ function findSkewWarning({ deciles, loss }: NumberReport, what: string): ScoreWa
 function explainStricterSplit(others: NonNullable<HoldoutEvaluation['others']>) {
   if (others.by === 'copies') {
     return [
-      `${formatCount(others.copies)} of ${formatRowCount(others.rows)} are copies of others`,
-      'that have no copy among those it learnt from',
-      'If new rows are no copies, count on this, and leave copies out of the file.',
+      `${formatCount(others.copies)} of ${formatRowCount(others.rows)} are duplicates`,
+      'On test rows without a duplicate in the training set',
+      'Expect this score on new rows, and deduplicate the file.',
     ];
   }
   const column = printable(others.column);
   return others.by === 'time'
     ? [
-        `Later rows, by "${column}", are harder to predict`,
-        'that are the last, by a model of those before them',
-        'If new rows are later ones, count on this.',
+        `A split by time ("${column}") scores worse than a random split`,
+        'On the latest rows',
+        'Expect this score on future rows.',
       ]
     : [
-        `Rows of the same "${column}" tell each other's answer`,
-        `whose "${column}" it had not seen`,
-        'If new rows bring new ones, count on this.',
+        `Rows with the same "${column}" leak the label across a random split`,
+        `On unseen values of "${column}"`,
+        'Expect this score on new groups.',
       ];
 }
 
@@ -110,12 +109,11 @@ function explainStricterSplit(others: NonNullable<HoldoutEvaluation['others']>) 
 function findSplitWarning({ others }: HoldoutEvaluation): ScoreWarning | undefined {
   if (others === undefined) return undefined;
   const [reason, which, advice] = explainStricterSplit(others);
-  const [modelScore, baseline] = formatHeadline(others.report, which);
-  const text = `${reason}. ${modelScore}; ${baseline}. ${advice}`;
+  const text = `${reason}. ${which}: ${formatScoreLine(others.report)}. ${advice}`;
   if (others.by === 'copies') return { text };
   return {
     text,
-    remedy: `--${others.by} ${quoteForShell(printable(others.column))} tries models so.`,
+    remedy: `Use --${others.by} ${quoteForShell(printable(others.column))} to split this way.`,
   };
 }
 

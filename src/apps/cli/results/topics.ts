@@ -5,7 +5,8 @@ import { formatTopicTable } from '../../../models/topics/shared/report/table.ts'
 
 const topicsWidth = 100;
 
-export function formatTopics(topics: TopicsSummary | undefined): string {
+/** `max`: number of topics to list. */
+export function formatTopics(topics: TopicsSummary | undefined, max = Infinity): string {
   if (topics === undefined) return '';
   const { rows, years, ofColumns } = topics;
   const itemName = ofColumns ? 'columns' : 'words';
@@ -14,12 +15,14 @@ export function formatTopics(topics: TopicsSummary | undefined): string {
     wordsHeading: itemName,
     ...(years !== undefined && { years }),
   };
-  const shown = formatTopicTable(rows, layout);
-  return `\n${shown}${formatCoherence(topics)}`;
+  const shown = rows.length > max + 1 ? rows.slice(0, max) : rows;
+  const hidden = rows.length - shown.length;
+  const more = hidden === 0 ? '' : `  and ${hidden} more topics: --details lists all\n`;
+  return `${formatTopicTable(shown, layout)}${more}${formatCoherence(topics)}`;
 }
 
 const formatCoherence = ({ coherence }: TopicsSummary) =>
-  coherence === undefined ? '' : `\nmean coherence (NPMI): ${coherence.toFixed(3)}\n`;
+  coherence === undefined ? '' : `\nMean coherence (NPMI): ${coherence.toFixed(3)}\n`;
 
 /** One topic: words with their scores, similar topics, documents. */
 function formatTopicDetail(detail: TopicDetail, ofColumns = false): string {
@@ -35,12 +38,14 @@ function formatTopicDetail(detail: TopicDetail, ofColumns = false): string {
   const typical = documents.map(
     ({ document, share }) => `  ${formatPercent(share)}  ${document}\n`,
   );
-  const unit = ofColumns ? 'numbers' : 'tokens';
+  const unit = ofColumns ? 'values' : 'tokens';
   return [
     `topic ${topic}, ${formatPercent(share)} of all ${unit}${coherenceNote}\n`,
     formatTable([head, ...rows]),
     nearest.length > 0 ? `nearest topics (distance): ${nearest.join(', ')}\n` : '',
-    typical.length > 0 ? `most typical documents (share of the topic):\n${typical.join('')}` : '',
+    typical.length > 0
+      ? `most representative documents (topic proportion):\n${typical.join('')}`
+      : '',
   ].join('');
 }
 
@@ -49,6 +54,6 @@ const round = (score: number) => Number(score.toPrecision(3));
 export function formatTopicListing(listing: TopicsListing): string {
   // Print the table of all topics if there is one, else the details of the selected topic.
   return listing.rows.length > 0
-    ? formatTopics(listing).slice(1)
+    ? formatTopics(listing)
     : listing.details.map((detail) => formatTopicDetail(detail, listing.ofColumns)).join('\n');
 }

@@ -1,4 +1,4 @@
-// Prints the result of a training: the quality of the model, and next steps. --details adds details of the run.
+// Prints the result of a training run: where the model is, next steps, and last its scores. --details adds run statistics.
 import {
   formatBytes,
   formatMetric,
@@ -14,14 +14,16 @@ import { isProgramPath } from '../../../base/program-path.ts';
 import type { InputOptions, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import type { DataSummary } from '../../../jobs/data-summary.ts';
 import type { StallReason } from '../../../models/core/options.ts';
-import {
-  isConvergenceMetric,
-  metricName,
-  stepInfoNames,
-} from '../../../tools/dashboard/reading/progress.ts';
+import { isConvergenceMetric, stepInfoNames } from '../../../tools/dashboard/reading/progress.ts';
+import { metricName, formatStepCount } from '../../../models/metrics/progress.ts';
 import { wrapText, type OutputStyle, formatPairs, metricRows } from './text-layout.ts';
 import { listScoreWarnings } from './score-warnings.ts';
-import { describeCost, formatCount } from '../../../models/metrics/format.ts';
+import {
+  describeCost,
+  formatCount,
+  formatRowCount,
+  formatShare,
+} from '../../../models/metrics/format.ts';
 import { formatRanking, withoutRanking } from './ranking.ts';
 import { formatReport, formatTargets } from './report.ts';
 import { formatClusters } from './clusters.ts';
@@ -30,24 +32,32 @@ import { formatTimeShares } from './scaling.ts';
 import { formatTopics } from './topics.ts';
 import type { HoldoutEvaluation } from '../../../jobs/holdout-types.ts';
 
+/** `37 rounds`, in the unit of the model that was trained. */
+const formatSteps = ({ model, chosen, passes }: TrainDone) =>
+  formatStepCount(chosen?.model ?? model, passes);
+
+/** Separates the non-empty blocks by blank lines. */
+const joinBlocks = (blocks: readonly string[]) => blocks.filter((block) => block !== '').join('\n');
+
 /** Says which signal or deadline ended the training early, and after how many passes. */
-function formatEarlyStop({ stoppedEarly, passes }: TrainDone): string {
+function formatEarlyStop(done: TrainDone): string {
+  const { stoppedEarly } = done;
   const by = stoppedEarly === 'deadline' ? 'by --deadline' : `by ${stoppedEarly}`;
-  return `${by}, after ${formatNumber(passes)} ${passes === 1 ? 'pass' : 'passes'}`;
+  return `${by} after ${formatSteps(done)}`;
 }
 
 /** Messages for a solver that stalled or diverged, so that more passes would not help. */
 const stalls: Readonly<Record<StallReason, string>> = {
-  rounding: 'no step lowers the objective any more, so give a larger --tolerance',
-  divergence: 'it diverged, so more --passes do not help',
+  rounding: 'the objective no longer decreases; increase --tolerance',
+  divergence: 'the solver diverged, so more --passes will not help',
 };
 
 /** Says whether the training has converged; if not, also why, and what to do. */
 function formatConvergence(done: TrainDone): string {
-  const { converged, gap, gapScale, tolerance, passes, stoppedEarly, stalled } = done;
+  const { converged, gap, gapScale, tolerance, stoppedEarly, stalled } = done;
   const of = gapScale === undefined ? '' : ` × ${formatNumber(gapScale)}`;
   const limit = tolerance === null ? '' : ` ${formatNumber(tolerance)}${of}`;
-  if (converged === null) return 'not measured: it ends after its passes';
+  if (converged === null) return 'not checked: this solver has no convergence test';
   if (converged) {
     if (gap === null) return 'yes';
     return `yes: gap ${formatNumber(gap)}${limit && ` <= tolerance${limit}`}`;
@@ -56,7 +66,7 @@ function formatConvergence(done: TrainDone): string {
     return gap === null ? 'no' : `no: gap ${formatNumber(gap)}${limit && ` > tolerance${limit}`}`;
   }
   const than = gap === null ? '' : `gap ${formatNumber(gap)}${limit && ` > tolerance${limit}`}; `;
-  return `no, after ${formatNumber(passes)} passes: ${than}${formatRemedy({ gap, stalled })}`;
+  return `no, after ${formatSteps(done)}: ${than}${formatRemedy({ gap, stalled })}`;
 }
 
 function formatRemedy({
@@ -64,7 +74,7 @@ function formatRemedy({
   stalled,
 }: Pick<TrainDone, 'gap'> & { stalled: StallReason | undefined }) {
   if (stalled !== undefined) return stalls[stalled];
-  return gap === null ? 'give it more --passes' : 'more --passes or a larger --tolerance';
+  return gap === null ? 'increase --passes' : 'increase --passes or --tolerance';
 }
 
 /** `0: 62.1 %, 1: 37.9 % of reads`; lags of 5 and more are combined. */
@@ -74,7 +84,7 @@ function formatStaleness(histogram: readonly number[]): string {
   const share = (count: number) => formatPercent(total === 0 ? 0 : count / total);
   const parts = histogram.slice(0, shown).map((count, lag) => `${lag}: ${share(count)}`);
   const rest = histogram.slice(shown).reduce((sum, count) => sum + count, 0);
-  if (rest > 0) parts.push(`${shown} and more: ${share(rest)}`);
+  if (rest > 0) parts.push(`${shown} or more: ${share(rest)}`);
   return `${parts.join(', ')} of reads`;
 }
 
@@ -94,18 +104,18 @@ function inputArguments(input: InputOptions): string[] {
 
 /** A table with details of the result and the run. */
 function formatDetails(done: TrainDone): string {
-  const { seconds, threads, consistency, staleness, clocks, passes } = done;
+  const { seconds, threads, consistency, staleness, clocks } = done;
   const times = `load ${formatSeconds(seconds.load)}, train ${formatSeconds(seconds.train)}`;
   const plural = threads === 1 ? 'thread' : 'threads';
   const isReported = !Number.isNaN(done.objective);
   const rows: (readonly [string, string])[] = [
     // A user's program need not have an objective.
-    ['objective', isReported ? formatNumber(done.objective) : 'none: the program gives no loss'],
+    ['objective', isReported ? formatNumber(done.objective) : 'none: the program reports no loss'],
     ...metricRows(done.metrics),
     ...(done.stoppedEarly === undefined ? [] : [['stopped early', formatEarlyStop(done)] as const]),
     ['converged', formatConvergence(done)],
     ['time', `${formatSeconds(seconds.total)} (${times})`],
-    ['clocks', `${clocks} (${formatNumber(passes)} ${passes === 1 ? 'pass' : 'passes'})`],
+    ['clocks', `${clocks} (${formatSteps(done)})`],
   ];
   if (done.stalenessHistogram.length > 0) {
     rows.push(['staleness', formatStaleness(done.stalenessHistogram)]);
@@ -115,34 +125,36 @@ function formatDetails(done: TrainDone): string {
   rows.push(['model hash', done.modelHash.slice(0, 12)]);
   const policy = `${consistency}, staleness ${staleness}`;
   const where = `${done.hosts > 1 ? `${done.hosts} hosts × ` : ''}${threads} ${plural}`;
-  return `\n${done.model} on ${where}, ${policy}, seed ${done.seed}\n${formatPairs(rows)}`;
+  return `${done.model} on ${where}, ${policy}, seed ${done.seed}\n${formatPairs(rows)}`;
 }
 
 /** Describes the rows that a model was tested on. */
 function describeTestRows(
   { from, files, folds = 1 }: HoldoutEvaluation,
   { test }: TrainJob,
+  rows: number,
 ): string {
-  if (from === 'files') return `of ${(files ?? test).join(' and ')}`;
-  return folds === 1 ? 'held back' : 'that it had not seen';
+  if (from === 'files')
+    return `Test set: ${formatRowCount(rows)} of ${(files ?? test).join(' and ')}`;
+  if (folds > 1) return `${folds}-fold cross-validation on ${formatRowCount(rows)}`;
+  return `Test set: ${formatCount(rows)} held-out ${rows === 1 ? 'row' : 'rows'}`;
 }
 
-/** Range of the scores over the parts of a cross-validation. */
-function formatFoldRange({ folds = 1, metric = '', scores = [] }: HoldoutEvaluation): string {
+/** Range of the scores over the folds of a cross-validation. */
+function formatFoldRange({ folds = 1, metric = '', scores = [] }: HoldoutEvaluation) {
   const finite = scores.filter(Number.isFinite);
-  if (folds < 2 || finite.length < 2) return '';
+  if (folds < 2 || finite.length < 2) return undefined;
   const range = [Math.min(...finite), Math.max(...finite)].map((score) =>
-    metric === 'accuracy' ? `${(100 * score).toFixed(1)} %` : String(Number(score.toPrecision(2))),
+    metric === 'accuracy' ? formatShare(score) : String(Number(score.toPrecision(2))),
   );
-  if (range[0] === range[1]) return '';
-  return `Tested ${folds} times, each on another part of the rows: ${metricName(metric)} ${range.join(' to ')}.\n`;
+  return range[0] === range[1]
+    ? undefined
+    : `Per-fold ${metricName(metric)}: ${range.join(' to ')}`;
 }
 
-/** The line with the cost of the mistakes. With --cost, this matters more than accuracy. */
-function formatCost({ report }: HoldoutEvaluation, { wish }: TrainJob): string {
-  const text = wish?.costs && report?.kind === 'classes' && describeCost(report, wish.costs);
-  return text ? `${text}\n` : '';
-}
+/** The line with the misclassification cost. With --cost, this matters more than accuracy. */
+const formatCost = ({ report }: HoldoutEvaluation, { wish }: TrainJob) =>
+  wish?.costs && report?.kind === 'classes' ? describeCost(report, wish.costs) : undefined;
 
 /** True for a user's program. It gets no suggested next commands, and its objective is always shown. */
 const isCustom = ({ model }: TrainJob) => isProgramPath(model);
@@ -157,54 +169,53 @@ function formatTrainMetrics(done: TrainDone, job: TrainJob): string {
   const isOnlyResult = rows.length === 0 && others.every((other) => other === undefined);
   const showsObjective = !Number.isNaN(objective) && (isCustom(job) || isOnlyResult);
   const all = showsObjective ? [['objective', formatNumber(objective)] as const, ...rows] : rows;
-  return (all.length === 0 ? '' : formatPairs(all)) + formatRanking(metrics);
+  return joinBlocks([all.length === 0 ? '' : formatPairs(all), formatRanking(metrics)]);
 }
 
 /** Metrics on held-out rows for models without labels. */
 function formatHoldoutMetrics({ unseen, metrics }: TrainDone): string {
   if (unseen === undefined) return '';
-  const where = unseen.from === 'files' ? 'On the test data' : 'On data that it had not seen';
+  const where = unseen.from === 'files' ? 'Test set' : 'Held-out test set';
   const others = Object.entries(withoutRanking(unseen.metrics));
   // Implicit-feedback models only rank items, so their errors against the counts are meaningless.
   const isRankingOnly = 'ndcg10' in unseen.metrics && !('trainRmse' in metrics);
   const shown = isRankingOnly ? [] : others;
   const rows = shown.map(([name, value]) => [metricName(name), formatMetric(name, value)] as const);
-  const errors = rows.length === 0 ? '' : `\n${where}:\n${formatPairs(rows)}`;
-  return errors + formatRanking(unseen.metrics);
+  const errors = rows.length === 0 ? '' : `${where}:\n${formatPairs(rows)}`;
+  return joinBlocks([errors, formatRanking(unseen.metrics)]);
 }
 
 function formatEnding(done: TrainDone, quiet: boolean): string {
   const { out, seconds, stoppedEarly, converged } = done;
+  const saved = out === null ? 'Not saved: add --out DIR to save the model.' : `Saved to ${out}.`;
   const end = [
-    stoppedEarly !== undefined && `Ended ${formatEarlyStop(done)}.`,
+    stoppedEarly !== undefined && `Stopped ${formatEarlyStop(done)}.`,
     stoppedEarly === undefined &&
       converged === false &&
-      `It has not converged after ${formatNumber(done.passes)} passes: ${formatRemedy({ gap: done.gap, stalled: done.stalled })}.`,
-    !quiet &&
-      `${out === null ? 'Trained' : `Saved in ${out}, trained`} in ${formatSeconds(seconds.total)}.`,
-    !quiet && out === null && 'Not saved: --out DIR saves the model.',
+      `Did not converge in ${formatSteps(done)}: ${formatRemedy({ gap: done.gap, stalled: done.stalled })}.`,
+    !quiet && `Trained in ${formatSeconds(seconds.total)}. ${saved}`,
   ];
   const lines = end.filter((line) => line !== false);
-  return lines.length === 0 ? '' : `\n${lines.join('\n')}\n`;
+  return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
 }
 
 type NextStep = readonly [command: string, rest: string, why: string];
 
-const predictStep: NextStep = ['predict', 'FILE', 'for new rows'];
-const topicsStep: NextStep = ['topics', '', 'what are the texts about?'];
+const predictStep: NextStep = ['predict', 'FILE', 'predict new rows'];
+const topicsStep: NextStep = ['topics', '', 'top words of each topic'];
 /** Suggested commands for each kind of model. */
 const nextSteps: Readonly<Record<string, readonly NextStep[]>> = {
-  mf: [['recommend', '--user ID', 'what would a user like?']],
-  lda: [topicsStep, ['predict', 'FILE', 'for new texts']],
-  medlda: [topicsStep, ['predict', 'FILE', 'for new texts']],
-  cnn: [['predict', 'FOLDER', 'for new images']],
-  pca: [['explain', '', 'what are its components?'], predictStep],
-  nmf: [['explain', '', 'what are its parts?'], predictStep],
-  'sparse-coding': [['explain', '', 'what are its atoms?'], predictStep],
-  dml: [['explain', '', 'what are its directions?'], predictStep],
+  mf: [['recommend', '--user ID', 'top items for a user']],
+  lda: [topicsStep, ['predict', 'FILE', 'predict new documents']],
+  medlda: [topicsStep, ['predict', 'FILE', 'predict new documents']],
+  cnn: [['predict', 'FOLDER', 'classify new images']],
+  pca: [['explain', '', 'component loadings'], predictStep],
+  nmf: [['explain', '', 'component loadings'], predictStep],
+  'sparse-coding': [['explain', '', 'dictionary atoms'], predictStep],
+  dml: [['explain', '', 'learned projection'], predictStep],
   kmeans: [
-    ['explain', '', 'what is in each cluster?'],
-    ['predict', 'FILE', 'which one is a new row in?'],
+    ['explain', '', 'cluster centers'],
+    ['predict', 'FILE', 'assign new rows to clusters'],
   ],
 };
 
@@ -216,12 +227,8 @@ function createExplainStep(model: string, { learnt }: TrainDone, job: TrainJob):
   const target = learnt?.targets?.[0];
   const labelFlag =
     target === undefined ? '' : `--label ${quoteForShell(target.name || String(target.at))}`;
-  if (!needsRows(model, job)) return ['explain', labelFlag, 'what decides?'];
-  return [
-    'explain',
-    labelFlag === '' ? 'FILE' : `${labelFlag} FILE`,
-    'what decides in these rows?',
-  ];
+  if (!needsRows(model, job)) return ['explain', labelFlag, 'feature importance'];
+  return ['explain', labelFlag === '' ? 'FILE' : `${labelFlag} FILE`, 'permutation importance'];
 }
 
 function formatNextSteps(done: TrainDone, job: TrainJob, program = 'perpetuum'): string {
@@ -241,18 +248,19 @@ function formatNextSteps(done: TrainDone, job: TrainJob, program = 'perpetuum'):
   // Cap the padding, so that one long command does not push the other descriptions off the screen.
   const width = Math.min(50, Math.max(...lines.map(({ typed }) => typed.length)));
   const text = lines.map(({ typed, why }) => `${typed.padEnd(width)}   ${why}`);
-  return `\nNext:  ${text.join('\n       ')}\n`;
+  return `Next:  ${text.join('\n       ')}\n`;
 }
 
 type Predicted = NonNullable<DataSummary['label']>;
 
-/** Says which columns the model predicts, and from how many input columns. */
+/** Names the targets, the number of features, and the positive class. */
 function formatTargetSummary({ learnt }: TrainDone): string {
   if (learnt === undefined) return '';
   const { label, targets = label ? [label] : [], columns } = learnt;
   if (targets.length === 0) return '';
-  const from = `${formatCount(columns)} ${columns === 1 ? 'column' : 'columns'}`;
-  return `Predicts ${targets.map(formatLabel).join('; ')} from ${from}.${formatPositiveClass(label)}\n\n`;
+  const features = `${formatCount(columns)} ${columns === 1 ? 'feature' : 'features'}`;
+  const heading = targets.length === 1 ? 'Target' : 'Targets';
+  return `${heading}: ${targets.map(formatLabel).join(', ')}; ${features}.${formatPositiveClass(label)}\n`;
 }
 
 /** Names the positive class, and the option that selects the other class. */
@@ -260,55 +268,62 @@ function formatPositiveClass({ wanted, classes = [] }: Partial<Predicted> = {}):
   if (wanted === undefined) return '';
   const others = classes.filter((label) => label !== wanted);
   const other = quoteForShell(printable(others[0] ?? ''));
-  const remedy = others.length === 1 ? `; --positive ${other} looks for the other` : '';
-  return `\nIt looks for "${printable(wanted)}"${remedy}.`;
+  const remedy = others.length === 1 ? ` (change with --positive ${other})` : '';
+  return ` Positive class: ${printable(wanted)}${remedy}.`;
 }
 
 function formatLabel({ name, at, classes }: Predicted): string {
   const column = name === '' ? `column ${at}` : printable(name);
-  if (classes === undefined) return `the number ${column}`;
-  const names = classes.slice(0, 5).map(printable);
-  const last = names.at(-1) ?? '';
-  const all = names.length < 2 ? last : `${names.slice(0, -1).join(', ')} or ${last}`;
-  return `${column} (${classes.length > 5 ? `${formatCount(classes.length)} classes` : all})`;
+  if (classes === undefined) return `${column} (regression)`;
+  const many = `${formatCount(classes.length)} classes`;
+  return `${column} (${classes.length > 5 ? many : classes.map(printable).join(', ')})`;
 }
 
-export function formatTraining(
-  done: TrainDone,
-  job: TrainJob,
-  { width, details, quiet = false, program }: OutputStyle,
-): string {
-  const { unseen, chosen } = done;
-  const evaluation = unseen?.targets
-    ? formatTargets(unseen.targets, { width, details, which: describeTestRows(unseen, job) })
-    : unseen?.report === undefined
-      ? formatTrainMetrics(done, job) + formatHoldoutMetrics(done)
-      : formatReport(unseen.report, { width, details, which: describeTestRows(unseen, job) }) +
-        wrapText(
-          formatCost(unseen, job) +
-            formatFoldRange(unseen) +
-            listScoreWarnings(unseen, done.learnt?.label?.name)
-              .map(({ text, remedy = '' }) => `\n${`${text} ${remedy}`.trim()}\n`)
-              .join(''),
-          width,
-        );
-  const parts = [
+/** The scores on the test set, or else on the training set. */
+function formatEvaluation(done: TrainDone, job: TrainJob, { width, details }: OutputStyle): string {
+  const { unseen } = done;
+  if (unseen !== undefined) {
+    const describeRows = (rows: number) => describeTestRows(unseen, job, rows);
+    const style = { width, details, describeRows };
+    if (unseen.targets) return formatTargets(unseen.targets, style);
+    const extraLines = [formatCost(unseen, job), formatFoldRange(unseen)];
+    if (unseen.report) return formatReport(unseen.report, { ...style, extraLines });
+  }
+  return joinBlocks([formatTrainMetrics(done, job), formatHoldoutMetrics(done)]);
+}
+
+function formatScoreWarnings({ unseen, learnt }: TrainDone): string {
+  if (unseen?.report === undefined) return '';
+  return listScoreWarnings(unseen, learnt?.label?.name)
+    .map(({ text, remedy = '' }) => `${`Warning: ${text} ${remedy}`.trim()}\n`)
+    .join('');
+}
+
+/** The run comes first and the scores last, where the eye is when the command returns. */
+export function formatTraining(done: TrainDone, job: TrainJob, style: OutputStyle): string {
+  const { width, details, quiet = false, program } = style;
+  const { chosen, clusters, factors } = done;
+  // Without --details, the report has to fit on one screen.
+  const topicsShown = done.unseen?.report === undefined ? 10 : 3;
+  const ending = wrapText(formatEnding(done, quiet), width);
+  const advice = wrapText(formatTimeShares(done) + suggestHoldout(done, job), width);
+  const model = [
     quiet ? '' : wrapText(formatTargetSummary(done), width),
-    chosen === undefined ? '' : `The best model: ${chosen.model}.\n\n`,
-    evaluation,
+    chosen === undefined ? '' : `Best model: ${chosen.model}.\n`,
+  ].join('');
+  return joinBlocks([
+    quiet ? ending + model : ending + advice + formatNextSteps(done, job, program),
+    details ? formatDetails(done) : '',
     chosen === undefined || details ? formatPath(done.path) : '',
     formatTrials(done.tried),
-    formatTopics(done.topics),
-    done.clusters === undefined ? '' : `\n${formatClusters(done.clusters, { width, all: false })}`,
-    done.factors === undefined
+    formatTopics(done.topics, details ? Infinity : topicsShown),
+    clusters === undefined
       ? ''
-      : `\n${formatFactors(done.factors, { width, heading: 'component' })}`,
-    details ? formatDetails(done) : '',
-    quiet ? '' : wrapText(formatTimeShares(done), width),
-    wrapText(formatEnding(done, quiet), width),
-    ...(quiet ? [] : [suggestHoldout(done, job), formatNextSteps(done, job, program)]),
-  ];
-  return parts.join('').replace(/^\n+/, '');
+      : formatClusters(clusters, { width, all: false, columnsMax: details ? undefined : 10 }),
+    factors === undefined ? '' : formatFactors(factors, { width, heading: 'component' }),
+    wrapText(formatScoreWarnings(done), width),
+    (quiet ? '' : model) + formatEvaluation(done, job, style),
+  ]);
 }
 
 /** Suggests --test if the model has only been evaluated on its training rows. */
@@ -320,8 +335,8 @@ function suggestHoldout(done: TrainDone, { warmStart }: TrainJob): string {
   if (unseen !== undefined || isEvaluated || !isLabelled) return '';
   const hasEnoughRows = learnt === undefined || learnt.rows >= limits.holdoutRowsMin;
   const canHold = hasEnoughRows && hosts === 1 && warmStart === undefined;
-  const advice = canHold ? '--test 20% holds some back' : '--test FILE tells';
-  return `How good is it on rows that it has not seen? ${advice}.\n`;
+  const advice = canHold ? '--test 20% to hold one out' : '--test FILE to evaluate on one';
+  return `No test set: add ${advice}.\n`;
 }
 
 /** Every value that was tried for an option; a star marks the best. */
@@ -331,12 +346,12 @@ function formatTrials(tried: TrainDone['tried']): string {
   const rows = values.map(({ value, score }) => {
     return [value === chosen ? '*' : '', String(value), String(Number(score.toPrecision(4)))];
   });
-  return `\n${formatTable([['', option, measure], ...rows])}`;
+  return formatTable([['', option, measure], ...rows]);
 }
 
 const pathRows = 20;
 
-/** A table of the λ values on the regularisation path, thinned out if it is long. A star marks the chosen λ. */
+/** A table of the λ values on the regularization path, thinned out if it is long. A star marks the chosen λ. */
 function formatPath(path: TrainDone['path']): string {
   if (path === undefined) return '';
   const { values, chosen } = path;
@@ -356,7 +371,7 @@ function formatPath(path: TrainDone['path']): string {
     ];
   });
   const head = ['', 'lambda', 'objective', 'gap', 'nonzeros'];
-  const scores = scored ? ['mean squared error', 'standard error'] : [];
-  const all = step > 1 ? `, ${shown.length} of them here` : '';
-  return `path of ${values.length} values${all}; * is the model\n${formatTable([[...head, ...scores], ...rows])}`;
+  const scores = scored ? ['MSE', 'standard error'] : [];
+  const all = step > 1 ? `, ${shown.length} shown` : '';
+  return `Regularization path: ${values.length} values${all}; * marks the selected one\n${formatTable([[...head, ...scores], ...rows])}`;
 }

@@ -35,7 +35,7 @@ function findWrittenFiles(done: JobDone): WrittenFiles {
 
 export function formatWrittenFiles(done: JobDone): string {
   const { page, quoted, file } = findWrittenFiles(done);
-  const texts = quoted === undefined ? '' : `; it shows how ${quoted} of the texts begin`;
+  const texts = quoted === undefined ? '' : `; it contains excerpts of ${quoted} documents`;
   const lines = [
     page === undefined ? '' : formatPageHint(page, texts),
     file === undefined ? '' : `written: ${file}\n`,

@@ -100,7 +100,7 @@ function renderQuality({ found, guess, positiveSummary, bars, doubts }: Outcome)
     { class: 'quality' },
     h('h2', {}, found),
     bar(bars[0], 'model'),
-    h('p', { class: 'guess' }, `A plain guess, ${guess}`),
+    h('p', { class: 'guess' }, `Compared with ${guess}`),
     bar(bars[1], 'guess'),
     ...(positiveSummary === undefined ? [] : [h('p', {}, positiveSummary)]),
     ...doubts.map((warning) => h('p', { class: 'doubt' }, warning)),

@@ -126,7 +126,8 @@ function describe(done: ModelArtifacts & TrainDone): Outcome {
   const { unseen, learnt, files, explanation, mayBeNumbers } = done;
   const { report } = unseen ?? {};
   const card = JSON.parse(files['model.json']) as ModelCard;
-  const [modelScore, guess] = report === undefined ? ['', ''] : formatHeadline(report, 'held back');
+  const [modelScore, guess] =
+    report === undefined ? ['', ''] : formatHeadline(report, 'of the test set');
   return {
     found: withNoBreakSpaces(modelScore),
     guess: withNoBreakSpaces(guess),

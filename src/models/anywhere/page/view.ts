@@ -97,7 +97,7 @@ const formatLateWarning = ({ schema }: PredictionView, table: Table): string =>
 
 function formatEffect(view: PredictionView, { column, cell, effect }: CellEffect): string {
   const size = hasClasses(view)
-    ? `${Math.round(100 * Math.abs(effect))}\u00a0%`
+    ? `${Math.round(100 * Math.abs(effect))}%`
     : String(Number(Math.abs(effect).toPrecision(2)));
   return `${column} ${cell} (${effect > 0 ? '+' : '−'}${size})`;
 }
@@ -135,7 +135,7 @@ function createPredictionColumns(
             name: probabilityHeader,
             class: 'number',
             text: (row: number) =>
-              Number.isNaN(probabilities[row]) ? '' : `${Math.round(100 * probabilities[row]!)} %`,
+              Number.isNaN(probabilities[row]) ? '' : `${Math.round(100 * probabilities[row]!)}%`,
             values: probabilities,
           },
         ]

@@ -77,7 +77,7 @@ function renderCategories(
     const { at, score } = curve[i]!;
     const value = toDisplayValue(unit, score);
     const share =
-      rows === undefined ? '' : ` <small>${Math.round(100 * rows[i]!)} % of rows</small>`;
+      rows === undefined ? '' : ` <small>${Math.round(100 * rows[i]!)}% of rows</small>`;
     return `<li><p><span>${escapeHtml(at)}${share}</span> <b>${withNoBreakSpaces(formatDisplayValue(unit, value, resolution))}</b></p>
 ${renderBar(scale, mean, value, [mean])}</li>`;
   });

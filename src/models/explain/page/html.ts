@@ -36,7 +36,7 @@ deviations: columns in which a cluster is special come first.</p>`;
   const notes = [
     'Most important column first.',
     ...(quality === undefined ? [] : [importanceNote, withNoBreakSpaces(quality)]),
-    ...(hasIntervals && isMultiplicative(unit) ? ['Brackets hold 95 % intervals.'] : []),
+    ...(hasIntervals && isMultiplicative(unit) ? ['Brackets hold 95% intervals.'] : []),
   ];
   const parts = [
     `How ${describeSubject(explanation)} changes with each column alone. All pictures have one scale, from ${text(scale.min)}

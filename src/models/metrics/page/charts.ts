@@ -10,7 +10,7 @@ const percentScale: Scale = {
   to: 1,
   toFraction: (value) => value,
   ticks: [0, 0.2, 0.4, 0.6, 0.8, 1].map((position) => {
-    return { position, text: `${Math.round(100 * position)} %` };
+    return { position, text: `${Math.round(100 * position)}%` };
   }),
 };
 

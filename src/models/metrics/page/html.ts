@@ -87,7 +87,7 @@ function renderClasses(report: ClassReport): string {
 
 function renderBinsTable(bins: readonly CalibrationBin[]): string {
   const rows = bins.map((bin) => [
-    `${Math.round(100 * bin.from)} to ${Math.round(100 * bin.to)} %`,
+    `${Math.round(100 * bin.from)} to ${Math.round(100 * bin.to)}%`,
     formatCount(bin.rows),
     formatShare(bin.predicted),
     formatShare(bin.observed),
@@ -130,7 +130,7 @@ function renderRegression(report: NumberReport, curves: NumberCurves): string {
   return `<section><h2>Where it errs</h2>
 <div class="charts">${numbersChart(curves)}${errorsChart(curves.errors)}</div></section>
 <section><h2>By the size of the true number</h2>${renderHtmlTable('Errors', headers, formatDecileRows(report))}
-<p class="note">${half} ${describeRmse(report)} ${describeCoverage(report) ?? ''}</p></section>`;
+<p class="note">${half} ${describeRmse(report)}. ${describeCoverage(report) ?? ''}</p></section>`;
 }
 
 /** @returns text of an HTML file */
@@ -150,7 +150,7 @@ ${renderCurves(evaluation.report, evaluation.curves as readonly ClassCurves[])}`
       : renderRegression(evaluation.report, evaluation.curves as NumberCurves);
   const body = `<header><p class="about">${escapeHtml(description)}</p>
 <h1>${toHtml(result)}</h1>
-<p class="guess">A plain guess, ${toHtml(baseline)}.</p>
+<p class="guess">Compared with ${toHtml(baseline)}.</p>
 ${recallText === undefined ? '' : `<p class="finds">${toHtml(recallText)}</p>`}${unknown === undefined ? '' : `<p>${unknown}</p>`}</header>
 <main>
 ${parts}

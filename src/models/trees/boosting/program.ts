@@ -248,7 +248,7 @@ function* runRound(
   const round = { turn, offset, scales, noise: estimateNoise(ctx, state) };
   const begun = yield* beginRound(ctx, isLast ? undefined : histograms, round);
   yield* evaluateRound(ctx, state, metric);
-  ctx.report({ pass: turn, objective: state.objective });
+  ctx.report({ pass: turn, passes: turns, objective: state.objective });
   if (isLast || (held > 0 && turn - state.best.turn >= patience)) return true;
   yield* growAll(ctx, histograms, { begun, round });
   const { sizes, grew } = addTrees(ctx, state.forest);

@@ -343,7 +343,7 @@ function* growPhase(
   });
   const shards = [...ctx.hosts.map(({ first }) => starts[first]!), { ...done }];
   yield starts.map((offsets): Work => ({ kind: 'place', offsets, shards }));
-  ctx.report({ pass: done.trees, nodes: done.nodes });
+  ctx.report({ pass: done.trees, passes: ctx.options.trees, nodes: done.nodes });
   return false;
 }
 

@@ -1,7 +1,7 @@
 // The top of the page for several runs: the best one, the differences between their settings, and their results.
 // Selecting a run shows it below.
 import { commonScore, describeComparison, findDifferences } from '../reading/compare.ts';
-import { metricName } from '../reading/progress.ts';
+import { metricName } from '../../../models/metrics/progress.ts';
 import { listScores, formatScore } from '../reading/result.ts';
 import type { Run } from '../reading/run.ts';
 import { formatByteSize, formatTimeSpan, formatNumber, formatInteger } from '../reading/format.ts';

@@ -1,6 +1,7 @@
 // Compares several runs: which settings differ, and which run is first to reach an objective that all of them reach.
 import type { RunStartLine } from '../log-line.ts';
-import { isHigherBetter, metricName, listMetrics } from './progress.ts';
+import { isHigherBetter, listMetrics } from './progress.ts';
+import { metricName } from '../../../models/metrics/progress.ts';
 import { listScores, formatScore } from './result.ts';
 import type { Run } from './run.ts';
 import { formatTimeSpan, fileName, formatPercent, formatNumber } from './format.ts';

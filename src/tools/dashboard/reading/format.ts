@@ -23,11 +23,11 @@ export const fileName = (path: string): string => path.split(/[\\/]/).at(-1) ?? 
 
 export const formatInteger = (value: number): string => Math.round(value).toLocaleString('en');
 
-/** 38 %, 2.4 %, 0.03 %. */
+/** 38%, 2.4%, 0.03%. */
 export function formatPercent(part: number): string {
   const percent = 100 * part;
   const digits = percent >= 9.95 || percent === 0 ? 0 : percent >= 0.095 ? 1 : 2;
-  return `${percent.toFixed(digits)}${space}%`;
+  return `${percent.toFixed(digits)}%`;
 }
 
 export const formatByteSize = (count: number): string =>

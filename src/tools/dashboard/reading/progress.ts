@@ -1,6 +1,6 @@
 // Reported numbers of a run: selects the meaningful ones, and computes their trends.
-import { metricLabel } from '../../../base/format.ts';
 import type { Progress } from '../../../engine/program/events.ts';
+import { isCount } from '../../../models/metrics/progress.ts';
 
 export type Step = { readonly at: number; readonly clock: number; readonly values: Progress };
 
@@ -11,22 +11,6 @@ export function pickNumbers(values: Readonly<Record<string, unknown>>): Progress
     return typeof number === 'number' ? [[name, number] as const] : [];
   });
   return Object.fromEntries(numbers);
-}
-
-const isNonNegativeInteger = (value: number | undefined) =>
-  Number.isSafeInteger(value) && value! >= 0;
-
-/**
- * True if `name` is a progress counter, not a metric: passes and their rows, or values of λ. A user's program may
- * use the same names for results, so they are counters only if `pass` or `value` is a whole number.
- */
-export function isCount(name: string, values: Progress): boolean {
-  if (['pass', 'passes', 'rows'].includes(name)) return isNonNegativeInteger(values['pass']);
-  return (
-    ['value', 'values'].includes(name) &&
-    isNonNegativeInteger(values['value']) &&
-    'values' in values
-  );
 }
 
 /** Reported values that describe the current step, not quality: neither higher nor lower is better. */
@@ -74,14 +58,6 @@ export const isLowerBetter = (name: string) =>
 
 /** True if a metric measures convergence, not the model's quality. */
 export const isConvergenceMetric = (name: string) => ['gap', 'gapMet', 'drift'].includes(name);
-
-/** Converts `trainRmse` to train RMSE. */
-export function metricName(name: string): string {
-  const words = metricLabel(name)
-    .replace(/([a-z\d])([A-Z])/g, '$1 $2')
-    .toLowerCase();
-  return words.replace(/\b(rmse|mse|mae|auc)\b/g, (acronym) => acronym.toUpperCase());
-}
 
 export type Trend = {
   readonly name: string;

@@ -1,28 +1,23 @@
 // The result of a run: the quality of its model, preferably on rows that it was not trained on.
 import type { Report } from '../../../models/metrics/report.ts';
 import { formatHeadline, withNoBreakSpaces } from '../../../models/metrics/format.ts';
-import {
-  isHigherBetter,
-  isLowerBetter,
-  isConvergenceMetric,
-  metricName,
-  stepInfoNames,
-} from './progress.ts';
+import { isHigherBetter, isLowerBetter, isConvergenceMetric, stepInfoNames } from './progress.ts';
+import { metricName } from '../../../models/metrics/progress.ts';
 import type { Run } from './run.ts';
 import { formatNumber } from './format.ts';
 import type { Sentence } from './sentence.ts';
 
 /** Describes the rows that a metric was computed on. */
 function describeRows(name: string): string {
-  if (name.startsWith('train')) return 'the rows that it learnt from';
-  if (name.startsWith('outOfBag')) return 'its rows, each by trees that have not seen it';
-  return 'rows that it has not seen';
+  if (name.startsWith('train')) return 'the training set';
+  if (name.startsWith('outOfBag')) return 'out-of-bag rows';
+  return 'held-out rows';
 }
 
 const isAccuracy = (name: string) => /accuracy$/i.test(name) && !/balanced/i.test(name);
 
 export const formatScore = (name: string, value: number): string =>
-  /accuracy$/i.test(name) ? `${(100 * value).toFixed(1)}\u00a0%` : formatNumber(value);
+  /accuracy$/i.test(name) ? `${(100 * value).toFixed(1)}%` : formatNumber(value);
 
 /** 0 for a score on test data, 1 for one on rows that the training held out, 2 for one on the training rows. */
 function rankRows(name: string): number {
@@ -52,7 +47,7 @@ export function listScores({ end }: Run): Readonly<Record<string, number>> {
 export function resultSentence(run: Run): Sentence | undefined {
   const { unseen, objective } = run.end?.done ?? {};
   const { from, folds = 1, report, targets = [] } = unseen ?? {};
-  const which = from === 'files' ? 'of other files' : folds === 1 ? 'held back' : 'not seen';
+  const which = from === 'files' || folds === 1 ? 'of the test set' : 'in cross-validation';
   const describe = (one: Report): Sentence => {
     const [summary = '', baseline = ''] = formatHeadline(one, which).map(withNoBreakSpaces);
     return [{ text: summary, tone: 'good' }, `; ${baseline}.`];
@@ -69,8 +64,8 @@ export function resultSentence(run: Run): Sentence | undefined {
   if (name === undefined || value === undefined) return undefined;
   if (isAccuracy(name)) {
     return [
-      { text: `Right for ${formatScore(name, value)}`, tone: 'good' },
-      ` of ${describeRows(name)}.`,
+      { text: `Accuracy ${formatScore(name, value)}`, tone: 'good' },
+      ` on ${describeRows(name)}.`,
     ];
   }
   const text = metricName(name);

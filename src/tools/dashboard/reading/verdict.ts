@@ -5,11 +5,11 @@ import { msPerClock, waitShare, type TimeAccounts } from './accounts.ts';
 import {
   isHigherBetter,
   isConvergenceMetric,
-  metricName,
   listMetrics,
   computeTrend,
   type Trend,
 } from './progress.ts';
+import { metricName } from '../../../models/metrics/progress.ts';
 import { resultSentence } from './result.ts';
 import type { HostTrack, Run } from './run.ts';
 import { minWaitShare, findStraggler, type Straggler } from './straggler.ts';

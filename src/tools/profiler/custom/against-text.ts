@@ -7,7 +7,7 @@ import { kernelTitle } from './report.ts';
 
 /** Formats a change as `+7.1 %` or `−7.1 %`. */
 const percent = (share: number): string =>
-  `${share < 0 ? '−' : '+'}${Math.abs(100 * share).toFixed(1)} %`;
+  `${share < 0 ? '−' : '+'}${Math.abs(100 * share).toFixed(1)}%`;
 
 /** `60.5 ± 0.4`: the median, and its distance to the farther end of its confidence interval. */
 function formatInterval({ median, low, high }: MedianInterval, size: number): string {
@@ -86,5 +86,5 @@ export function formatRegressions(
       ),
   );
   if (slower.length === 0) return undefined;
-  return `Slower by more than ${Number((100 * maxSlowdown).toPrecision(6))} %: ${slower.join(', ')}.\n`;
+  return `Slower by more than ${Number((100 * maxSlowdown).toPrecision(6))}%: ${slower.join(', ')}.\n`;
 }

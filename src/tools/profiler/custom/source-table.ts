@@ -80,7 +80,7 @@ type Row = {
 function shareText({ share, between, isEstimate }: SourceLine): string {
   if (share < shownShare) return '';
   const ends = (isEstimate ? between : [share]).map((end) => (100 * end).toFixed(0));
-  return `${[...new Set(ends)].join('–')} %`;
+  return `${[...new Set(ends)].join('–')}%`;
 }
 
 /** Formats a row of the table, `width` letters wide. */

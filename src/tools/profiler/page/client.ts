@@ -38,7 +38,7 @@ const stacks = graph({
   describe(node, us) {
     const frame = getFrame(node);
     const share = ((100 * us) / totals[0]!).toFixed(1);
-    return `${frame[0]}: ${timeText(us)}, ${share} %${formatLocation(frame)}`;
+    return `${frame[0]}: ${timeText(us)}, ${share}%${formatLocation(frame)}`;
   },
 });
 
@@ -66,7 +66,7 @@ function showMatchShare(): void {
     if (isMatch && !parent) us += totals[node]!;
     inside.push(parent || isMatch);
   }
-  status.textContent = `${timeText(us)} in matching frames, ${((100 * us) / totals[0]!).toFixed(1)} %`;
+  status.textContent = `${timeText(us)} in matching frames, ${((100 * us) / totals[0]!).toFixed(1)}%`;
 }
 
 /** A strip with the activity of a thread, which opens to show all of its stacks. */

@@ -74,7 +74,7 @@ function describeFinding(
   const both = (name: 'ssp' | 'essp') =>
     `${factor(stalls[name])} while hosts stall, and ${factor(baseline[name])} when none does`;
   const detail =
-    `Until the objective is within 0.1 % of the optimum, essp needs this share of the ${id} of bsp: ` +
+    `Until the objective is within 0.1% of the optimum, essp needs this share of the ${id} of bsp: ` +
     `${both('essp')}. With ssp it is ${both('ssp')}.`;
   const [whileStalling, greatest] = [
     stalls.essp.middle,

@@ -245,7 +245,7 @@ export function latencyMap(settings: ReportSettings): Figure {
       `long as a push or longer, and nowhere more than ${maxTimeRatio.loss}, when no host stalls`,
     measure: 'virtual time',
     method:
-      'Time until the objective is within 0.1 % of its optimum, essp relative to bsp. The axes are ' +
+      'Time until the objective is within 0.1% of its optimum, essp relative to bsp. The axes are ' +
       'the compute time of one clock and the one-way network latency. Dots are measured on this machine.',
     varied:
       `--latency ${latencies.join(', ')}; ${trainings.length} trainings; seeds ${seedsText(seeds)} in --seed and --sim-seed; ` +

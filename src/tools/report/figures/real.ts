@@ -66,7 +66,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
     finding: `Two real hosts with essp take ${formatMedianRange(alone, text)} of the time of bsp`,
     detail:
       `In brackets is the range over the seeds${busy ?? ''}. With ssp, whose readers ask for values and ` +
-      `wait, it is ${formatMedianRange(ssp, text)}. All end with objectives within ${(100 * apart).toFixed(2)} % ` +
+      `wait, it is ${formatMedianRange(ssp, text)}. All end with objectives within ${(100 * apart).toFixed(2)}% ` +
       'of each other.',
     holds: Math.max(alone.middle, beside?.middle ?? 0) <= maxRatio.time && apart <= maxRatio.apart,
     charts: [
@@ -88,7 +88,7 @@ export function realHosts(settings: ReportSettings): Figure {
     id: 'real',
     draw: (results) => draw(settings, results),
     rule:
-      `essp takes at most ${maxRatio.time} of the time of bsp, and all objectives are within ${100 * maxRatio.apart} % of ` +
+      `essp takes at most ${maxRatio.time} of the time of bsp, and all objectives are within ${100 * maxRatio.apart}% of ` +
       'each other',
     measure: 'real time',
     claim: 'What holds on virtual time holds on real machines.',

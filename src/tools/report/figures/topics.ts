@@ -98,7 +98,7 @@ export function topicsByRotation(all: ReportSettings): Figure {
   return {
     id: 'topics',
     draw: (results) => draw(settings, results),
-    rule: `likelihoods end within ${100 * maxError} % of each other, and Δ below ${maxError}`,
+    rule: `likelihoods end within ${100 * maxError}% of each other, and Δ below ${maxError}`,
     measure: 'counts',
     claim: 'Workers that rotate over disjoint words find topics as good as one that samples alone.',
     method:

@@ -31,7 +31,7 @@ function createTimeAxis({ periods: { first, years, documents } }: PageData, widt
   return { from: 0, to: count, toFraction, ticks };
 }
 
-const formatTick = (share: number) => `${Number((100 * share).toPrecision(2))} %`;
+const formatTick = (share: number) => `${Number((100 * share).toPrecision(2))}%`;
 
 /** Bars of the share in each period; periods without documents are empty. */
 export function timeChart(data: PageData, topic: PageTopic): HTMLElement {

@@ -68,7 +68,7 @@ function renderDocuments(data: PageData, topic: PageTopic): void {
     const bar = setStyles(h('span'), { width: `${(100 * share).toFixed(0)}%` });
     const when = year === 0 ? [] : [h('span', { class: 'year' }, String(year))];
     const title = h('span', { class: 'title' }, name, ...when);
-    const shareLabel = h('span', { class: 'share' }, `${(100 * share).toFixed(0)} %`);
+    const shareLabel = h('span', { class: 'share' }, `${(100 * share).toFixed(0)}%`);
     // The browser detects the direction of the text.
     const text = excerpt === undefined ? [] : [h('p', { dir: 'auto' }, excerpt)];
     rows.push(h('li', {}, title, shareLabel, h('span', { class: 'size' }, bar), ...text));

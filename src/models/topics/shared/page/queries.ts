@@ -88,7 +88,7 @@ export const topicShare = (data: PageData, topic: PageTopic): number => topic.to
 /** Formats a share as `8.1 %`. Shares below 1 % get two decimals. */
 export function formatPercent(share: number): string {
   const value = 100 * share;
-  return `${value.toFixed(value >= 0.95 || value === 0 ? 1 : 2)} %`;
+  return `${value.toFixed(value >= 0.95 || value === 0 ? 1 : 2)}%`;
 }
 
 export const formatCount = (value: number): string => value.toLocaleString('en');

@@ -27,7 +27,7 @@ function renderResult(
   const chips: HTMLElement[] = [];
   for (let i = 0; i < topicShares.length; i += 2) {
     const index = topicShares[i]!;
-    const share = h('b', {}, `${topicShares[i + 1]} %`);
+    const share = h('b', {}, `${topicShares[i + 1]}%`);
     const name = formatTopicName(data, data.topics[index]!);
     chips.push(button({ class: 'chip' }, () => onSelect(index), share, ` ${name}`));
   }

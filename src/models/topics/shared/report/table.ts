@@ -63,7 +63,7 @@ export function formatTopicTable(
   const hasCoherence = rows.some((row) => row.coherence !== undefined);
   const lines = rows.map(({ topic, share, words, overTime = [], coherence = NaN }) => {
     const number = String(topic).padStart(digits);
-    const percent = `${(100 * share).toFixed(1)} %`.padStart(7);
+    const percent = `${(100 * share).toFixed(1)}%`.padStart(7);
     const time = periods > 0 ? `  ${sparkline(overTime).padEnd(periods)}` : '';
     const score = Number.isNaN(coherence) ? '-' : coherence.toFixed(2);
     const coherenceCell = hasCoherence ? `  ${score.padStart(coherenceHead.length)}` : '';

@@ -1,6 +1,7 @@
 // The objective against time, passes or clocks, for one run or several.
 import { firstClockTime } from '../../reading/compare.ts';
-import { isHigherBetter, isLowerBetter, metricName, listMetrics } from '../../reading/progress.ts';
+import { isHigherBetter, isLowerBetter, listMetrics } from '../../reading/progress.ts';
+import { metricName } from '../../../../models/metrics/progress.ts';
 import type { Run } from '../../reading/run.ts';
 import { smoothCurve } from '../../reading/smooth.ts';
 import { createLineChart, type Curve, type Ink, type Scales } from '../chart.ts';

@@ -1,0 +1,61 @@
+// Display names of reported metrics, and the progress line of a training run.
+import { formatMetric, formatNumber, metricLabel } from '../../base/format.ts';
+import type { Progress } from '../../engine/program/events.ts';
+
+const isNonNegativeInteger = (value: number | undefined) =>
+  Number.isSafeInteger(value) && value! >= 0;
+
+/**
+ * True if `name` is a progress counter, not a metric: passes and their rows, or values of λ. A user's program may
+ * use the same names for results, so they are counters only if `pass` or `value` is a whole number.
+ */
+export function isCount(name: string, values: Progress): boolean {
+  if (['pass', 'passes', 'rows'].includes(name)) return isNonNegativeInteger(values['pass']);
+  return (
+    ['value', 'values'].includes(name) &&
+    isNonNegativeInteger(values['value']) &&
+    'values' in values
+  );
+}
+
+/** Converts `trainRmse` to `training RMSE`. */
+export function metricName(name: string): string {
+  const words = metricLabel(name)
+    .replace(/([a-z\d])([A-Z])/g, '$1 $2')
+    .toLowerCase()
+    .replace(/^train /, 'training ')
+    .replace(/^plain guess /, 'baseline ')
+    .replace(/^held out /, 'validation ')
+    .replace(/^out of bag /, 'out-of-bag ')
+    .replace(/^gap met$/, 'estimated gap');
+  return words.replace(/\b(rmse|mse|mae|auc|ndcg)(?![a-z])/g, (acronym) => acronym.toUpperCase());
+}
+
+const stepUnits = new Map([
+  ['boosting', 'round'],
+  ['random-forest', 'tree'],
+  ...['dnn', 'cnn', 'mlr', 'mf'].map((model) => [model, 'epoch'] as const),
+]);
+
+/** What one of a model's `--passes` is called. */
+export const getStepUnit = (model = ''): string => stepUnits.get(model) ?? 'iteration';
+
+/** `37 rounds` */
+export const formatStepCount = (model: string, passes: number): string =>
+  `${formatNumber(passes)} ${getStepUnit(model)}${passes === 1 ? '' : 's'}`;
+
+/** `round 37/200, training loss 0.3251`. The clock is shown only if `verbose`. */
+export function formatProgress(
+  { clock, values }: { readonly clock: number; readonly values: Progress },
+  { model, verbose = false }: { readonly model?: string | undefined; readonly verbose?: boolean },
+): string {
+  const { pass, passes, value, values: lambdas = 0 } = values;
+  const total = passes === undefined ? '' : `/${passes}`;
+  const metrics = Object.entries(values).filter(([name]) => !isCount(name, values));
+  return [
+    ...(verbose ? [`clock ${clock}`] : []),
+    ...(isCount('pass', values) ? [`${getStepUnit(model)} ${pass}${total}`] : []),
+    ...(isCount('value', values) && lambdas > 1 ? [`path ${value}/${lambdas}`] : []),
+    ...metrics.map(([name, number]) => `${metricName(name)} ${formatMetric(name, number)}`),
+  ].join(', ');
+}
