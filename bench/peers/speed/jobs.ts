@@ -205,8 +205,6 @@ function trainNetwork(kind: string, epochs: number, layers: readonly string[], t
   });
 }
 
-const prepareClicks = () => generate('clicks', makeData('clicks.svm', 1_020_000));
-
 const gradientJobs: readonly Job[] = [
   {
     name: 'dnn 784-512-256-10, Fashion-MNIST, 3 epochs',
@@ -235,20 +233,19 @@ const gradientJobs: readonly Job[] = [
     name: 'logistic with defaults, 1,000,000 clicks',
     quality: 'objective',
     prepare() {
-      prepareClicks();
+      generate('clicks', makeData('clicks.svm', 1_020_000));
       return [
         train(words('logistic clicks.svm --test clicks.test.svm'), { quality: 'objective' }),
         peer('liblinear in scikit-learn, dual', words('logistic liblinear-dual 1')),
-        peer('scikit-learn, Newton-CG', words('logistic newton-cg 1e-5')),
+        peer('scikit-learn, 100 iterations of L-BFGS', words('logistic lbfgs 1e-6')),
       ];
     },
   },
   {
-    name: 'svm, 1,000,000 clicks',
+    name: 'svm, λ = 5e-5, 4,000,000 clicks',
     quality: 'objective',
     prepare() {
-      prepareClicks();
-      const args = words('svm clicks.svm --test clicks.test.svm');
+      const args = ['svm', makeData('clicks.svm', 4_000_000), '--lambda', '5e-5'];
       return [2, 1].map((threads) => train(args, { quality: 'objective', threads }));
     },
   },

@@ -204,7 +204,7 @@ def logistic(solver, tolerance):
     X, y, _, _ = read_sparse('clicks')
     X = X.astype(float)
     name, dual = solver.removesuffix('-dual'), solver.endswith('-dual')
-    model = sklearn.linear_model.LogisticRegression(solver=name, dual=dual, tol=float(tolerance), max_iter=10_000)
+    model = sklearn.linear_model.LogisticRegression(solver=name, dual=dual, tol=float(tolerance), max_iter=100)
     with work(sklearn):
         model.fit(X, y)
     result['quality'] = log_loss(model.predict_proba(X)[:, 1], y) + float((model.coef_**2).sum()) / 2 / len(y)
