@@ -60,7 +60,7 @@ async function leaving() {
   const [left, top, high] = [52, 34, 190];
   const step = (width - left - 20) / groups.length;
   const y = (share) => top + high * (1 - share);
-  draw('who-will-leave', 272, ({ ink, soft, line, hues }) => [
+  draw('classification', 272, ({ ink, soft, line, hues }) => [
     [0, 0.5, 1].map((share) => [
       lines([[left, y(share), width - 12, y(share)]], { fill: line }),
       text(left - 8, y(share) + 4, `${100 * share} %`, { fill: soft, anchor: 'end', size: 12 }),
@@ -97,7 +97,7 @@ async function prices() {
   const inside = ({ price, low, high: upper }) => price >= low && price <= upper;
   const points = (isSelected) =>
     intervals.flatMap((one, i) => (isSelected(one) ? [[x(i), y(one.price)]] : []));
-  draw('what-is-it-worth', 290, ({ soft, line, hues }) => [
+  draw('regression', 290, ({ soft, line, hues }) => [
     [300, 1000, 3000, 10_000].map((price) => [
       lines([[left, y(price), width - 12, y(price)]], { fill: line }),
       text(left - 8, y(price) + 4, `$${price.toLocaleString('en')}`, {
@@ -168,7 +168,7 @@ async function books() {
     60 + (width - 190) * ((point[0] - west) / (east - west)),
     24 + 270 * ((north - point[1]) / (north - south)),
   ];
-  draw('what-would-they-like', 320, ({ ink, hues }) => [
+  draw('recommendations', 320, ({ ink, hues }) => [
     dots(coordinates.map(at), { fill: hues[0], size: 8, opacity: 0.6 }),
     named.map((title) => {
       const [x, y] = at(coordinates[titles.indexOf(title)]);
@@ -199,7 +199,7 @@ async function topics() {
   const x = (decade) => left + ((width - left - 20) * (decade - 1790)) / 230;
   const maxShare = peak(curves[0]);
   const y = (share) => top + high * (1 - share / maxShare);
-  draw('what-is-it-about', 330, ({ soft, line, hues }) => [
+  draw('topic-modeling', 330, ({ soft, line, hues }) => [
     [1800, 1850, 1900, 1950, 2000].map((year) => [
       lines([[x(year), top, x(year), y(0)]], { fill: line }),
       text(x(year), y(0) + 18, year, { fill: soft, anchor: 'middle', size: 12 }),
@@ -223,7 +223,7 @@ async function clusters() {
     left + 10 + ((width - left - 34) * (months + (((i * 37) % 100) / 100 - 0.5) * 0.9)) / 60;
   const y = ({ last_login_days: days }, i) =>
     top + high * (1 - Math.min(60, days + ((i * 61) % 100) / 100) / 60);
-  draw('who-is-alike', 300, ({ soft, line, hues }) => [
+  draw('clustering', 300, ({ soft, line, hues }) => [
     lines(
       [
         [left, top, left, top + high],
@@ -261,7 +261,7 @@ async function digits() {
   const right = test.flatMap((row, i) => (row[64] === predicted[i] ? [i] : []));
   const shown = [...wrong, ...right.slice(0, 24 - wrong.length)];
   const [cell, dot] = [62, 6.2];
-  draw('which-digit-is-it', 186, ({ ink, hues }) =>
+  draw('image-classification', 186, ({ ink, hues }) =>
     shown.map((i, index) => {
       const [left, top] = [8 + cell * (index % 12), 6 + 90 * Math.floor(index / 12)];
       const levels = groupBy(

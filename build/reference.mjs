@@ -1,4 +1,4 @@
-// Writes options, errors and limits into docs/reference, from the code. `npm run build` writes it into the pages, and so
+// Writes options, errors and limits into the manual, from the code. `npm run build` writes it into the pages, and so
 // does `node build/reference.mjs`; with --check it only names the pages that would change.
 //
 //   <!-- options SUBJECT…: NAME… -->     a table of these options of models or of a command, by the texts of --help
@@ -208,8 +208,9 @@ const fillLimits = (page) =>
 
 /** Returns the names of the pages whose tables have changed, and rewrites these pages unless `check` is set. */
 export function writeReference({ check = false } = {}) {
-  const folder = join(root, 'docs/reference');
-  return readdirSync(folder).filter((name) => {
+  const folder = join(root, 'docs');
+  const pages = readdirSync(folder, { recursive: true }).filter((name) => name.endsWith('.md'));
+  return pages.filter((name) => {
     const path = join(folder, name);
     const page = readFileSync(path, 'utf8');
     const text = fillLimits(fillMarkers(page));
@@ -221,6 +222,6 @@ export function writeReference({ check = false } = {}) {
 if (process.argv[1] === import.meta.filename) {
   const check = process.argv.includes('--check');
   const names = writeReference({ check });
-  for (const name of names) console.log(`docs/reference/${name}`);
+  for (const name of names) console.log(`docs/${name}`);
   if (check && names.length > 0) process.exitCode = 1;
 }

@@ -298,8 +298,8 @@ test('tidy: every file of src is imported by the program', () => {
   none(dead.map(({ path }) => `${path}: nothing imports it`));
 });
 
-test('tidy: tests that docs/research/claims.md names are there, and it names all of their claims', () => {
-  const page = readRoot('docs/research/claims.md') ?? '';
+test('tidy: tests that docs/petuum-claims.md names are there, and it names all of their claims', () => {
+  const page = readRoot('docs/petuum-claims.md') ?? '';
   const tests = under('test').filter(isCode);
   const rows = page.split('\n').filter((line) => /^\| T\d+ \|/.test(line));
   assert.is(rows.length, 17, 'a row for each claim');
@@ -308,10 +308,10 @@ test('tidy: tests that docs/research/claims.md names are there, and it names all
     const titles = [...row.matchAll(/“([^”]+)”/g)].map(([, title = '']) =>
       title.replaceAll('\\|', '|'),
     );
-    if (titles.length === 0) problems.push(`docs/research/claims.md names no test: ${row}`);
+    if (titles.length === 0) problems.push(`docs/petuum-claims.md names no test: ${row}`);
     for (const title of titles) {
       if (!tests.some(({ text }) => text.includes(title))) {
-        problems.push(`docs/research/claims.md names the test “${title}”, which is not there`);
+        problems.push(`docs/petuum-claims.md names the test “${title}”, which is not there`);
       }
     }
   }

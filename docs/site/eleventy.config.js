@@ -3,11 +3,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, relative } from 'node:path/posix';
 
-/** The manual in its order. */
-const manual = [
-  ...['start', 'who-will-leave', 'what-is-it-worth', 'what-would-they-like', 'what-is-it-about'],
-  ...['who-is-alike', 'which-digit-is-it', 'data', 'is-it-good', 'service', 'larger', 'reference'],
-].map((name) => `docs/${name}.md`);
+/** The pages of the manual, in the order of its table of contents. */
+const contents = readFileSync('docs/README.md', 'utf8').matchAll(/\]\((\w[\w/-]*\.md)/g);
+const manual = [...new Set(Array.from(contents, ([, path]) => `docs/${path}`))];
 
 /** The page that learns from a table of its reader. `npm run build` writes it. */
 const demo = 'build/page/index.html';
@@ -64,14 +62,6 @@ function partsOf({ url, content }) {
   });
 }
 
-/** Pages for look-up are found at their old addresses, too, which had no folder of their own. */
-function movedTo({ url }) {
-  const [, to, name] = /^\/docs\/((?:reference|research)\/([\w-]+)\.html)$/.exec(url) ?? [];
-  return name === undefined || existsSync(`docs/${name}.md`)
-    ? []
-    : [{ from: `docs/${name}.html`, to }];
-}
-
 export default function configure(site) {
   for (const folder of ['build', 'template', 'test', 'assembly', 'src']) {
     site.ignores.add(`${folder}/**/*.md`);
@@ -104,10 +94,6 @@ export default function configure(site) {
       `${output}/docs/site/search-data.js`,
       `globalThis.manualParts = ${JSON.stringify(parts)};\n`,
     );
-    for (const { from, to } of results.flatMap(movedTo)) {
-      const head = `<!doctype html><title>Moved</title><meta http-equiv="refresh" content="0; url=${to}">`;
-      writeFileSync(`${output}/${from}`, `${head}<a href="${to}">This page has moved.</a>\n`);
-    }
   });
 
   return {

@@ -43,18 +43,15 @@ test('site: links lead to existing pages and headings', () => {
   assert.equal(wrong, []);
 });
 
-test('site: pages for look-up are found where they were before', () => {
-  const moved = pages.get(join(folder, 'docs/linear.html')) ?? '';
-  assert.match(moved, 'url=reference/linear.html');
-});
-
 test('site: the search knows each part of a page', () => {
   const data = readFileSync(join(folder, 'docs/site/search-data.js'), 'utf8');
   const parts = JSON.parse(data.slice(data.indexOf('['), data.lastIndexOf(']') + 1)) as {
     readonly id: string;
     readonly text: string;
   }[];
-  const about = parts.find(({ id }) => id === 'docs/is-it-good.html#worse-on-new-rows');
+  const about = parts.find(
+    ({ id }) => id === 'docs/guide/evaluation-and-cross-validation.html#worse-on-new-rows',
+  );
   assert.match(about?.text ?? '', 'overfitting');
 });
 

@@ -10,7 +10,7 @@ import { packageFolder, withFolder } from '../helpers/command.ts';
 import { longTest } from '../helpers/long.ts';
 import { findCommands, findPrograms, readPages } from '../helpers/manual.ts';
 
-const page = readPages().find(({ path }) => path === 'docs/start.md')!;
+const page = readPages().find(({ path }) => path === 'docs/getting-started/quickstart.md')!;
 const [, block = ''] = /^```sh\n([^]*?)\n```$/m.exec(page.text) ?? [];
 const [pack = '', install = '', copy] = block.split('\n');
 const [, fromGit = ''] = /`(npm install .*)git\+https:\/\/…`/.exec(page.text) ?? [];

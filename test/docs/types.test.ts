@@ -84,8 +84,8 @@ const settings = {
 
 test('docs: programs of the manual and of earlier releases compile', () =>
   withFolder((folder) => {
-    // Kernels below docs/research are AssemblyScript.
-    const pages = readPages().filter(({ path }) => !path.startsWith('docs/research/'));
+    // Kernels below docs/kernels are AssemblyScript.
+    const pages = readPages().filter(({ path }) => !path.startsWith('docs/kernels/'));
     const releases = readdirSync(join(packageFolder, 'test/testdata/programs'));
     const files = [
       ...pages.flatMap((page) => [...listProgramFiles(page)]),

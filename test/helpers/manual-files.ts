@@ -176,7 +176,7 @@ export function createPageFolder(folder: string, page: Page, use: string): strin
     cpSync(join(packageFolder, 'examples/data'), join(own, 'examples/data'), { recursive: true });
   }
   // The program of this page loads a model that is there.
-  if (path === 'docs/reference/python.md') {
+  if (path === 'docs/getting-started/from-scikit-learn.md') {
     cpSync(join(packageFolder, 'test/testdata/scikit-learn/forest-of-two'), join(own, 'churn'), {
       recursive: true,
     });

@@ -73,8 +73,13 @@ function parseCommands(block: string): Command[] {
   });
 }
 
-/** The pages for readers with a question: all of their commands are run as typed, and print what they show. */
-export const isManual = ({ path }: Page) => /^(README|docs\/[\w-]+)\.md$/.test(path);
+/** Guides whose examples use stand-in files, as the reference does. */
+const guidesWithoutData = /\/(typescript-api|browsers-and-edge|training-in-a-browser)\.md$/;
+
+/** Pages whose commands are run as typed on the example data, and must print what the page shows. */
+export const isManual = ({ path }: Page) =>
+  /^(README|docs\/(getting-started\/quickstart|tutorials\/|guide\/))/.test(path) &&
+  !guidesWithoutData.test(path);
 
 /** Outputs that a page shows without their commands, in the parts between its \u2026. */
 export function findOutputs(page: Page): readonly string[] {

@@ -112,8 +112,8 @@ test.before(() => {
 
 const train = 'perpetuum train logistic examples/data/customers.csv --label churned --out churn';
 
-test('docs/service.md: requests have the answers that the page shows', async () => {
-  const { text } = readPages().find(({ path }) => path === 'docs/service.md')!;
+test('docs/guide/deployment.md: requests have the answers that the page shows', async () => {
+  const { text } = readPages().find(({ path }) => path === 'docs/guide/deployment.md')!;
   assert.match(text, `\n${train}\n`);
   assert.match(text, '\nnode examples/service.js churn\n');
   await answerTo(`$ ${train}`);

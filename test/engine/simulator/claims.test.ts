@@ -1,5 +1,5 @@
 // Claims about the parameter server, tested on simulated hosts: the program itself evaluates the values that it
-// reads. The numbers are those of docs/research/claims.md.
+// reads. The numbers are those of docs/petuum-claims.md.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Prng } from '../../../src/base/prng.ts';

@@ -1,4 +1,4 @@
-// Which parts of a push a read may see on several hosts: the guarantee of docs/research/consistency.md.
+// Which parts of a push a read may see on several hosts: the guarantee of docs/distributed/consistency.md.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { compileKernels } from '../../../src/engine/memory/kernels.ts';

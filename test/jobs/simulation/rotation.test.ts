@@ -1,5 +1,5 @@
 // Rotation of lda: workers sample disjoint words at the same time, each with a copy of the topic totals. The claims
-// about it, with the numbers of docs/research/claims.md, are tested on simulated hosts from the blocks and copies.
+// about it, with the numbers of docs/petuum-claims.md, are tested on simulated hosts from the blocks and copies.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';

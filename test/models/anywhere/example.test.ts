@@ -1,5 +1,5 @@
 // Examples that readers copy: examples/worker.js, bundled with a model and called like in an edge runtime; and in
-// the long suite examples/browser.html and the page of docs/reference/anywhere.md in a browser.
+// the long suite examples/browser.html and the page of docs/guide/browsers-and-edge.md in a browser.
 import {
   cpSync,
   existsSync,
@@ -88,10 +88,12 @@ async function served<T>(body: (url: string) => Promise<T>): Promise<T> {
 
 const browser = all ? findBrowser() : undefined;
 if (browser !== undefined) {
-  test('the page of docs/reference/anywhere.md predicts in a browser', async () => {
-    const text = readFileSync(join(packageFolder, 'docs/reference/anywhere.md'), 'utf8');
+  test('the page of docs/guide/browsers-and-edge.md predicts in a browser', async () => {
+    const text = readFileSync(join(packageFolder, 'docs/guide/browsers-and-edge.md'), 'utf8');
     const [, page = ''] = /```html\n([^]*?)```/.exec(text) ?? [];
-    process.chdir(createPageFolder(folder, { path: 'docs/reference/anywhere.md', text }, 'page'));
+    process.chdir(
+      createPageFolder(folder, { path: 'docs/guide/browsers-and-edge.md', text }, 'page'),
+    );
     await answerTo('$ perpetuum train logistic customers.csv --label churned --out churn');
     cpSync(join(packageFolder, 'build/dist/anywhere.js'), 'anywhere.js');
     writeFileSync('index.html', `<!doctype html><title>churn</title><body>${page}</body>`);

@@ -114,7 +114,7 @@ export const profile: Command = {
       'a name or a part of some, such as f32; without any they are all timed, a line each.',
     'profile kernel times a kernel of your own, shows the time share of each line, and suggests how to ' +
       'make it faster. FILE is its source, or a .wasm of another compiler. The data comes from the names of its arguments, and from notes that say more ' +
-      '(docs/research/profiling.md).',
+      '(docs/kernels/profiling.md).',
   ],
   examples: [
     'profile -- train mlr a9a.gz',

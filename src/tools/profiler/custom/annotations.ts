@@ -72,7 +72,7 @@ const isInteger = ({ type }: Parameter) => /^[iu](8|16|32|64)$|^[iu]size$|^bool$
 const widthNames = ['columns', 'stride', 'd', 'K', 'k', 'rank', 'width'];
 const entriesPerRow = 32;
 
-/** Dimensions for arrays that are named like the fields of a program's row blocks (docs/reference/programs.md). */
+/** Dimensions for arrays that are named like the fields of a program's row blocks (docs/distributed/custom-algorithms.md). */
 type Blocks = {
   readonly rows: Amount;
   /** Stride of dense rows, in elements. */
