@@ -14,7 +14,7 @@ export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/matri
 export type { Row } from './models/anywhere/cells.ts';
 export type { Cell } from './data/convert/tables/cells.ts';
 export type { ItemRating, Recommendation, RecommendOptions, ScoreOptions } from './apps/api/mf.ts';
-export type { Pair, Pairs, Rating, Triples } from './apps/api/ratings.ts';
+export type { Pair, Pairs, Rating, Triples } from './apps/api/rating-rows.ts';
 export type { Id } from './models/factors/mf/ids.ts';
 export { convert, train, type TrainFilesOptions } from './apps/api/jobs.ts';
 export type { FitOptions } from './apps/api/estimator.ts';

@@ -76,21 +76,30 @@ function isErrorCode(code: unknown): code is ErrorCode {
 const FIELDS_SHOWN = 5;
 const TEXT_SHOWN = 100;
 
-/** A value as messages show it: `{ status: 404 }`, `[ 1, 2 ]`. It may be any object, so `toString` is not called. */
-function formatValue(value: unknown, isNested = false): string {
-  if (typeof value === 'string') return `'${value.slice(0, TEXT_SHOWN)}'`;
+const shortenText = (text: string, length = TEXT_SHOWN) =>
+  text.length > length ? `${text.slice(0, length)}…` : text;
+
+/**
+ * A short excerpt of any value, for messages: `{ status: 404 }`, `[ 1, 2, … ]`, `Buffer [ 0, 1 ]`. The `toString` of
+ * an object is not called.
+ */
+export function formatExcerpt(value: unknown, isNested = false): string {
+  if (typeof value === 'string') return `'${shortenText(value)}'`;
   if (typeof value === 'function') return 'a function';
-  if (typeof value !== 'object' || value === null) return String(value);
-  const isList = Array.isArray(value);
-  const entries = Object.entries(isList ? value.slice(0, FIELDS_SHOWN + 1) : value);
-  const fields = entries.slice(0, FIELDS_SHOWN + 1).map(([name, field]: [string, unknown], i) => {
+  if (typeof value !== 'object' || value === null) return shortenText(String(value));
+  if (value instanceof Date) return String(value.toJSON());
+  const isList = Array.isArray(value) || ArrayBuffer.isView(value);
+  const keys = Object.keys(isList ? Array.prototype.slice.call(value, 0, FIELDS_SHOWN + 1) : value);
+  const fields = keys.slice(0, FIELDS_SHOWN + 1).map((key, i) => {
     if (i === FIELDS_SHOWN) return '…';
-    const text = isNested ? '…' : formatValue(field, true);
-    return isList ? text : `${name}: ${text}`;
+    const text = isNested ? '…' : formatExcerpt((value as Record<string, unknown>)[key], true);
+    return isList ? text : `${shortenText(key)}: ${text}`;
   });
   const [open, close] = isList ? '[]' : '{}';
   const text = fields.join(', ');
-  return text === '' ? open! + close! : `${open} ${text} ${close}`;
+  const type = (value.constructor as { readonly name?: unknown } | undefined)?.name;
+  const prefix = typeof type !== 'string' || /^(Object|Array|)$/.test(type) ? '' : `${type} `;
+  return prefix + (text === '' ? open! + close! : `${open} ${text} ${close}`);
 }
 
 /** @throws ERR_CONFIG */
@@ -98,11 +107,11 @@ export function throwConfigError(rule: string): never {
   throw new SystemError('ERR_CONFIG', rule);
 }
 
-/** `value`: any value from a caller or a request. */
+/** `value`: any value from a caller or a request. A string is shown without quotes, since it may be a description. */
 export function configError(rule: string, value: unknown): SystemError {
   return new SystemError(
     'ERR_CONFIG',
-    `${rule}, got ${typeof value === 'string' ? value : formatValue(value)}`,
+    `${rule}, got ${typeof value === 'string' ? shortenText(value, 3 * TEXT_SHOWN) : formatExcerpt(value)}`,
   );
 }
 
@@ -110,7 +119,7 @@ export function configError(rule: string, value: unknown): SystemError {
 function describeThrown(thrown: unknown): string {
   if (typeof thrown !== 'object' || thrown === null) return String(thrown);
   const { message } = thrown as { message?: unknown };
-  return typeof message === 'string' ? message : formatValue(thrown);
+  return typeof message === 'string' ? message : formatExcerpt(thrown);
 }
 
 /** Adds the location of the error to the first line of a message; advice is in the lines below. */

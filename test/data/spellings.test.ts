@@ -1,6 +1,7 @@
 // One value in several spellings: instants in any offset, 7 and 7.0, true and 1. Files and single rows must agree.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { findLocalDay } from '../../src/data/cells/zones.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 import { createRowEncoder } from '../../src/models/anywhere/rows.ts';
 import { serializeCard } from '../../src/models/store/card.ts';
@@ -117,6 +118,16 @@ test('in a column of calendar dates, midnight in any offset is that day', async 
     '2024-06-08T00:00Z',
   ];
   for (const row of await encode(trained, cells)) assert.equal(row, [19_882, 5, 5]);
+});
+
+test('a Date at local midnight is its day, also where the clocks skip midnight', () => {
+  const original = process.env['TZ'] ?? 'UTC';
+  for (const zone of ['Pacific/Kiritimati', 'America/Santiago', 'Asia/Kolkata']) {
+    process.env['TZ'] = zone;
+    const days = [new Date(2024, 8, 8), new Date(1890, 0, 2), new Date(2024, 8, 8, 2)];
+    assert.equal(days.map(findLocalDay), [Date.UTC(2024, 8, 8), Date.UTC(1890, 0, 2), undefined]);
+  }
+  process.env['TZ'] = original;
 });
 
 for (const [categories, cells, codes] of [

@@ -32,8 +32,11 @@ export class Long {
     this.low = Number(BigInt.asIntN(32, value));
     this.high = Number(value >> 32n);
   }
+  toBigInt(): bigint {
+    return (BigInt(this.high) << 32n) + BigInt(this.low >>> 0);
+  }
   toString(): string {
-    return String((BigInt(this.high) << 32n) + BigInt(this.low >>> 0));
+    return String(this.toBigInt());
   }
 }
 

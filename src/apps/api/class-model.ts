@@ -2,6 +2,8 @@
 import { declareAsFloat32 } from './matrix-offsets.ts';
 import { assert } from '../../base/assert.ts';
 import { configError, SystemError } from '../../base/errors.ts';
+import { formatTruncatedList } from '../../base/lists.ts';
+import { readClassLabels } from '../../models/anywhere/labels.ts';
 import type { ClassReport } from '../../models/metrics/report.ts';
 import type { ClassPredictions, Predictions } from '../../models/core/predictions.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
@@ -10,7 +12,7 @@ import type { FitOptions } from './estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
-import type { AnyLabel, Label, LabelList } from './labels.ts';
+import type { ClassLabel, Label, LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor } from './predictor.ts';
@@ -43,7 +45,7 @@ function checkCalibrated({ model, facts }: Fitted): void {
 }
 
 /** A fitted classifier. It holds no threads or files, and need not be closed. */
-export class ClassModel<L extends AnyLabel = Label> {
+export class ClassModel<L extends ClassLabel = Label> {
   /** The class labels, in the order of the predicted probabilities. */
   readonly classes: readonly L[];
   /** Results of the training: objective, metrics, convergence and notes. */
@@ -52,8 +54,7 @@ export class ClassModel<L extends AnyLabel = Label> {
 
   constructor(fitted: Fitted, options: FitOptions) {
     const { facts, summary } = fitted;
-    // Classes read from files are strings. Labels passed to the library may also be numbers or booleans.
-    const classes = (facts['labels'] ?? facts['classes']) as readonly L[];
+    const classes = readClassLabels(facts) as readonly L[];
     this.classes = classes;
     this.summary = summary;
     this.#predictor = new Predictor<L>(this, fitted, options, {
@@ -96,7 +97,11 @@ export class ClassModel<L extends AnyLabel = Label> {
     const row = this.#predictor.findColumn(column);
     const width = weights.length / this.columns.length;
     const classIndex = label === undefined ? -1 : this.classes.indexOf(label);
-    if (classIndex < 0) throw configError(`label must be one of ${this.classes.join(', ')}`, label);
+    if (classIndex < 0)
+      throw configError(
+        `label must be one of ${formatTruncatedList(this.classes.map(String), 20)}`,
+        label,
+      );
     if (width > 1) return weights[row * width + classIndex]!;
     // Logistic regression stores the weights of its second class. Negate them for the first class.
     return classIndex === 1 ? weights[row]! : -weights[row]!;

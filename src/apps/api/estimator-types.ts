@@ -4,19 +4,21 @@
 import type { ClassModel } from './class-model.ts';
 import type { BaseEstimator } from './estimator-class.ts';
 import type { FitTargets } from './fit-targets.ts';
-import type { AnyLabel, Label, LabelList, NumberList } from './labels.ts';
+import type { AnyLabel, ClassLabel, Label, LabelList, NumberList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import type { NumberModel } from './number-model.ts';
 import type { AnyData, AnyRow, ColumnOf } from './rows.ts';
 
 /** The label type of column T in rows of type R. */
-type ColumnLabel<R, T> = R extends unknown ? Extract<R[T & keyof R], AnyLabel> : never;
+type ColumnLabel<R, T> = R extends unknown ? Extract<R[T & keyof R], ClassLabel> : never;
 
 /** Type of predicted labels: the label column's type if it is known; `Label` for a list of numbers or strings. */
 type Predicted<R, T extends string, Y> = AnyRow extends R
   ? Y extends ArrayLike<Label>
     ? Label
-    : AnyLabel
+    : Y extends ArrayLike<bigint>
+      ? bigint
+      : AnyLabel
   : [ColumnLabel<R, T>] extends [never]
     ? AnyLabel
     : ColumnLabel<R, T>;

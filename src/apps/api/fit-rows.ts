@@ -3,6 +3,7 @@ import { resolveDataDefaults, shouldStandardize } from '../../jobs/data-defaults
 import { findLeakageWarnings } from '../../jobs/leakage.ts';
 import { withRowReader } from '../../jobs/input.ts';
 import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
+import { readClassLabels } from '../../models/anywhere/labels.ts';
 import type { Chooser } from '../../models/auto/model.ts';
 import type { Defined } from '../../models/core/define.ts';
 import { rejectNumericLabels } from '../../models/core/labels.ts';
@@ -19,7 +20,7 @@ import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { resolveModelOptions, withDefaults, type FitOptions } from './estimator.ts';
 import { findWarmStart, createTrainRequest, extractFitted, type Fitted } from './fitted.ts';
 import { withInputOnHost, type InputData, type LoadedInput, type Reload } from './input-data.ts';
-import { createLabelMetadata, type AnyLabel } from './labels.ts';
+import { createLabelMetadata, type ClassLabel } from './labels.ts';
 import type { RowsOptions } from './rows.ts';
 import { explainOrigin } from '../../models/core/origin.ts';
 
@@ -142,8 +143,9 @@ function inheritScaling(saved: Fitted | undefined) {
 }
 
 /** Classes of a warm start's model keep their types, also if the batch lacks them. */
-function keepLabelTypes(saved: Fitted | undefined, classes: readonly AnyLabel[]) {
-  const savedLabels = saved?.facts['labels'] as readonly AnyLabel[] | undefined;
+function keepLabelTypes(saved: Fitted | undefined, classes: readonly ClassLabel[]) {
+  const isTyped = saved !== undefined && ('labels' in saved.facts || 'labelType' in saved.facts);
+  const savedLabels = isTyped ? readClassLabels(saved.facts) : undefined;
   return classes.map((label, k) => savedLabels?.[k] ?? label);
 }
 
@@ -178,7 +180,10 @@ export async function fitRows(
     const fitted = await fitModel(session, trainingInput, { fit, labels });
     return {
       ...fitted,
-      facts: { ...fitted.facts, ...createLabelMetadata(keepLabelTypes(saved, classes)) },
+      facts: {
+        ...fitted.facts,
+        ...createLabelMetadata(keepLabelTypes(saved, classes), fitted.facts['classes']),
+      },
     };
   });
 }

@@ -66,7 +66,7 @@ function restoreLabelTypes(
     ({ name, facts }): TargetMetadata => {
       const classes = (facts['classes'] ?? fitted.facts['classes']) as readonly string[];
       const labels = restoreClassTypes(classes, cells.get(name) ?? []);
-      return { name, facts: { ...facts, ...createLabelMetadata(labels) } };
+      return { name, facts: { ...facts, ...createLabelMetadata(labels, classes) } };
     },
   );
   return { ...fitted, facts: { ...fitted.facts, targets } };

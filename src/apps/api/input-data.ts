@@ -6,6 +6,7 @@
 import { configError, SystemError } from '../../base/errors.ts';
 import type { Samples, Target } from '../../engine/dataset/dataset.ts';
 import { prepareLocalRows } from '../../data/load/row-columns.ts';
+import { toNumber } from '../../data/cells/values.ts';
 import { clearWeightColumn } from '../../engine/dataset/rows/columns.ts';
 import { sourceColumnName, getDecimalSeparator } from '../../engine/dataset/schema.ts';
 import type { Session } from '../../models/core/model.ts';
@@ -18,7 +19,7 @@ import {
   selectLabelledRows,
   indexLabels,
   restoreClassTypes,
-  type AnyLabel,
+  type ClassLabel,
   type Labels,
 } from './labels.ts';
 import { checkColumns, copyMatrixToArena, countMatrixRows, type Numbers } from './matrix.ts';
@@ -54,7 +55,7 @@ export type LoadedInput = {
   /** Notes about the data, and the schema of its columns. */
   readonly read: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'>;
   /** Class labels in their original types: string, number or boolean. */
-  readonly classes: readonly AnyLabel[];
+  readonly classes: readonly ClassLabel[];
 };
 
 /** Reads a table again with other options. Absent for rows of numbers, which have one reading. */
@@ -65,7 +66,7 @@ type PreparedMatrix = {
   readonly X: Numbers;
   /** Class indices, or numbers to predict; undefined if unknown. */
   readonly targets: Int32Array | Float64Array | undefined;
-  readonly classes: readonly AnyLabel[];
+  readonly classes: readonly ClassLabel[];
   readonly unknownClasses?: readonly string[];
   readonly notes: readonly string[];
   /** For several targets: the classes and the values of each. */
@@ -96,7 +97,7 @@ function prepareTargets(
       return list[row];
     });
     if (labels === 'number')
-      return { name, classes: [], values: Float64Array.from(rowLabels, Number) };
+      return { name, classes: [], values: Float64Array.from(rowLabels, toNumber) };
     const { classes, targets: values } = indexLabels(rowLabels);
     return { name, classes, values };
   });
@@ -126,7 +127,7 @@ function prepareNumbers(
     throw configError('y must have the labels of rows of numbers', `"${y}"`);
   const labelledRows = selectLabelledRows(matrix, y, labels);
   if (labels === 'number')
-    return { ...labelledRows, targets: Float64Array.from(labelledRows.y, Number), classes };
+    return { ...labelledRows, targets: Float64Array.from(labelledRows.y, toNumber), classes };
   if (like === undefined) return { ...labelledRows, ...indexLabels(labelledRows.y) };
   const names = extend === true ? appendLabels(like.classes, labelledRows.y) : like.classes;
   return {

@@ -8,7 +8,7 @@ import { shouldStandardize } from '../../jobs/data-defaults.ts';
 import { trainJob } from '../../jobs/train.ts';
 import { limits } from '../../base/limits.ts';
 import { findPackageFiles } from '../../base/package-files.ts';
-import { exitCodeOf, SystemError, toFault } from '../../base/errors.ts';
+import { configError, exitCodeOf, toFault } from '../../base/errors.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { catalogue } from '../../models/catalogue.ts';
 import { createPolicy, type Consistency } from '../../engine/parameter-server/freshness.ts';
@@ -31,7 +31,7 @@ function parseCheckpointOptions({ checkpoint }: TrainFilesOptions): Pick<TrainJo
   const options = typeof checkpoint === 'string' ? { directory: checkpoint } : checkpoint;
   const { directory, everySeconds = 300, fresh = false } = options;
   if (everySeconds >= 0) return { checkpoint: { directory, everyMs: everySeconds * 1000, fresh } };
-  throw new SystemError('ERR_CONFIG', `everySeconds must be a number >= 0, got ${everySeconds}`);
+  throw configError('everySeconds must be a number >= 0', everySeconds);
 }
 
 export type TrainFilesOptions = {

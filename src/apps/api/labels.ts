@@ -1,21 +1,27 @@
 // Labels that the caller passes as a list: drops rows with a missing label, and finds the classes.
 import { configError } from '../../base/errors.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
+import { findCategory, indexCategories, mergeSpellings } from '../../data/cells/categories.ts';
+import { toCell, toNumber, type DriverValue } from '../../data/cells/values.ts';
+import type { SavedLabels } from '../../models/anywhere/labels.ts';
 import { isMissingLabel } from '../../data/missing.ts';
 import { checkNumbers, countMatrixRows, takeRows, type Numbers } from './matrix.ts';
 
 export type Label = string | number;
 /** Types of class labels. Predictions have the same types. */
 export type AnyLabel = Label | boolean;
+/** Labels may also be BigInts, as drivers return BIGINT columns. */
+export type ClassLabel = AnyLabel | bigint;
 
 /** Labels of rows. Missing ones are null, undefined, NaN, or a text such as NA. */
-export type Labels = ArrayLike<AnyLabel | null | undefined>;
+export type Labels = ArrayLike<ClassLabel | DriverValue | null | undefined>;
 
 /** Labels as an argument of a call. `object &` excludes strings, since a string argument names a column. */
 export type LabelList = object & Labels;
-export type NumberList = object & ArrayLike<number | null | undefined>;
+export type NumberList = object & ArrayLike<number | bigint | DriverValue | null | undefined>;
 
-export function isMissing(label: unknown): boolean {
+export function isMissing(value: unknown): boolean {
+  const label = toCell(value);
   if (typeof label === 'string') return isMissingLabel(label.trim());
   return label === null || label === undefined || Number.isNaN(label);
 }
@@ -27,13 +33,19 @@ type LabelledRows = {
   readonly notes: readonly string[];
 };
 
+const isLabel = (cell: unknown): cell is ClassLabel =>
+  typeof cell === 'string' ||
+  typeof cell === 'boolean' ||
+  typeof cell === 'bigint' ||
+  Number.isFinite(cell);
+
 /** @throws ERR_CONFIG if label `i` is not a valid class or, for regression, not a finite number */
 export function checkLabel(label: unknown, i: number, labels: 'class' | 'number'): void {
   if (labels === 'number') {
-    if (Number.isFinite(Math.fround(Number(label)))) return;
+    if (Number.isFinite(Math.fround(toNumber(label)))) return;
     throw configError(`y[${i}] must be a finite number`, label);
   }
-  if (typeof label === 'string' || typeof label === 'boolean' || Number.isFinite(label)) return;
+  if (isLabel(toCell(label))) return;
   throw configError(`y[${i}] must be a text, a number, true or false`, label);
 }
 
@@ -63,48 +75,83 @@ export function selectLabelledRows(
   return { X: takeRows(X, rows), y: rows.map((row) => y[row]), notes: [note] };
 }
 
-/** Class order as in files: by value if all labels are numbers, else by text. */
-function listClasses(y: Labels): AnyLabel[] {
-  const distinct = [...new Set(Array.from(y))] as AnyLabel[];
-  const numeric = distinct.every((label) => typeof label === 'number');
-  if (numeric) return distinct.sort((a, b) => a - b);
-  return distinct.sort((a, b) => (String(a) < String(b) ? -1 : 1));
+const listDistinct = (y: Labels) => [...new Set(Array.from(y, toCell))] as ClassLabel[];
+
+/** One label for each class: 1, '1', '1.0' and true are one. The order is that of files: by value, else by text. */
+function listClasses(y: Labels): ClassLabel[] {
+  const distinct = listDistinct(y);
+  const labelByText = new Map(distinct.toReversed().map((label) => [String(label), label]));
+  const classes = mergeSpellings(distinct.map(String)).map((text) => labelByText.get(text)!);
+  const numeric = distinct.every((label) => typeof label === 'number' || typeof label === 'bigint');
+  return classes.sort((a, b) => ((numeric ? a < b : String(a) < String(b)) ? -1 : 1));
+}
+
+/** The names of the classes among the labels that are none of the `known` ones. */
+function listNewClasses(known: readonly string[], y: Labels): string[] {
+  const indices = indexCategories(known);
+  return listClasses(y)
+    .map(String)
+    .filter((name) => findCategory(indices, name) === undefined);
 }
 
 /** The known classes, followed by the labels that are none of them. */
 export const appendLabels = (known: readonly string[], y: Labels): string[] => [
-  ...new Set([...known, ...listClasses(y).map(String)]),
+  ...known,
+  ...listNewClasses(known, y),
 ];
 
-/** Converts class names back to the types of the caller's labels. Files and tables store classes as strings. */
+/** Converts class names back to the caller's labels. Files and tables store classes as strings, and 1.0 as 1. */
 export function restoreClassTypes(
   classes: readonly string[],
   labels: Iterable<unknown>,
-): readonly AnyLabel[] {
-  const labelByText = new Map(Array.from(labels, (label) => [String(label).trim(), label]));
-  return classes.map((text) => {
-    const label = labelByText.get(text);
-    return typeof label === 'number' || typeof label === 'boolean' ? label : text;
-  });
+): readonly ClassLabel[] {
+  const indices = indexCategories(classes);
+  const restored: (ClassLabel | undefined)[] = [];
+  for (const label of Array.from(labels, toCell).filter(isLabel)) {
+    const text = String(label).normalize('NFC').trim();
+    const index = findCategory(indices, text) ?? indices.get(String(toNumber(label)));
+    if (index === undefined || (isMissing(label) && !indices.has(text))) continue;
+    // Of several spellings, the one that names the class is preferred, and else the first.
+    const [name, kept] = [classes[index], restored[index]];
+    if (kept === undefined || (String(kept) !== name && String(label) === name))
+      restored[index] = label;
+  }
+  return classes.map((name, index) => restored[index] ?? name);
 }
 
-/** The entry in a model's `facts` that preserves the types of its labels. Empty if all labels are strings. */
-export const createLabelMetadata = (labels: readonly AnyLabel[]) =>
-  labels.every((label) => typeof label === 'string') ? {} : { labels };
+/** The entries in a model's `facts` that preserve its labels. Empty if they are the class names. */
+export function createLabelMetadata(
+  labels: readonly ClassLabel[],
+  classes: unknown,
+): Omit<SavedLabels, 'classes'> {
+  if (labels.every((label, k) => label === (classes as readonly string[])[k])) return {};
+  if (labels.every((label) => typeof label === 'bigint')) return { labelType: 'bigint' };
+  const toJson = (label: ClassLabel) => {
+    if (typeof label !== 'bigint') return label;
+    return Number.isSafeInteger(Number(label)) ? Number(label) : String(label);
+  };
+  return { labels: labels.map(toJson) };
+}
+
+/** The index of each label among `names`, mapped by `toTarget`. */
+function mapLabels(y: Labels, names: readonly string[], toTarget = (index: number) => index) {
+  const indices = indexCategories(names);
+  const targets = new Map<unknown, number>(
+    listDistinct(y).map((label) => [label, toTarget(findCategory(indices, String(label))!)]),
+  );
+  return Int32Array.from(y, (label) => targets.get(toCell(label))!);
+}
 
 /** The classes of labels, and the class index of each label. */
 export function indexLabels(y: Labels) {
   const classes = listClasses(y);
-  const indexByLabel = new Map<unknown, number>(classes.map((label, index) => [label, index]));
-  return { classes, targets: Int32Array.from(y, (label) => indexByLabel.get(label) ?? -1) };
+  return { classes, targets: mapLabels(y, classes.map(String)) };
 }
 
 /** The target of each label for a model with these classes, and the classes that the model lacks. */
 export function encodeLabels(y: Labels, classes: readonly string[]) {
-  const targets = new Map(classes.map((name, index) => [name, index]));
-  const unknownClasses = [...new Set(listClasses(y).map(String))].filter(
-    (name) => !targets.has(name),
-  );
-  unknownClasses.forEach((name, index) => targets.set(name, unknownClassTarget(index)));
-  return { unknownClasses, targets: Int32Array.from(y, (label) => targets.get(String(label))!) };
+  const unknownClasses = listNewClasses(classes, y);
+  const toTarget = (index: number) =>
+    index < classes.length ? index : unknownClassTarget(index - classes.length);
+  return { unknownClasses, targets: mapLabels(y, [...classes, ...unknownClasses], toTarget) };
 }

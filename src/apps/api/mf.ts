@@ -3,8 +3,9 @@
 //     const model = await new Mf({ rank: 16 }).fit([{ user: 'alice', item: 'Dune', rating: 4 }, …]);
 //     const scores = await model.predict([{ user: 'alice', item: 'Solaris' }]);
 //     const best = await model.recommend('alice', { top: 5, exclude: ['Dune'] });
-import { SystemError } from '../../base/errors.ts';
+import { configError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { toCell } from '../../data/cells/values.ts';
 import { extendRatings } from '../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { describeMerge, mergePairs } from '../../data/merge-pairs.ts';
@@ -41,29 +42,27 @@ import {
   type Fitted,
   type FitSummary,
 } from './fitted.ts';
+import { checkTriples, indexIds, copyRatingsToArena, mapIdsToRows } from './ratings.ts';
 import {
-  areEvents,
+  convertRating,
   toPairArrays,
-  checkTriples,
-  indexIds,
-  copyRatingsToArena,
-  mapIdsToRows,
   toTriples,
-  type Pair,
-  type Pairs,
+  warnOfUnusedAmount,
+  type AnyId,
+  type AnyNumber,
+  type AnyPairs,
   type Ratable,
   type Rating,
-  type Triples,
-} from './ratings.ts';
+} from './rating-rows.ts';
 import type { RatingScores } from './scores.ts';
 
 /** A user's rating of an item. */
-export type ItemRating = Omit<Rating, 'user'>;
+export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
 
 /** An item, and its predicted rating. */
-export type Recommendation = {
+export type Recommendation<Item = Id> = {
   /** The id of the item. */
-  readonly item: Id;
+  readonly item: Item;
   /** The predicted rating; for similar items, the cosine similarity. */
   readonly score: number;
 };
@@ -73,7 +72,7 @@ export type RecommendOptions = {
   /** Number of items; default 10. */
   readonly top?: number;
   /** Items to leave out, such as items that the user already has. */
-  readonly exclude?: Iterable<Id>;
+  readonly exclude?: Iterable<AnyId>;
   /** Items with fewer ratings in the training data are left out; default 1. */
   readonly minRatings?: number;
 };
@@ -81,7 +80,7 @@ export type RecommendOptions = {
 /** Options of `MfModel.score`. */
 export type ScoreOptions = {
   /** Ratings or pairs of the training data. */
-  readonly exclude?: Pairs | readonly Pair[];
+  readonly exclude?: AnyPairs;
   /** Number of items that are recommended to each user; default 10. */
   readonly top?: number;
 };
@@ -93,7 +92,7 @@ export type MfFitOptions = FitOptions & Settings<typeof mf>;
 const idsByModel = new WeakMap<Fitted, IdMaps>();
 
 /** A fitted matrix factorization. */
-export class MfModel {
+export class MfModel<Item extends Id | bigint = Id> {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #fitted: Fitted;
@@ -109,8 +108,8 @@ export class MfModel {
   }
 
   /** Row of a user or an item in the tensors; −1 if the training data lacks it. */
-  rowOf(side: 'users' | 'items', id: Id): number {
-    return this.#sides[side].rowOf(id);
+  rowOf(side: 'users' | 'items', id: AnyId): number {
+    return this.#sides[side].rowOf(toCell(id) as Id);
   }
 
   /**
@@ -125,7 +124,7 @@ export class MfModel {
   }
 
   /** Predicted ratings, clipped to the range of the training ratings. Unknown ids get the mean. */
-  async predict(pairs: Pairs | readonly Pair[]): Promise<number[]> {
+  async predict(pairs: AnyPairs): Promise<number[]> {
     const arrays = toPairArrays(pairs);
     if (arrays.users.length === 0 && arrays.items.length === 0) return [];
     const triples = { ...arrays, ratings: new Float32Array(arrays.users.length) };
@@ -139,10 +138,7 @@ export class MfModel {
    * Measures the errors of the predicted ratings. Pass the training ratings as `exclude` to get ranking metrics too:
    * precision, recall and NDCG of each user's `top` recommendations, with the most popular items as a baseline.
    */
-  async score(
-    ratings: Triples | readonly Rating[],
-    { exclude, top = 10 }: ScoreOptions = {},
-  ): Promise<RatingScores> {
+  async score(ratings: Ratable, { exclude, top = 10 }: ScoreOptions = {}): Promise<RatingScores> {
     checkCounts({ top });
     return this.#withModel(toTriples(ratings), async (session, trained, snapshot) => {
       const { arena } = session.host;
@@ -162,8 +158,8 @@ export class MfModel {
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<MfModel> {
-    return getEstimator<MfModel>(this).clone(changes);
+  clone(changes?: Hyperparameters): EstimatorOf<MfModel<Item>> {
+    return getEstimator<MfModel<Item>>(this).clone(changes);
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
@@ -177,13 +173,13 @@ export class MfModel {
    * left out.
    */
   async recommend(
-    user: Id | readonly ItemRating[],
+    user: AnyId | readonly ItemRating<AnyId, AnyNumber>[],
     options: RecommendOptions = {},
-  ): Promise<Recommendation[]> {
+  ): Promise<Recommendation<Item>[]> {
     const { top = 10, exclude = [], minRatings = 1 } = options;
     checkCounts({ top, minRatings });
     const { users, items } = this.#sides;
-    const isNew = typeof user === 'object' && user !== null;
+    const isNew = Array.isArray(user);
     const ratings = isNew ? selectKnownRatings(user, items) : [];
     const [row = -1] = isNew ? [] : mapIdsToRows([user], users, 'user');
     const known = [...mapIdsToRows([...exclude], items, 'exclude')].filter((item) => item >= 0);
@@ -191,27 +187,33 @@ export class MfModel {
     return withModelOnHost(call, async (session, trained) => {
       const query = { users: [{ user: row, known, ratings }], top, leastRatings: minRatings };
       const [result] = await recommend(session, trained, query);
-      return (result?.items ?? []).map(({ item, score }) => ({ item: items.idOf(item), score }));
+      return (result?.items ?? []).map(({ item, score }) => ({
+        item: items.idOf(item) as Item,
+        score,
+      }));
     });
   }
 
   /** The most similar items, nearest first; the score is the cosine between their factors. */
   async similarItems(
-    item: Id,
+    item: AnyId,
     { top = 10, minRatings = 1 }: Omit<RecommendOptions, 'exclude'> = {},
-  ): Promise<Recommendation[]> {
+  ): Promise<Recommendation<Item>[]> {
     checkCounts({ top, minRatings });
     const { items } = this.#sides;
     const [row = -1] = mapIdsToRows([item], items, 'item');
     if (row < 0) {
-      const rule = 'item must be an item of the training data';
-      throw new SystemError('ERR_CONFIG', `${rule}, got ${JSON.stringify(item)}`);
+      const id = toCell(item);
+      throw configError(
+        'item must be an item of the training data',
+        typeof id === 'string' ? `"${id}"` : id,
+      );
     }
     return this.#withModel(undefined, async (session, trained) => {
       const query = { items: [row], top, leastRatings: minRatings };
       const [similar = []] = await findSimilarItems(session, trained, query);
       return similar.map((neighbour) => ({
-        item: items.idOf(neighbour.item),
+        item: items.idOf(neighbour.item) as Item,
         score: neighbour.score,
       }));
     });
@@ -229,22 +231,22 @@ function checkCounts(counts: Readonly<Record<string, number>>): void {
   for (const [name, value] of Object.entries(counts)) {
     if (Number.isInteger(value) && value >= 1 && value <= limits.recommendedMax) continue;
     const rule = `${name} must be an integer from 1 to ${limits.recommendedMax}`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${value}`);
+    throw configError(rule, value);
   }
 }
 
 /** Selects ratings of items that the model knows. */
-function selectKnownRatings(ratings: readonly ItemRating[], items: IdMap): UserRating[] {
+function selectKnownRatings(
+  ratings: readonly ItemRating<AnyId, AnyNumber>[],
+  items: IdMap,
+): UserRating[] {
   const known = mapIdsToRows(
     ratings.map(({ item }) => item),
     items,
     'items',
   );
-  return ratings.flatMap(({ rating }, i) => {
-    if (!Number.isFinite(rating)) {
-      const rule = `ratings[${i}] must be a finite number`;
-      throw new SystemError('ERR_CONFIG', `${rule}, got ${rating}`);
-    }
+  return ratings.flatMap((given, i) => {
+    const rating = convertRating(given.rating, i);
     const item = known[i] ?? -1;
     return item < 0 ? [] : [{ item, rating }];
   });
@@ -265,10 +267,11 @@ function restoreIdTypes(all: IdMaps, saved: IdMaps, batch: IdMaps): IdMaps {
 /** @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges */
 async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
   const options = resolveModelOptions(mf, params);
-  const triples = toTriples(ratings);
+  const { areEvents: events, ...triples } = toTriples(ratings);
   checkTriples(triples);
-  const events = areEvents(ratings);
+  const warning = events ? warnOfUnusedAmount(ratings) : undefined;
   return runOnSharedHost('fit', params, triples, async (host, session, snapshot) => {
+    if (warning !== undefined) session.warn(warning);
     const sides = {
       users: indexIds(snapshot.users, 'users'),
       items: indexIds(snapshot.items, 'items'),
@@ -295,6 +298,13 @@ async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
   });
 }
 
+/** BigInt ids come back as BigInts. */
+type ItemOf<R> = R extends
+  | readonly { readonly item: bigint }[]
+  | { readonly items: ArrayLike<bigint> }
+  ? bigint
+  : Id;
+
 /** An estimator that learns from ratings or interactions. */
 export interface MfEstimator extends BaseEstimator<MfFitOptions> {
   /**
@@ -302,7 +312,7 @@ export interface MfEstimator extends BaseEstimator<MfFitOptions> {
    * @example const model = await new Mf().fit([{ user: 'ann', item: 'tea', rating: 5 }]);
    * @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges
    */
-  fit(ratings: Ratable): Promise<MfModel>;
+  fit<R extends Ratable>(ratings: R): Promise<MfModel<ItemOf<R>>>;
 }
 
 /**

@@ -4,6 +4,7 @@ import { allModels } from '../../models/anywhere/all-models.ts';
 import { isNumberArray, type Row } from '../../models/anywhere/cells.ts';
 import { openModel, type Ranged, type RowModel } from '../../models/anywhere/row-model.ts';
 import { assert } from '../../base/assert.ts';
+import { formatTruncatedList } from '../../base/lists.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { type Labelling, type Samples, type ColumnOffset } from '../../engine/dataset/dataset.ts';
 import { predictsDates, type Schema } from '../../engine/dataset/schema.ts';
@@ -81,7 +82,7 @@ export class Predictor<P> {
   findColumn(column: string): number {
     const index = this.columns.indexOf(column);
     if (index >= 0) return index;
-    throw configError(`column must be one of ${this.columns.join(', ')}`, column);
+    throw configError(`column must be one of ${formatTruncatedList(this.columns, 20)}`, column);
   }
 
   /**

@@ -11,9 +11,10 @@ import { loadInput } from './input-data.ts';
 import { readIdMaps } from '../../models/factors/mf/ids.ts';
 
 import { loadTexts } from './lda.ts';
-import type { AnyLabel } from './labels.ts';
+import type { ClassLabel } from './labels.ts';
 import type { Numbers } from './matrix.ts';
-import { indexIds, copyRatingsToArena, toTriples, type Ratable } from './ratings.ts';
+import { indexIds, copyRatingsToArena } from './ratings.ts';
+import { toTriples, type Ratable } from './rating-rows.ts';
 import type { LoadedSamples } from '../../data/load/sample-options.ts';
 import { extendRatings } from '../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
@@ -22,7 +23,7 @@ import { extractPreprocessing } from '../../data/preprocessing.ts';
 export type ProgramData = string | Numbers | readonly Row[] | Ratable | readonly string[];
 
 /** A list of labels, or the name of the label column. For rows as objects and rows of numbers. */
-export type Target = string | ArrayLike<AnyLabel>;
+export type Target = string | ArrayLike<ClassLabel>;
 
 export type ProgramInput = {
   readonly data: ProgramData;
@@ -42,7 +43,7 @@ type LoadedProgramData = {
   /** Notes about rows and their columns. */
   readonly read?: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'>;
   /** Class labels in their original types: string, number or boolean. */
-  readonly labels?: readonly AnyLabel[];
+  readonly labels?: readonly ClassLabel[];
 };
 
 type Destination = {

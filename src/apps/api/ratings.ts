@@ -1,36 +1,21 @@
-// Copies the caller's ratings, parallel arrays or objects, into the memory of a host. Small integer ids are used
+// Copies the caller's ratings (rating-rows.ts) into the memory of a host. Small integer ids are used
 // directly as row indices. String ids, and integers with large gaps, are numbered in order of appearance.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Ratings } from '../../engine/dataset/dataset.ts';
+import { toCell } from '../../data/cells/values.ts';
 import { allocateIds } from '../../data/load/ids.ts';
 import { maxIdSpan } from '../../data/probe/ratings.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { checkId, createIntegerIdMap, createListedIdMap } from '../../models/factors/mf/ids.ts';
 import type { Id, IdMap, IdMaps } from '../../models/factors/mf/ids.ts';
-
-/**
- * Parallel arrays: rating k is users[k], items[k], ratings[k]. Ids are texts or integers from 0.
- */
-export type Triples = {
-  readonly users: ArrayLike<Id>;
-  readonly items: ArrayLike<Id>;
-  readonly ratings: ArrayLike<number>;
-};
-export type Pairs = Omit<Triples, 'ratings'>;
-
-/** A user and an item, without a rating. */
-export type Pair = { readonly user: Id; readonly item: Id };
-export type Rating = Pair & { readonly rating: number };
-
-/** Ratings, or pairs without ratings. */
-export type Ratable = Triples | readonly Rating[] | Pairs | readonly Pair[];
+import { convertRating, type PlainTriples } from './rating-rows.ts';
 
 /** Integer ids below this limit are used directly as row indices in `tensor`. Existing programs rely on it. */
 const directIdsMax = 4_194_304;
 
 /** The distinct user ids or item ids of all ratings. `side` says which, for messages. */
-export function indexIds(ids: ArrayLike<Id>, side: string): IdMap {
+export function indexIds(ids: ArrayLike<Id | bigint>, side: string): IdMap {
   let highest = 0;
   for (let k = 0; k < ids.length; k++) {
     const id = ids[k];
@@ -40,7 +25,7 @@ export function indexIds(ids: ArrayLike<Id>, side: string): IdMap {
   const limit = Math.max(directIdsMax, maxIdSpan(ids.length));
   if (highest < Math.min(limit, limits.columnsMax)) return createIntegerIdMap(highest + 1);
   // If both 7 and '7' occur, the first one is kept.
-  const idByText = new Map<string, Id>();
+  const idByText = new Map<string, Id | bigint>();
   for (let k = 0; k < ids.length; k++) {
     const id = ids[k]!;
     if (!idByText.has(String(id))) idByText.set(String(id), id);
@@ -49,10 +34,10 @@ export function indexIds(ids: ArrayLike<Id>, side: string): IdMap {
 }
 
 /** Maps ids to row indices, −1 for unknown ids. @throws ERR_CONFIG for a value that cannot be an id */
-export function mapIdsToRows(ids: ArrayLike<Id>, known: IdMap, side: string): Int32Array {
+export function mapIdsToRows(ids: ArrayLike<unknown>, known: IdMap, side: string): Int32Array {
   const rows = new Int32Array(ids.length);
   for (let k = 0; k < rows.length; k++) {
-    const id = ids[k];
+    const id = toCell(ids[k]);
     checkId(id, `${side}[${k}]`);
     rows[k] = known.rowOf(id);
   }
@@ -61,24 +46,7 @@ export function mapIdsToRows(ids: ArrayLike<Id>, known: IdMap, side: string): In
 
 const blockRatings = 65_536;
 
-/** Converts objects to parallel arrays. */
-export function toPairArrays(pairs: Pairs | readonly Pair[]): Pairs {
-  if ('users' in pairs) return pairs;
-  return { users: pairs.map(({ user }) => user), items: pairs.map(({ item }) => item) };
-}
-
-/** True for pairs without ratings, such as purchases: each counts as 1. */
-export const areEvents = (input: Ratable): input is Pairs | readonly Pair[] =>
-  'users' in input ? !('ratings' in input) : !input.some((pair) => 'rating' in pair);
-
-export function toTriples(input: Ratable): Triples {
-  const pairs = toPairArrays(input);
-  if (areEvents(input)) return { ...pairs, ratings: new Float32Array(pairs.users.length).fill(1) };
-  if ('users' in input) return input;
-  return { ...pairs, ratings: (input as readonly Rating[]).map(({ rating }) => rating) };
-}
-
-export function checkTriples(triples: Triples): void {
+export function checkTriples(triples: PlainTriples): void {
   const { users, items, ratings } = triples;
   const count = ratings.length;
   if (count > 0 && users.length === count && items.length === count) return;
@@ -88,7 +56,7 @@ export function checkTriples(triples: Triples): void {
 }
 
 /** Copies triples into the arena; unknown ids become −1. */
-export function copyRatingsToArena(arena: Arena, triples: Triples, known: IdMaps): Ratings {
+export function copyRatingsToArena(arena: Arena, triples: PlainTriples, known: IdMaps): Ratings {
   checkTriples(triples);
   const count = triples.ratings.length;
   const user = mapIdsToRows(triples.users, known.users, 'users');
@@ -102,11 +70,7 @@ export function copyRatingsToArena(arena: Arena, triples: Triples, known: IdMaps
     arena.i32.set(user.subarray(first, first + size), at.user / 4);
     arena.i32.set(item.subarray(first, first + size), at.item / 4);
     for (let k = 0; k < size; k++) {
-      const rating = triples.ratings[first + k] ?? NaN;
-      if (!Number.isFinite(rating)) {
-        const rule = `ratings[${first + k}] must be a finite number`;
-        throw new SystemError('ERR_CONFIG', `${rule}, got ${rating}`);
-      }
+      const rating = convertRating(triples.ratings[first + k], first + k);
       arena.f32[value / 4 + k] = rating;
       sum += rating;
       minimum = Math.min(minimum, rating);

@@ -16,7 +16,8 @@ import type { TrainedTables } from '../../models/custom/scorer.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
 import { runSingleHost } from '../../engine/simulator/job-hosts.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
-import type { AnyLabel } from './labels.ts';
+import { readClassLabels } from '../../models/anywhere/labels.ts';
+import { createLabelMetadata, type AnyLabel } from './labels.ts';
 import { runOnSharedHost, predictionOptions, type FitOptions } from './estimator.ts';
 import {
   loadFitted,
@@ -120,7 +121,7 @@ export class ProgramModel {
       const options = { probabilities: false };
       const predictions = await this.#runnable.model.predict(session, trained, loaded, options);
       if (predictions.kind === 'numbers') return Array.from(predictions.values);
-      const classes = (this.#fitted.facts['labels'] ?? this.#fitted.facts['classes']) as AnyLabel[];
+      const classes = readClassLabels(this.#fitted.facts) as AnyLabel[];
       return predictions.kind === 'classes' ? Array.from(predictions.best, (i) => classes[i]!) : [];
     });
   }
@@ -184,7 +185,10 @@ export async function run(program: ProgramOrModule, runOptions: RunOptions): Pro
     const outcome = await model.train(session, request);
     const fitted = extractFitted(session, outcome, { fit, options, read: loaded.read });
     const { labels } = loaded;
-    const facts = labels === undefined ? fitted.facts : { ...fitted.facts, labels };
+    const facts = {
+      ...fitted.facts,
+      ...(labels && createLabelMetadata(labels, fitted.facts['classes'])),
+    };
     return new ProgramModel(runnable, { ...fitted, facts }, fit);
   });
 }

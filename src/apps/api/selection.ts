@@ -4,8 +4,12 @@
 //     const found = await gridSearch(new Logistic(), { lambda: [1e-4, 1e-3, 1e-2] }, rows, 'churned');
 //     found.model; found.params; found.results;
 import type { Row } from '../../models/anywhere/cells.ts';
-import { lookUpColumn } from '../../data/cells/records.ts';
-import { isRecord } from '../../data/cells/values.ts';
+import { DAY_MS } from '../../base/format-day.ts';
+import { trimZeroFraction } from '../../data/cells/categories.ts';
+import { parseDate } from '../../data/cells/dates.ts';
+import { formatPlainCell } from '../../data/convert/tables/cells.ts';
+import { lookUpColumn, toRecord } from '../../data/cells/records.ts';
+import { isCell, isRecord, toCell, toNumber, type DriverValue } from '../../data/cells/values.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { createCrossValidationSplits, type Split } from '../../models/metrics/splits.ts';
 import { signedScore } from '../../models/metrics/compare.ts';
@@ -34,9 +38,9 @@ export type FoldOptions = {
    * Keeps the rows of a group, such as one patient's, in the same fold. Either the name of the column with each row's
    * group, or a list with each row's group.
    */
-  readonly group?: string | ArrayLike<string | number>;
+  readonly group?: string | ArrayLike<string | number | bigint | DriverValue>;
   /** Trains on the past and evaluates on the future: the column with the time of each row, or a list of these times. */
-  readonly time?: string | ArrayLike<string | number | Date>;
+  readonly time?: string | ArrayLike<string | number | bigint | DriverValue>;
   readonly seed?: number;
   readonly signal?: AbortSignal;
 };
@@ -62,7 +66,7 @@ function readValues<T>(X: Data, source: string | ArrayLike<T>, option: string): 
   const n = countRows(X);
   if (typeof source !== 'string') {
     if (source.length !== n) throw configError(`${option} must have ${n} values`, source.length);
-    return Array.from(source);
+    return Array.from(source, toCell);
   }
   if (!isRows(X)) throw configError(`${option} must have a value for each row`, source);
   const values = X.map((row) => lookUpColumn(row as Row, source));
@@ -76,19 +80,27 @@ function readGroups(X: Data, { group }: FoldOptions): Int32Array | undefined {
   if (group === undefined) return undefined;
   const numbers = new Map<string, number>();
   return Int32Array.from(readValues(X, group, 'group'), (value, row) => {
-    if (typeof value !== 'string' && typeof value !== 'number') {
+    if (value === null || value === undefined || !isCell(value)) {
       throw configError('group must have a text or a number for each row', `none in row ${row}`);
     }
-    const name = String(value);
+    const name = trimZeroFraction(formatPlainCell(value, '.'));
     numbers.set(name, numbers.get(name) ?? numbers.size);
     return numbers.get(name)!;
   });
 }
 
+/** A number as it is, and a date as milliseconds since 1970. A text without an offset is in UTC, as in a file. */
+function toTimestamp(value: unknown): number {
+  const number = toNumber(value);
+  if (typeof value !== 'string' || !Number.isNaN(number)) return number;
+  const days = /^\d{4}-/.test(value) ? parseDate(value, { dayFirst: true }) : NaN;
+  return Number.isNaN(days) ? Date.parse(value) : days * DAY_MS;
+}
+
 function readTimes(X: Data, { time }: FoldOptions): Float64Array | undefined {
   if (time === undefined) return undefined;
   return Float64Array.from(readValues(X, time, 'time'), (value) => {
-    const timestamp = typeof value === 'string' ? Date.parse(value) : Number(value ?? NaN);
+    const timestamp = toTimestamp(value);
     if (Number.isFinite(timestamp)) return timestamp;
     throw configError('time must have a number, a Date or YYYY-MM-DD for each row', value);
   });
@@ -96,7 +108,7 @@ function readTimes(X: Data, { time }: FoldOptions): Float64Array | undefined {
 
 /** Removes a column from a row. The column may be nested, as in `size.width`. */
 function omitColumn(row: Row, column: string): Row {
-  const others = Object.entries(row).filter(([name]) => name !== column);
+  const others = Object.entries(toRecord(row)).filter(([name]) => name !== column);
   return Object.fromEntries(
     others.map(([name, cell]: [string, unknown]) => {
       const isParent = isRecord(cell) && column.startsWith(`${name}.`);

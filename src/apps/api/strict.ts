@@ -2,6 +2,7 @@
 import { readCell, matchColumnNames, type Row } from '../../models/anywhere/cells.ts';
 import { lookUpColumn } from '../../data/cells/records.ts';
 import { SystemError } from '../../base/errors.ts';
+import { formatTruncatedList } from '../../base/lists.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
 import { createCellParser } from '../../data/cells/parser.ts';
 import { isMissing } from '../../data/missing.ts';
@@ -82,7 +83,10 @@ function createStrictCheck(schema: Schema): RowCheck {
     const unknown = listRowColumns(row).find((name) => !known.has(name) && !isNullParent(name));
     if (unknown !== undefined) {
       const rule = `${path}.${unknown} is no column of the training data`;
-      throw new SystemError('ERR_DATA', `${rule}, which has ${[...known].join(', ')}`);
+      throw new SystemError(
+        'ERR_DATA',
+        `${rule}, which has ${formatTruncatedList([...known], 50)}`,
+      );
     }
     for (const [i, name] of names.entries()) {
       const cell = readCell(row, name, path);

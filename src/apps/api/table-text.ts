@@ -24,7 +24,7 @@ const LABELS = 'label';
 export type Table = {
   readonly rows: readonly Row[];
   /** Labels that are passed separately from the rows. Without a `name`, their column gets a name that the rows do not use. */
-  readonly beside?: { readonly name: string | undefined; readonly cells: ArrayLike<Cell> };
+  readonly beside?: { readonly name: string | undefined; readonly cells: ArrayLike<unknown> };
   /** The column to predict. */
   readonly target?: string | undefined;
   /** The decimal sign that the reader expects in a column; by default a point. */
@@ -132,7 +132,7 @@ export async function writeTable(table: Table): Promise<TableText> {
     const path = `rows[${i}]`;
     check?.(row, path);
     const cells = columns.map((name, column) => {
-      if (column === targetIndex && beside !== undefined) return beside.cells[i];
+      if (column === targetIndex && beside !== undefined) return toCell(beside.cells[i]) as Cell;
       // A nested object goes into columns such as `size.width`, so its cell in `size` stays empty. The column `size`
       // exists only because another row has `size: null`.
       return isRecord(lookUpColumn(row, name)) ? null : readCell(row, name, path);

@@ -12,7 +12,11 @@
 //     any other object, Map                       a record, whose fields are columns: records.ts
 import { configError, type SystemError } from '../../base/errors.ts';
 import { decodeNumber, unwrapValue, type Fields } from './extended-json.ts';
+import { PLAIN_NUMBER } from './numbers.ts';
 import type { Cell } from '../convert/tables/cells.ts';
+
+/** An object that stands for one value, such as a decimal, a Long, an ObjectId or a Buffer. */
+export type DriverValue = { toJSON(): unknown } | { toBigInt(): bigint } | Uint8Array;
 
 /** The items of a list are not converted yet. */
 export type List = ArrayLike<unknown> & Iterable<unknown>;
@@ -86,6 +90,14 @@ function convertObject(value: Fields): unknown {
  * function or a symbol is returned as it is, and is an error only where its column is used.
  */
 export const toCell = (value: unknown): unknown => (isObject(value) ? convertObject(value) : value);
+
+/** The number that a value stands for: also a BigInt, a truth value, a numeric string or a Date. NaN if there is none. */
+export function toNumber(value: unknown): number {
+  if (typeof value === 'number') return value;
+  const cell = toCell(value) ?? NaN;
+  const isNumeric = typeof cell === 'string' ? PLAIN_NUMBER.test(cell.trim()) : isCell(cell);
+  return isNumeric ? Number(cell) : NaN;
+}
 
 /** The error for a value that is used as a cell, but is none. `path`: its place, such as `rows[3].price`. */
 export const invalidCellError = (path: string, value: unknown): SystemError =>

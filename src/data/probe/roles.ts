@@ -114,6 +114,10 @@ function normalizeColumnName(name: string): string {
 export const isCountName = (name: string): boolean =>
   new RegExp(`^(${counts})$`).test(normalizeColumnName(name));
 
+/** True for names such as stars and score, which tell how much people like an item. */
+export const isOpinionName = (name: string): boolean =>
+  patterns.rating[0]!.test(normalizeColumnName(name));
+
 export const isSessionName = (name: string): boolean =>
   patterns.user.at(-1)!.test(normalizeColumnName(name));
 

@@ -23,7 +23,7 @@ export type Ranged = { readonly value: number; readonly low: number; readonly hi
 /** The input of a prediction: cells keyed by column name, a list of numbers, or a string for a text model. */
 export type RowInput = object | string;
 
-export type RowModel<P extends Prediction | TargetsPrediction = Prediction> = {
+export type RowModel<P extends Prediction | bigint | TargetsPrediction = Prediction> = {
   /** The classes; empty if the model does not predict any. */
   readonly classes: readonly P[];
   /** @throws ERR_CONFIG for a row that lacks a column, ERR_DATA for a number that is too large */
@@ -58,7 +58,7 @@ function openTargets(saved: SavedModel, open: ModelOpeners[string]): RowModel<Ta
 }
 
 /** @throws ERR_CONFIG if `openers` does not list the model, or the model is a user's own program */
-export function openModel<P extends Prediction | TargetsPrediction>(
+export function openModel<P extends Prediction | bigint | TargetsPrediction>(
   saved: SavedModel,
   openers: ModelOpeners,
 ): RowModel<P> {
@@ -76,7 +76,7 @@ export function openModel<P extends Prediction | TargetsPrediction>(
  * weights.safetensors. `P`: type of its predictions, if known. @throws ERR_CHECKPOINT if it is not a saved model,
  * ERR_CONFIG if it needs the library, or another file of `perpetuum/anywhere`
  */
-export type Open = <P extends Prediction | TargetsPrediction = Prediction>(
+export type Open = <P extends Prediction | bigint | TargetsPrediction = Prediction>(
   card: object,
   weights: ArrayBuffer | Uint8Array,
 ) => RowModel<P>;

@@ -15,6 +15,7 @@ import {
   type RowModel,
   type SavedModel,
 } from './row-model.ts';
+import { readClassLabels } from './labels.ts';
 import { createRowEncoder } from './rows.ts';
 import type { OperatingPoint } from '../metrics/positive-class.ts';
 import { getLabelOffset } from '../core/label-offset.ts';
@@ -22,8 +23,6 @@ import { listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
 
 type Metadata = WithOffsets & {
   readonly classes: readonly string[];
-  /** The classes as their original values (numbers, booleans), for models trained through the library. */
-  readonly labels?: readonly Prediction[];
   readonly features: number;
   readonly operatingPoint?: OperatingPoint;
 };
@@ -83,7 +82,8 @@ export const scoreModelOpener =
     const tensors = createTensorLookup(saved.tensors);
     const score = open(facts as never, tensors);
     const encode = createEncoder(facts);
-    const { classes: names, labels: classes = names, operatingPoint: point } = facts;
+    const { classes: names, operatingPoint: point } = facts;
+    const classes = readClassLabels(facts) as readonly Prediction[];
     if (classes.length === 0) {
       const isDate = predictsDates(facts);
       const offset = getLabelOffset(facts);

@@ -1,5 +1,5 @@
 // Checks the values of options by the same rules for the command line and the library.
-import { SystemError } from '../../base/errors.ts';
+import { formatExcerpt, SystemError } from '../../base/errors.ts';
 import { camelCase, type ModelOptions, type OptionSpec } from './options.ts';
 
 type Range = Pick<OptionSpec, 'minimum' | 'maximum' | 'exclusive' | 'or'> & {
@@ -68,7 +68,8 @@ export function checkOptions(specs: readonly OptionSpec[], options: object): voi
     if (spec === undefined || value === undefined) continue;
     const rule = findViolatedRule(spec, value);
     if (rule === undefined) continue;
-    const actual = typeof value === 'string' ? `"${value}"` : String(value);
+    const actual =
+      typeof value === 'string' ? `"${formatExcerpt(value).slice(1, -1)}"` : formatExcerpt(value);
     throw new SystemError('ERR_CONFIG', `${camelCase(name)} must be ${rule}, got ${actual}`);
   }
 }

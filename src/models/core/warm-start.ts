@@ -113,10 +113,11 @@ export async function createWarmStart(
   const from = extendModel(arena, saved, data, axes);
   const rows =
     classes.length === 0 ? [] : await countClassRows(data, { arena, world: session.world });
-  const { operatingPoint } = saved.facts;
+  const { operatingPoint, labelType } = saved.facts;
   const carried = {
     ...(data.schema && { schema: data.schema }),
     ...(labels && { labels: [...labels, ...data.classes.slice(labels.length)] }),
+    ...(labelType !== undefined && { labelType }),
     ...(operatingPoint !== undefined && data.classes.length === 2 && { operatingPoint }),
   };
   const present = data.classes.filter((_, k) => rows[k]! > 0);

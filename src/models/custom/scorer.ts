@@ -2,7 +2,7 @@
 // every host scores its own rows.
 //
 //   { tables, options } ─▶ scores: rows × f64      sums: errors, labels, squares, right, known
-import { SystemError } from '../../base/errors.ts';
+import { formatExcerpt, SystemError } from '../../base/errors.ts';
 import { countRecords, type Dataset } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { OwnRows, PartitionWork, Program } from '../../engine/program/program.ts';
@@ -61,7 +61,10 @@ function argmax(scores: ArrayLike<number>): number {
 
 function invalidPredictionError(row: number, actual: unknown): SystemError {
   const rule = 'predict must return a finite number, or a score for each class';
-  return new SystemError('ERR_PROGRAM', `${rule}, got ${String(actual)} for row ${row}`);
+  return new SystemError(
+    'ERR_PROGRAM',
+    `${rule}, got ${typeof actual === 'string' ? actual : formatExcerpt(actual)} for row ${row}`,
+  );
 }
 
 /** Index of each sum within a partition's part of `sums`. */

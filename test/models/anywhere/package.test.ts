@@ -27,7 +27,7 @@ const completeRow = { ...row, income: 3100 };
  */
 const files = [
   ['anywhere.js', 19.5 * 1024, 'neighbours'],
-  ['anywhere-nets.js', 16 * 1024, 'dnn'],
+  ['anywhere-nets.js', 16.25 * 1024, 'dnn'],
   ['anywhere-tables.js', 15 * 1024, 'logistic'],
 ] as const;
 

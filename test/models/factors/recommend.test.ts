@@ -193,7 +193,7 @@ const wrong: readonly (readonly [unknown, RegExp])[] = [
   [{ user: null, item: 1, rating: 1 }, /users\[0\] must be a text or an integer >= 0, got null/],
   [{ user: '', item: 1, rating: 1 }, /users\[0\] must be .* got ""/],
   [{ user: 'a', item: 1.5, rating: 1 }, /items\[0\] must be .* got 1.5/],
-  [{ user: 'a', item: 1, rating: null }, /ratings\[0\] must be a finite number, got NaN/],
+  [{ user: 'a', item: 1, rating: null }, /ratings\[0\] must be a finite number, got null/],
 ];
 for (const [rating, message] of wrong) {
   test(`Mf: ${JSON.stringify(rating)} is refused`, async () => {

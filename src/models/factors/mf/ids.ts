@@ -1,6 +1,6 @@
 // Maps user and item ids to a model's rows. Small integers are used directly as row indices. Other ids are numbered
 // in order of appearance.
-import { SystemError } from '../../../base/errors.ts';
+import { configError } from '../../../base/errors.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import type { NamedTensor } from '../../store/tensors.ts';
 
@@ -14,15 +14,15 @@ export type IdMap = {
   readonly texts?: readonly string[];
   readonly base: number;
   /** Row of an id; −1 if the id does not occur in the training data. */
-  rowOf(id: Id): number;
-  idOf(row: number): Id;
+  rowOf(id: Id | bigint): number;
+  idOf(row: number): Id | bigint;
 };
 
 /** @throws ERR_CONFIG if a value is neither an integer nor a text */
-export function checkId(id: unknown, what: string): asserts id is Id {
+export function checkId(id: unknown, what: string): asserts id is Id | bigint {
+  if (typeof id === 'bigint') return;
   if (typeof id === 'string' ? id !== '' : Number.isSafeInteger(id) && Number(id) >= 0) return;
-  const actual = typeof id === 'string' ? '""' : String(id);
-  throw new SystemError('ERR_CONFIG', `${what} must be a text or an integer >= 0, got ${actual}`);
+  throw configError(`${what} must be a text or an integer >= 0`, id === '' ? '""' : id);
 }
 
 /** Integer ids. Every id in [base, base + size) has a row, whether or not it occurs in the data. */
@@ -31,7 +31,7 @@ export function createIntegerIdMap(size: number, base = 0): IdMap {
     size,
     base,
     rowOf(id) {
-      const isInteger = typeof id === 'number' || /^(0|[1-9]\d*)$/.test(id);
+      const isInteger = typeof id !== 'string' || /^(0|[1-9]\d*)$/.test(id);
       const row = isInteger ? Number(id) - base : -1;
       return row >= 0 && row < size ? row : -1;
     },
@@ -40,10 +40,10 @@ export function createIntegerIdMap(size: number, base = 0): IdMap {
 }
 
 /** Ids in order of appearance. */
-export function createListedIdMap(ids: readonly Id[]): IdMap {
+export function createListedIdMap(ids: readonly (Id | bigint)[]): IdMap {
   const texts = ids.map(String);
   const rows = new Map(texts.map((text, row) => [text, row]));
-  const rowOf = (id: Id) => rows.get(String(id)) ?? -1;
+  const rowOf = (id: Id | bigint) => rows.get(String(id)) ?? -1;
   return { size: ids.length, base: 0, texts, rowOf, idOf: (row) => ids[row] ?? row };
 }
 
