@@ -178,8 +178,9 @@ export function createCollectiveQueue(actor: ActorContext, bounds: BoundsChecker
       // No result is written while another push still runs, and no worker goes on before all have compared calls.
       yield* group.barrier();
       for (const call of calls) yield* call.run(group);
-      yield* group.barrier();
       const finish = calls.find((call) => call.finish !== undefined)?.finish;
+      // Without results to wait for, and without a pipeline that could bring the next clock early, one barrier is enough.
+      if (finish === undefined || calls.length > 1 || plan.pipeline > 0) yield* group.barrier();
       return finish && (() => bounds.runChecked('pushing', () => finishPush(finish, queue)));
     },
   };
