@@ -17,18 +17,12 @@ export const compiledBuffer = { name: 'compiled', bytes: 4 * fields.length };
 
 /** With fewer rows, or fewer pairs of a row and a tree, the extra clock costs more than it saves. */
 const [minRows, minVisits] = [512, 20_000];
-/** A column has up to 8 inputs, and the number of an input has 24 bits. */
-const maxColumns = 2 ** 21;
 
 /** True if compiling pays. One thread compiles a node in about the time that all save on a row in a tree. */
 export function isWorthCompiling({ data, options, workers }: Setup<StoredTrees>): boolean {
   const { rows, columns } = data as Samples;
   const cost = minVisits + workers * (options.nodeCount + columns / 8);
-  return (
-    rows >= minRows &&
-    rows * options.trees >= cost &&
-    Math.min(columns, options.nodeCount) <= maxColumns
-  );
+  return rows >= minRows && rows * options.trees >= cost;
 }
 
 /** Keys that fit into the L1 cache beside a small tree, and the most that a worker holds. */
@@ -44,16 +38,25 @@ function chooseTileRows({ trees, nodeCount }: StoredTrees, inputs: number): numb
 /** Trees per kernel call. */
 const batchTrees = 16;
 
-/** Compiles the trees, unless that would take more than half of the free memory. */
+/**
+ * The most inputs with which compiled trees are faster. Dense rows convert every input, and 32 cost what one tree saves.
+ * Sparse rows convert only their values, but the keys of eight rows must fit into the L2 cache.
+ */
+const countMaxInputs = ({ storage }: Samples, trees: number): number =>
+  storage === 'csr' ? 16_384 : Math.min(32 * trees, tileBytes.max / 32);
+
+/** Compiles the trees, unless they have too many inputs, or would take more than half of the free memory. */
 export function compileTrees(ctx: Context<StoredTrees>): void {
   const { arena, kernels, options, workers } = ctx;
   const { starts, nodes, words, nodeCount } = options;
-  const d = (ctx.data as Samples).columns;
+  const data = ctx.data as Samples;
+  const d = data.columns;
   arena.wipe(ctx.buffer('compiled'), compiledBuffer.bytes);
   const bytes = 16 * nodeCount + 4 * d + workers * tileBytes.max;
   if (2 * bytes > arenaEnd(arena.layout, workers) - arena.mark()) return;
   const columns = arena.allocate(4 * d);
   const inputCount = kernels.trees_inputs(nodeCount, nodes, d, columns);
+  if (inputCount > countMaxInputs(data, options.trees)) return;
   const inputs = arena.allocate(4 * inputCount);
   const [trees, compiled] = [arena.allocate(8 * options.trees), arena.allocate(16 * nodeCount)];
   for (let first = 0; first < options.trees; first += batchTrees) {

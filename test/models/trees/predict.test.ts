@@ -10,42 +10,52 @@ import { scoreRows } from '../../../src/models/trees/score.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { createTestSession, createTrainRequest, placeSamples } from '../../helpers/models.ts';
 
-const prng = createPrng(8);
-const [rows, few, columns, classes] = [1500, 300, 9, 3];
-const values = upTo(rows).map(() =>
-  upTo(columns).map(() => [NaN, 0, 0, prng.uniform(), -prng.uniform()][prng.below(5)]!),
-);
-const targets = values.map(([a, b]) => (a! > 0 ? 2 : Number((b! || 0) + prng.uniform() > 0.5)));
+const [few, classes] = [300, 3];
 
-for (const model of [boosting, randomForest]) {
-  for (const storage of ['f32', 'csr'] as const) {
-    test(`${model.name}: many ${storage} rows get the scores of few`, () =>
-      withHost(2, async (host) => {
-        const session = createTestSession(host);
-        const place = (count: number) =>
-          placeSamples(host.arena, {
-            values: values.slice(0, count),
-            targets: targets.slice(0, count),
-            columns,
-            classes,
-            scale: 1,
-            storage,
-          });
-        const options = { trees: 30, ...(model === boosting && { 'early-stopping': 'no' }) };
-        const { trained } = await model.train(
-          session,
-          createTrainRequest(model.name, place(few), options),
-        );
-        const score = async (count: number) => {
-          const run = await scoreRows(session, trained, { data: place(count) });
-          const at = bufferAddress(run, 'scores') / 4;
-          return { clocks: run.clocks, scores: host.arena.f32.slice(at, at + few * (classes + 1)) };
+const cases = [
+  { model: boosting, storage: 'f32', trees: 30, rows: 1500, columns: 9, compiles: true },
+  { model: boosting, storage: 'csr', trees: 30, rows: 1500, columns: 9, compiles: true },
+  { model: randomForest, storage: 'f32', trees: 30, rows: 1500, columns: 9, compiles: true },
+  { model: randomForest, storage: 'csr', trees: 30, rows: 1500, columns: 9, compiles: true },
+  // Converting the inputs of so few trees would cost more than it saves.
+  { model: randomForest, storage: 'f32', trees: 2, rows: 11_000, columns: 80, compiles: false },
+] as const;
+
+for (const { model, storage, trees, rows, columns, compiles } of cases) {
+  test(`${model.name}: ${rows} ${storage} rows get the scores of few`, () =>
+    withHost(2, async (host) => {
+      const prng = createPrng(8);
+      const draw = () => [NaN, 0, 0, prng.uniform(), -prng.uniform()][prng.below(5)]!;
+      const values = upTo(few).map(() => upTo(columns).map(draw));
+      const targets = values.map(([a]) => (a! > 0 ? 2 : prng.below(2)));
+      const place = (count: number) => {
+        const repeat = <T>(list: readonly T[]) => upTo(count).map((row) => list[row % few]!);
+        const samples = { values: repeat(values), targets: repeat(targets), columns, classes };
+        return placeSamples(host.arena, { ...samples, scale: 1, storage });
+      };
+      const session = createTestSession(host);
+      const options = { trees, ...(model === boosting && { 'early-stopping': 'no' }) };
+      const { trained } = await model.train(
+        session,
+        createTrainRequest(model.name, place(few), options),
+      );
+      const score = async (count: number) => {
+        const run = await scoreRows(session, trained, { data: place(count) });
+        const at = bufferAddress(run, 'scores') / 4;
+        const scores = host.arena.f32.slice(at, at + count * (classes + 1));
+        return {
+          clocks: run.clocks,
+          first: host.arena.u32[bufferAddress(run, 'compiled') / 4],
+          scores,
         };
-        const [stored, compiled] = [await score(few), await score(rows)];
-        assert.equal([stored.clocks, compiled.clocks], [1, 2]);
-        assert.equal(compiled.scores, stored.scores);
-      }));
-  }
+      };
+      const [stored, many] = [await score(few), await score(rows)];
+      assert.equal([stored.clocks, many.clocks, many.first !== 0], [1, 2, compiles]);
+      assert.is(
+        many.scores.findIndex((x, i) => x !== stored.scores[i % stored.scores.length]),
+        -1,
+      );
+    }));
 }
 
 test.run();
