@@ -203,6 +203,15 @@ function fillNumbers(count: i32, directory: usize, from: usize, scale: f32, cuts
   }
 }
 
+/** Like fillNumbers, for a column of at most 16 bins. */
+function fillFewBins(count: i32, directory: usize, from: usize, scale: f32, cuts: usize, to: usize, width: usize): void {
+  const a = v128.load(cuts), b = v128.load(cuts, 16), c = v128.load(cuts, 32), d = v128.load(cuts, 48), factor = f32x4.splat(scale);
+  for (; count > 0; count--, directory += 16, to += width) {
+    const x = f32x4.mul(factor, v128.load32_splat(load<usize>(directory) + from));
+    store<u8>(to, countBelow(x, a, b, c, d) | i32x4.extract_lane(f32x4.ne(x, x), 0));
+  }
+}
+
 /** Writes the bins of one column of dense rows. table: 256 bytes. */
 function fillDense(
   storage: i32, count: i32, directory: usize, scale: f32, column: i32, kind: i32, cuts: usize, to: usize,
@@ -216,7 +225,8 @@ function fillDense(
     return;
   }
   const from = <usize>column << 2;
-  if (kind > 0) return fillNumbers(count, directory, from, scale, cuts, to, width);
+  if (kind > 16) return fillNumbers(count, directory, from, scale, cuts, to, width);
+  if (kind > 0) return fillFewBins(count, directory, from, scale, cuts, to, width);
   for (; count > 0; count--, directory += 16, to += width) {
     store<u8>(to, findBin(scale * load<f32>(load<usize>(directory) + from), kind, cuts));
   }

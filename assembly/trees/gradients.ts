@@ -104,7 +104,9 @@ function drawRows(first: i32, last: i32, weights: usize, seed: u32, round: u32, 
   let rows = i32x4.add(i32x4.splat(first), i32x4(0, 1, 2, 3));
   for (let i = first; i < last; i += 4, work += 32, rows = i32x4.add(rows, four)) {
     const hashed = i32x4.mul(rows, golden), bits = mix4(i32x4.add(roundSeed, hashed), a, b);
-    const trainMask = isMixed ? i32x4.ge_u(mix4(i32x4.add(fixed, hashed), a, b), limit) : i32x4.lt_s(rows, limit);
+    let trainMask = i32x4.eq(rows, rows);
+    if (!isMixed) trainMask = i32x4.lt_s(rows, limit);
+    else if (holdout > 0) trainMask = i32x4.ge_u(mix4(i32x4.add(fixed, hashed), a, b), limit);
     const counts = v128.and(v128.and(i32x4.le_u(bits, sampleLimit), any), trainMask);
     const noise = i32x4.mul(bits, scatter), rowWeights = weights + (<usize>i << 2);
     drawTwo(rowWeights, trainMask, counts, noise, unit, work);
@@ -263,11 +265,37 @@ function logPair(x: v128): v128 {
   return f64x2(logOutlined(f64x2.extract_lane(x, 0)), logOutlined(f64x2.extract_lane(x, 1)));
 }
 
+/**
+ * Does the work of addLosses, to the same bits, until it meets a row that is held out or needs a logarithm. Returns the
+ * number of rows done. Without calls, the sums stay in registers.
+ */
+function addTrainingLosses(count: i32, weights: usize, work: usize): i32 {
+  const limit = load<f64>(NUMBERS + HUGE);
+  let loss = load<f64>(work, TOTALS), weightSum = load<f64>(work, TOTALS + 16), product = load<f64>(work, TOTALS + 32), done = 0;
+  for (let at = work; done < count && load<i32>(at, TRAIN_MASK) != 0; done++, weights += 4, at += 8) {
+    if (load<i64>(at, SUM) > 0) {
+      const next = product * load<f64>(at, SUM);
+      if (load<i32>(weights) != reinterpret<i32>(<f32>1) || next > limit) break;
+      product = next;
+    }
+    const w = <f64>load<f32>(weights);
+    loss += w * load<f64>(at, ERROR);
+    weightSum += w;
+  }
+  store<f64>(work, loss, TOTALS);
+  store<f64>(work, weightSum, TOTALS + 16);
+  store<f64>(work, product, TOTALS + 32);
+  return done;
+}
+
 /** Adds the losses and weights of `count` rows to the TOTALS. */
 function addLosses(count: i32, weights: usize, work: usize): void {
+  const done = addTrainingLosses(count, weights, work);
   const ones = splatConstant(ONE), limit = splatConstant(HUGE), second = v128.load(work, TOTALS + 48), totals = work;
   let losses = v128.load(work, TOTALS), weightSums = v128.load(work, TOTALS + 16), products = v128.load(work, TOTALS + 32);
-  for (; count > 0; count--, weights += 4, work += 8) {
+  weights += <usize>done << 2;
+  work += <usize>done << 3;
+  for (count -= done; count > 0; count--, weights += 4, work += 8) {
     const w = f64x2.promote_low_f32x4(v128.load32_splat(weights)), sum = v128.load64_splat(work, SUM);
     const lane = v128.xor(v128.load64_splat(work, TRAIN_MASK), second);
     let error = v128.load64_splat(work, ERROR);

@@ -148,12 +148,9 @@ function releaseHistogram(job: usize, node: usize): void {
 function fillNextChunk(job: usize): i32 {
   const node = nodeAddress(job, field(job, FILLED)), first = field(job, NEXT_ROW), count = min(CHUNK, load<i32>(node, LAST) - first);
   const rows = rowsAddress(job, first), gradients = fieldAddress(job, GRADIENTS);
-  const starts = fieldAddress(job, STARTS), spare = fieldAddress(job, SPARE);
-  if (starts) sparse_fill(count, rows, gradients, starts, fieldAddress(job, ENTRIES), fieldAddress(job, OFFSETS), histogramAddress(job, node), spare);
-  else {
-    const d = field(job, COLUMNS), width = field(job, WIDTH);
-    boost_fill(count, rows, gradients, d, field(job, ROWS), width, fieldAddress(job, BINS), field(job, SIZE), fieldAddress(job, PADDED), spare);
-  }
+  const starts = fieldAddress(job, STARTS), spare = fieldAddress(job, SPARE), d = field(job, COLUMNS);
+  if (starts) sparse_fill(count, rows, gradients, starts, fieldAddress(job, ENTRIES), 0, d, fieldAddress(job, OFFSETS), histogramAddress(job, node), spare);
+  else boost_fill(count, rows, gradients, d, field(job, ROWS), field(job, WIDTH), fieldAddress(job, BINS), field(job, SIZE), fieldAddress(job, PADDED), spare);
   store<i32>(job + NEXT_ROW, first + count);
   return count;
 }

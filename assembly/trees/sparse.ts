@@ -36,17 +36,37 @@ export function sparse_bins(
   }
 }
 
-/** Adds the entries of some rows to a histogram of all columns, and their gradients to `total` (i64). */
+/** The first entry in [at, end) of `column` or a later one, or `end`. A binary search without unpredictable branches. */
+// @ts-ignore: decorator
+@inline
+function seekColumn(at: usize, end: usize, column: u32): usize {
+  for (let bytes = end - at; bytes > 0; ) {
+    const half = bytes >> 3 << 2, isBefore = -usize(load<u32>(at + half) >> 8 < column);
+    at += bytes - half & isBefore;
+    bytes = half;
+  }
+  return at;
+}
+
+/**
+ * Adds the entries of some rows in the columns [first, last) to a histogram, and their gradients to `total` (i64).
+ * `offsets` are those of all columns, and `cells` is the address of column `first`.
+ */
 export function sparse_fill(
-  count: i32, rows: usize, gradients: usize, starts: usize, entries: usize, offsets: usize, cells: usize, total: usize,
+  count: i32, rows: usize, gradients: usize, starts: usize, entries: usize, first: u32, last: u32, offsets: usize, cells: usize,
+  total: usize,
 ): void {
   let sum = load<i64>(total);
+  cells -= load<u32>(offsets + (<usize>first << 2));
   for (const end = rows + (<usize>count << 2); rows < end; rows += 4) {
     const row = <usize>load<u32>(rows), g = load<i64>(gradients + (row << 3)), rowStart = starts + (row << 2);
     const rowEnd = entries + (<usize>load<u32>(rowStart, 4) << 2);
+    let at = entries + (<usize>load<u32>(rowStart) << 2);
     sum += g;
-    for (let at = entries + (<usize>load<u32>(rowStart) << 2); at < rowEnd; at += 4) {
-      const entry = load<u32>(at), offset = offsets + (<usize>(entry >> 8) << 2), bin = entry & 255;
+    if (first > 0) at = seekColumn(at, rowEnd, first);
+    for (; at < rowEnd; at += 4) {
+      const entry = load<u32>(at), column = entry >> 8, offset = offsets + (<usize>column << 2), bin = entry & 255;
+      if (column >= last) break;
       const cell = cells + (bin == MISSING ? load<u32>(offset, 4) - 8 : load<u32>(offset) + (bin << 3));
       store<i64>(cell, load<i64>(cell) + g);
     }
@@ -74,15 +94,8 @@ export function sparse_rest(d: i32, offsets: usize, usual: usize, cells: usize, 
 // @ts-ignore: decorator
 @inline
 export function findSparseBin(rowStart: usize, entries: usize, column: i32, zeroBin: u8): u8 {
-  const key = <u32>column << 8, rowEnd = load<u32>(rowStart, 4);
-  let first = load<u32>(rowStart), last = rowEnd;
-  while (first < last) {
-    const middle = (first + last) >>> 1;
-    if (load<u32>(entries + (<usize>middle << 2)) < key) first = middle + 1;
-    else last = middle;
-  }
-  const entry = first < rowEnd ? load<u32>(entries + (<usize>first << 2)) : 0;
-  return first < rowEnd && entry >> 8 == <u32>column ? <u8>entry : zeroBin;
+  const end = entries + (<usize>load<u32>(rowStart, 4) << 2), at = seekColumn(entries + (<usize>load<u32>(rowStart) << 2), end, column);
+  return at < end && load<u32>(at) >> 8 == <u32>column ? load<u8>(at) : zeroBin;
 }
 
 /** codes[row] ← the row's bin in a column, for some rows. */

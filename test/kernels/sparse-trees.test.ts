@@ -71,11 +71,18 @@ onEveryBuild('trees on mostly zeros: histograms are those of all columns', (lab)
     const [work, padded] = [lab.output(36 * 1024), lab.output(new Float64Array(d * size))];
     kernels.boost_fill(some.length, rows, gradients, d, n, width, bytes, size, padded, work);
     kernels.boost_pack(d, offsets, size, padded, dense);
-    const total = lab.output(new Uint8Array(8));
-    const later = [gradients, starts, entries, offsets, sparse, total] as const;
-    kernels.sparse_fill(25, rows, ...later);
-    kernels.sparse_fill(some.length - 25, rows + 25 * 4, ...later);
-    kernels.sparse_rest(d, offsets, usual, sparse, total);
+    for (const [first, last] of [
+      [0, 4],
+      [4, 4],
+      [4, 20],
+      [20, d],
+    ] as const) {
+      const [cells, total] = [sparse + starting[first]!, lab.output(new Uint8Array(8))];
+      const later = [gradients, starts, entries, first, last, offsets, cells, total] as const;
+      kernels.sparse_fill(25, rows, ...later);
+      kernels.sparse_fill(some.length - 25, rows + 25 * 4, ...later);
+      kernels.sparse_rest(last - first, offsets + 4 * first, usual + first, cells, total);
+    }
     lab.check('sparse histograms');
     assert.equal(lab.u8(sparse, length), lab.u8(dense, length), `${size} cells`);
   }

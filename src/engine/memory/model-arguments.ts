@@ -159,7 +159,7 @@ export const modelArguments = {
   boost_fill: ['count', 'rows', 'gradients', 'd', 'n', 'width', 'bins', 'size', 'cells', 'work'],
   boost_part: ['count', 'rows', 'bins', 'width', 'bin', 'missingLeft', 'set', 'spare'],
   boost_find: ['count', 'columns', 'kinds', 'signs', 'offsets', 'cells', 'least', 'smoothing', 'job', 'work'],
-  sparse_fill: ['count', 'rows', 'gradients', 'starts', 'entries', 'offsets', 'cells', 'total'],
+  sparse_fill: ['count', 'rows', 'gradients', 'starts', 'entries', 'first', 'last', 'offsets', 'cells', 'total'],
   rank_pairs: ['first', 'last', 'starts', 'top', 'ties', 'directory', 'weights', 'scores', 'seed', 'held', 'pairs', 'sums', 'work'],
   rank_score: ['first', 'last', 'starts', 'top', 'ties', 'directory', 'scores', 'stride', 'sums', 'work'],
   near_entries: ['storage', 'count', 'directory', 'd', 'scale', 'scales', 'starts', 'columns', 'values', 'work'],

@@ -32,6 +32,8 @@ type BinOptions = CutOptions & {
   readonly rowWeights: number;
   /** True to store the binned rows as lists of entries. */
   readonly sparse: boolean;
+  /** Levels of all trees together, each of which reads a bin of every row; by default many. */
+  readonly levels?: number | undefined;
 };
 
 type Context = PushContext<BinOptions, RowReader>;
@@ -74,12 +76,14 @@ const columnCopyBytes = { min: 2 ** 21, max: 2 ** 28 };
 
 /**
  * True if the bins get that copy. A split reads one column, which then stays in the cache; interleaved bins do not,
- * unless the table is small. The copy is made only where it adds little: beside f32 values in memory.
+ * unless the table is small. The copy is made only where it adds little: beside f32 values in memory. Copying a
+ * column costs about what it saves on one level.
  */
 function hasColumnCopy({ data, options }: Pick<Setup<BinOptions>, 'data' | 'options'>): boolean {
   const { rows, columns, storage, spill } = localSamples(data as Samples);
   const isInRange = rows * columns >= columnCopyBytes.min && rows * columns <= columnCopyBytes.max;
-  return options.width > 1 && storage === 'f32' && spill === undefined && isInRange;
+  const pays = options.width > 1 && (options.levels ?? Infinity) >= columns;
+  return pays && storage === 'f32' && spill === undefined && isInRange;
 }
 
 function fillBins(ctx: Context): void {

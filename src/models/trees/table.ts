@@ -61,6 +61,8 @@ type TableOptions = {
   readonly width: number;
   /** True if this host can store the binned rows as lists of entries. They are stored so if all hosts can. */
   readonly sparse: boolean;
+  /** Levels of all trees together; by default many. */
+  readonly levels?: number;
   /** Number of training rows, which come first; undefined: all rows. */
   readonly heldFrom?: number | undefined;
   /** Converts the sample weights to the weights used in training. */
@@ -74,7 +76,15 @@ type TableOptions = {
 export async function buildBinnedTable(
   session: Session,
   data: Samples,
-  { width, sparse, heldFrom, weigh = (weights) => weights, balanced, classWeight }: TableOptions,
+  {
+    width,
+    sparse,
+    levels,
+    heldFrom,
+    weigh = (weights) => weights,
+    balanced,
+    classWeight,
+  }: TableOptions,
 ) {
   const counts = countWeights(session.host.arena, data);
   const rowWeights = counts && Float32Array.from(counts);
@@ -83,6 +93,7 @@ export async function buildBinnedTable(
   const choices = await collective(session.world, 'sparse', (comm) => comm.allGather(sparse));
   const binned = await binRows(session, data, {
     width,
+    levels,
     sparse: choices.every(Boolean),
     trainingRows: heldFrom ?? data.rows,
     rowWeights: rowWeights === undefined ? 0 : storeFloats(session.host.arena, weigh(rowWeights)),

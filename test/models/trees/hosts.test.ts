@@ -158,7 +158,7 @@ longTest('boosting: each host writes its scores to the files of a large checkpoi
   }),
 );
 
-test('boosting: the threads of one host share the search of wide data', async () => {
+test('boosting: the threads of one host share the columns of wide sparse data', async () => {
   const data = write('wide.svm', 12_000, [], () => {
     const x = prng.uniform();
     const entries = [0, 1, 2, 3].map((i) => `${2 + 700 * i + prng.below(700)}:${prng.uniform()}`);

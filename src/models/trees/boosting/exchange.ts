@@ -1,28 +1,30 @@
-// Reduce-scatters histograms by column, as in LightGBM's data-parallel learner: each host gets the sums
+// Brings the rows of all workers into the histograms of the columns that a worker searches.
+//
+// Several hosts reduce-scatter histograms by column, as in LightGBM's data-parallel learner: each host gets the sums
 // over all rows for its own columns. A worker arranges its histograms so:
 //
 //   │ columns of host 0: histogram 0 │ histogram 1 │ … │ columns of host 1: histogram 0 │ histogram 1 │ …
 //
-// On one host nothing is moved: the search reads the workers' histograms where they were filled.
+// On one host nothing is moved: the search reads the workers' histograms where they were filled. If histograms are
+// large and rows sparse, the workers only say where their rows are, and each fills its own columns from all of them.
+import { upTo } from '../../../base/lists.ts';
 import type { PushContext } from '../../../engine/program/program.ts';
 import { locateWorker } from '../shards.ts';
+import { fillHistogram, fillSparseColumns, type FillContext, type Segment } from './fill.ts';
 import type { ColumnSlice } from './layout.ts';
 import {
   countActiveWorkers,
   histogramBytes,
   listHostColumns,
   planHistograms,
-  type GroupContext,
+  fillsByColumn,
+  segmentBytes,
 } from './worker-group.ts';
 
-type Ctx = GroupContext & { readonly worker: number };
-
-/** Where a worker fills the `count` histograms of a phase, and how their sums reach the search. */
+/** How a worker contributes to the `count` histograms of a phase, and how their sums reach the search. */
 export type HistogramExchange = {
-  /** Address at which to fill histogram `part`. */
-  locate(part: number): number;
-  /** Called when histogram `part` is filled. */
-  commit(part: number, count: number): void;
+  /** Contributes the worker's rows of histogram `part`. */
+  add(segment: Segment, part: number, count: number): void;
   /** Called after the last one. */
   reduce(ctx: Pick<PushContext<unknown, unknown>, 'reduceScatter'>, count: number): void;
   /** Writes the sum of histogram `part` over all workers to `to`, and subtracts it from `parent`, unless that is 0. */
@@ -33,21 +35,37 @@ export type HistogramExchange = {
   ): void;
 };
 
-const workerBytes = (ctx: Ctx) => planHistograms(ctx).parts * histogramBytes(ctx);
+const workerBytes = (ctx: FillContext) => planHistograms(ctx).parts * histogramBytes(ctx);
 
-function createLocalExchange(ctx: Ctx): HistogramExchange {
+function createLocalExchange(ctx: FillContext): HistogramExchange {
   const [parts, size, stride] = [ctx.buffer('parts'), histogramBytes(ctx), workerBytes(ctx)];
   const workers = countActiveWorkers(ctx);
   return {
-    locate: (part) => parts + ctx.worker * stride + part * size,
-    commit: () => undefined,
+    add: (segment, part) => fillHistogram(ctx, segment, parts + ctx.worker * stride + part * size),
     reduce: () => undefined,
     merge: (part, { offset, bytes }, { to, parent }) =>
       ctx.kernels.boost_merge(bytes / 8, workers, parts + part * size + offset, stride, to, parent),
   };
 }
 
-function createShardedExchange(ctx: Ctx): HistogramExchange {
+function createSegmentExchange(ctx: FillContext): HistogramExchange {
+  const { i32 } = ctx.arena;
+  const workers = upTo(countActiveWorkers(ctx));
+  const locate = (part: number, worker: number) =>
+    (ctx.buffer('parts') + (part * workers.length + worker) * segmentBytes) / 4;
+  const read = (at: number): Segment => ({ k: i32[at]!, first: i32[at + 1]!, last: i32[at + 2]! });
+  return {
+    add: ({ k, first, last }, part) => i32.set([k, first, last], locate(part, ctx.worker)),
+    reduce: () => undefined,
+    merge(part, columns, { to, parent }) {
+      const segments = workers.map((worker) => read(locate(part, worker)));
+      fillSparseColumns(ctx, segments, { columns, cells: to });
+      if (parent !== 0) ctx.kernels.boost_merge(columns.bytes / 8, 1, to, 0, to, parent);
+    },
+  };
+}
+
+function createShardedExchange(ctx: FillContext): HistogramExchange {
   const { arena, kernels, options } = ctx;
   const { host, index } = locateWorker(ctx);
   const shards = listHostColumns(ctx);
@@ -55,8 +73,8 @@ function createShardedExchange(ctx: Ctx): HistogramExchange {
   const [terms, into] = [ctx.buffer('parts') + index * workerBytes(ctx), ctx.buffer('reduced')];
   const own = shards[host]!;
   return {
-    locate: () => filled,
-    commit(part, count) {
+    add(segment, part, count) {
+      fillHistogram(ctx, segment, filled);
       for (const { offset, bytes } of shards) {
         arena.copy(terms + count * offset + part * bytes, filled + offset, bytes);
       }
@@ -80,5 +98,7 @@ function createShardedExchange(ctx: Ctx): HistogramExchange {
   };
 }
 
-export const createHistogramExchange = (ctx: Ctx): HistogramExchange =>
-  ctx.hosts.length === 1 ? createLocalExchange(ctx) : createShardedExchange(ctx);
+export function createHistogramExchange(ctx: FillContext): HistogramExchange {
+  if (ctx.hosts.length > 1) return createShardedExchange(ctx);
+  return fillsByColumn(ctx) ? createSegmentExchange(ctx) : createLocalExchange(ctx);
+}

@@ -28,7 +28,7 @@ import { chooseGroupWidth, prepareBoosting } from './prepare.ts';
 import { chooseShape, countLeaves } from './shape.ts';
 import { createTrainer } from './trainer.ts';
 import { listTrialShapes, tunesRounds, tuneTrees } from './trials.ts';
-import { isFasterOnOneHost } from './worker-group.ts';
+import { countOutputs, isFasterOnOneHost } from './worker-group.ts';
 
 /** 1 if rank 0 should train alone, because the table is small. */
 function preferSingleHost(data: Samples, given: Options, hosts: number): number | undefined {
@@ -98,8 +98,8 @@ export const boosting = defineModel({
   },
   cutBy: preferSingleHost,
   needs(estimate) {
-    const { rows, columns, classes } = estimate.data;
-    const outputs = classes.length > 2 ? classes.length : 1;
+    const { rows, columns } = estimate.data;
+    const outputs = countOutputs(estimate.data);
     const binned = binnedBytes(estimate, {
       width: chooseGroupWidth(columns),
       sparse: isMostlyZeros(estimate.data),

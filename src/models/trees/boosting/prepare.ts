@@ -19,7 +19,7 @@ import { checkLoss, inferLink, lossMetadata, chooseLoss, addLossUnit, type Loss 
 import { rounds, type options, type Options } from './options.ts';
 import { chooseLeafLimits, chooseShape, countLeaves } from './shape.ts';
 import { tunesRounds } from './trials.ts';
-import type { BoostOptions } from './worker-group.ts';
+import { countOutputs, type BoostOptions } from './worker-group.ts';
 
 /** Maximum number of interleaved columns: a cache line. */
 const widthMax = 64;
@@ -55,12 +55,11 @@ function createFacts<Task extends string>(
   { task, group = 'qid', top }: Pick<Options, 'group' | 'top'> & { readonly task: Task },
   loss: Loss,
 ) {
-  const K = data.classes.length;
   return {
     task,
     classes: data.classes,
     features: data.columns,
-    outputs: K > 2 ? K : 1,
+    outputs: countOutputs(data),
     link: inferLink(loss),
     ...lossMetadata(loss),
     ...(task === 'ranking' && { group, top }),
@@ -88,10 +87,12 @@ export async function prepareBoosting(
   const shape = chooseShape(request.data, given);
   const stopBy = stopMetric(given.stopBy, task);
   const tunes = holdout.held === 0 && from === undefined && tunesRounds(given, request.data);
+  const turns = Math.min(given.trees ?? rounds[tunes ? 'found' : 'usual'], passes);
   const table = await buildBinnedTable(session, data, {
     ...given,
     ...holdout,
     width,
+    levels: turns * countOutputs(data) * shape.depth,
     sparse: isMostlyZeros(data),
   });
   const { binned, columns } = table;
@@ -112,7 +113,7 @@ export async function prepareBoosting(
     ...chooseLeafLimits(data, given, loss),
     sample,
     patience,
-    turns: Math.min(given.trees ?? rounds[tunes ? 'found' : 'usual'], passes),
+    turns,
     rate: given.learningRate,
     ...holdout,
     stopBy,

@@ -53,6 +53,10 @@ export type BoostOptions = BinnedRows &
     readonly first: WarmStartTrees | undefined;
   };
 
+/** Trees per round: one, or one for each of more than two classes. */
+export const countOutputs = ({ classes }: Pick<Samples, 'classes'>): number =>
+  classes.length > 2 ? classes.length : 1;
+
 /** Context of both kinds of group. `isLocal`: a single worker, which grows one tree after the other. */
 export type GroupContext = Pick<
   ScheduleContext<BoostOptions, unknown>,
@@ -116,14 +120,20 @@ export function growsInKernel(input: SizingInput): boolean {
   );
 }
 
-/** The most workers that a host has, and its largest share of a histogram. `isSharded`: there are several hosts. */
-type HostSize = Readonly<Record<'workers' | 'shardBytes', number>> & {
+/** Bytes in which a worker says where its rows of a node are. */
+export const segmentBytes = 12;
+
+/**
+ * The most workers that a host has, its largest share of a histogram, and what a worker writes for each histogram.
+ * `isSharded`: there are several hosts.
+ */
+type HostSize = Readonly<Record<'workers' | 'shardBytes' | 'partBytes', number>> & {
   readonly isSharded: boolean;
 };
 
 function groupBuffers(
   input: SizingInput,
-  { workers, shardBytes, isSharded }: HostSize,
+  { workers, shardBytes, partBytes, isSharded }: HostSize,
 ): Readonly<Record<string, number>> {
   if (growsInKernel(input)) {
     const poolSize = kernelHistogramCount(input);
@@ -134,7 +144,7 @@ function groupBuffers(
   const budget = planHistograms(input);
   const residualBytes = loss.kind === 'quantile' ? leaves * residualCells * 8 : 0;
   return {
-    parts: workers * budget.parts * histogramBytes(input),
+    parts: workers * budget.parts * partBytes,
     reduced: isSharded ? budget.parts * shardBytes : 0,
     histograms: budget.poolSize * shardBytes,
     workerResiduals: workers * residualBytes,
@@ -143,11 +153,13 @@ function groupBuffers(
 }
 
 /** Bytes of the buffers of a worker that grows trees alone. */
-export const localGrowerBuffers = ({ data, options }: Pick<GroupContext, 'data' | 'options'>) =>
-  groupBuffers(
+export function localGrowerBuffers({ data, options }: Pick<GroupContext, 'data' | 'options'>) {
+  const bytes = histogramBytes({ options });
+  return groupBuffers(
     { data, options, isLocal: true },
-    { workers: 1, shardBytes: histogramBytes({ options }), isSharded: false },
+    { workers: 1, shardBytes: bytes, partBytes: bytes, isSharded: false },
   );
+}
 
 /** Number of workers that get a task in a phase: on one host, only those with a partition. */
 export const countActiveWorkers = ({
@@ -171,15 +183,17 @@ const phaseNs = 400_000;
 const contentionFactor = 1.4;
 
 /** Cost in ns of a clock with an exchange on several hosts, and of a histogram cell that is exchanged on a link of 1 Gbit/s. */
-const [clockNs, sendNs] = [2_000_000, 40];
+const [clockNs, sendNs] = [3_500_000, 40];
 
 type TreeShape = Pick<BoostOptions, 'depth' | 'leaves'>;
 
+/** Each level below the root fills only the smaller children's histograms, so it visits at most half the rows. */
+const countFillPasses = ({ depth, leaves }: TreeShape): number => 1 + Math.min(depth, leaves) / 2;
+
 /** Estimated single-thread time to fill the histograms of one tree, from `values` binned values. */
-function estimateFillNs(rows: number, values: number, { depth, leaves }: TreeShape): number {
-  // Each level fills only the smaller children's histograms, so it visits at most half the rows. Computing gradients
-  // and splitting rows cost about as much as four extra columns.
-  return rowNs * (values + 4 * rows) * (1 + Math.min(depth, leaves) / 2);
+function estimateFillNs(rows: number, values: number, shape: TreeShape): number {
+  // Computing gradients and splitting rows cost about as much as four extra columns.
+  return rowNs * (values + 4 * rows) * countFillPasses(shape);
 }
 
 function fillNs({ data, options }: Pick<GroupContext, 'data' | 'options'>): number {
@@ -189,14 +203,29 @@ function fillNs({ data, options }: Pick<GroupContext, 'data' | 'options'>): numb
 
 /** True if a round is too short to pay for exchanging histograms between hosts. `values`: the binned values. */
 export function isFasterOnOneHost(
-  { rows, columns, classes }: Samples,
+  data: Samples,
   { values, hosts, ...shape }: TreeShape & Readonly<Record<'values' | 'hosts', number>>,
 ): boolean {
-  const outputs = classes.length > 2 ? classes.length : 1;
+  const [{ rows, columns }, outputs] = [data, countOutputs(data)];
   const cells = (Math.min(256 * columns, values) * shape.leaves) / 2;
   const clocksNs = Math.min(shape.depth, shape.leaves) * clockNs;
   const savedNs = outputs * estimateFillNs(rows, values, shape) * (1 - 1 / hosts);
   return savedNs < clocksNs + outputs * cells * sendNs;
+}
+
+/** Cost in ns of finding a worker's columns in a sparse row, and of a cell in a worker's own copy of a histogram. */
+const [seekNs, copyNs] = [20, 1.5];
+
+/** True if each worker fills some columns from all rows, rather than all columns from its own rows. */
+export function fillsByColumn({
+  data,
+  options,
+  hosts,
+  workers,
+}: Pick<GroupContext, 'data' | 'options' | 'hosts' | 'workers'>): boolean {
+  if (options.sparse === undefined || hosts.length > 1 || workers === 1) return false;
+  const cells = ((histogramBytes({ options }) / 8) * options.leaves) / 2;
+  return seekNs * (data as Samples).rows * countFillPasses(options) < copyNs * cells;
 }
 
 /** Estimated single-thread time of a step: one level of a tree, or with several outputs all trees of a round. */
@@ -249,6 +278,7 @@ export function growerBuffers(setup: Setup<BoostOptions>) {
     : groupBuffers(setup, {
         workers: maxBy(hosts, ({ first, last }) => last - first, 0),
         shardBytes: maxBy(listHostColumns(setup), (shard) => shard.bytes, 0),
+        partBytes: fillsByColumn(setup) ? segmentBytes : histogramBytes(setup),
         isSharded: hosts.length > 1,
       });
   const times = isLocal ? countGrowers(setup) : 1;

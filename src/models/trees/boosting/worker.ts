@@ -7,6 +7,7 @@ import type { Context, PushContext } from '../../../engine/program/program.ts';
 import { partitionGroups, rankBytes } from '../groups.ts';
 import { locateWorker } from '../shards.ts';
 import { encodeLocalHoldout } from '../../core/holdout.ts';
+import { orderAddress } from './fill.ts';
 import { sliceColumns } from './layout.ts';
 import { lossCode } from './loss.ts';
 import { align } from '../../../engine/memory/address.ts';
@@ -19,7 +20,6 @@ import { createSplitSearch, type SplitSearch } from './search.ts';
 import {
   type BoostOptions,
   countActiveWorkers,
-  histogramBytes,
   residualCells,
   type GroupContext,
 } from './worker-group.ts';
@@ -73,42 +73,6 @@ export function rowRange(
   return { first: bounds[first]! - hostFirst, last: bounds[last]! - hostFirst };
 }
 
-/** Address of position `at` in tree k's row order. */
-const orderAddress = (ctx: Ctx, k: number, at: number) =>
-  ctx.buffer('order') + (k * ctx.state.rows + at) * 4;
-
-/** Rows per kernel call, which then takes a few milliseconds. */
-const chunkRows = 32_768;
-
-/** Fills this worker's histogram number `part`, of `count` in this phase, with rows of tree k. */
-function fillHistogram(
-  ctx: Ctx,
-  k: number,
-  { first, last }: Range,
-  [part, count]: readonly [number, number],
-): void {
-  const { kernels, options } = ctx;
-  const [d, n] = [(ctx.data as Samples).columns, ctx.state.rows];
-  const { offsetsAt, sparse, paddedCells: size } = options;
-  const { padded } = ctx.state;
-  const cells = getExchange(ctx).locate(part);
-  // Work memory of the kernel; for sparse rows it also holds the sum over all rows.
-  const total = ctx.state.spare;
-  if (sparse) ctx.arena.wipe(cells, histogramBytes(ctx));
-  ctx.arena.f64[total / 8] = 0;
-  const gradients = ctx.buffer('gradients') + k * n * 8;
-  for (let at = first; at < last; at += chunkRows) {
-    ctx.poll();
-    const args = [Math.min(chunkRows, last - at), orderAddress(ctx, k, at), gradients] as const;
-    if (sparse)
-      kernels.sparse_fill(...args, sparse.starts, sparse.entries, offsetsAt, cells, total);
-    else kernels.boost_fill(...args, d, n, options.width, options.bins, size, padded, total);
-  }
-  if (sparse) kernels.sparse_rest(d, offsetsAt, sparse.usual, cells, total);
-  else kernels.boost_pack(d, offsetsAt, size, padded, cells);
-  getExchange(ctx).commit(part, count);
-}
-
 /** Address and row stride of a column's bins. For sparse rows, first unpacks the bins of the given rows. */
 function locateBins(ctx: Ctx, column: number, [count, rows]: readonly [number, number]) {
   const { width, bins, columnBins, sparse } = ctx.options;
@@ -128,7 +92,7 @@ function fillRoots(ctx: Ctx, rows: Range, { first, last }: Range): void {
     segments.clear();
     segments.set(0, rows);
     ctx.kernels.boost_rows(rows.first, rows.last, orderAddress(ctx, k, rows.first));
-    fillHistogram(ctx, k, rows, [k - first, last - first]);
+    getExchange(ctx).add({ k, ...rows }, k - first, last - first);
   }
   if (last > first) getExchange(ctx).reduce(ctx, last - first);
 }
@@ -283,8 +247,8 @@ function applySplits(ctx: Ctx, splits: readonly SplitOrder[]): void {
     const right = { first: middle, last };
     segments.set(child, left);
     segments.set(child + 1, right);
-    if (fills & 1) fillHistogram(ctx, k, left, [part++, count]);
-    if (fills & 2) fillHistogram(ctx, k, right, [part++, count]);
+    if (fills & 1) getExchange(ctx).add({ k, ...left }, part++, count);
+    if (fills & 2) getExchange(ctx).add({ k, ...right }, part++, count);
   }
   if (count > 0) getExchange(ctx).reduce(ctx, count);
 }
