@@ -41,7 +41,7 @@ export async function unsupportedModelError(
   advice = '',
 ): Promise<SystemError> {
   const supported = (await loadModels()).filter(supports).map(({ name }) => name);
-  const rule = `${directory} must hold a model of ${supported.join(' or ')}, got ${model}`;
+  const rule = `${directory} must contain a ${supported.join(' or ')} model, got ${model}`;
   return new SystemError('ERR_CONFIG', rule + advice);
 }
 

@@ -14,8 +14,8 @@ export function convertJob(job: ConvertJob, { makeHost, onEvent }: JobHooks): Pr
     const isRemote = isAddress(job.from);
     const stats = await stat(job.from).catch(() => undefined);
     if (stats === undefined && !isRemote) {
-      const rule = `${job.from} must be a folder with a saved model, or a model in ONNX, of XGBoost or of LightGBM`;
-      throw new SystemError('ERR_CONFIG', `${rule}; it is not there`);
+      const rule = `${job.from} must be a saved model folder, or an ONNX, XGBoost or LightGBM model`;
+      throw new SystemError('ERR_CONFIG', `${rule}; it does not exist`);
     }
     const conversion = { ...job, warn: (text: string) => onEvent({ kind: 'warning', text }) };
     const model = await (isRemote || stats?.isDirectory() === true

@@ -178,7 +178,7 @@ function findNoPredictReason({ program, origin }: ProgramWithOrigin, facts: Trai
     return `${origin.path} has no predict\nwrite predict: ({ w }, row) => row.dot(w[0])`;
   }
   if ('programHash' in facts) return undefined;
-  return `it was saved without the columns that it was trained on\ntrain ${origin.path} again`;
+  return `it was saved without its column schema\nretrain ${origin.path}`;
 }
 
 /** True if a table of the program has `cacheRows`, and so may be too large for one host. */
@@ -202,9 +202,9 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
   const { labels, options, passes } = getDeclaration(program);
   return addShuffling({
     name: resolveName(custom),
-    summary: `a program of your own, for ${input === 'corpus' ? 'documents' : input}`,
+    summary: `a custom algorithm, for ${input === 'corpus' ? 'documents' : input}`,
     input,
-    needsOrigin: 'a program of your own gets the numbers as they are',
+    needsOrigin: 'a custom algorithm receives the values unchanged',
     ...(labels !== undefined && { labels }),
     whole: program.spread !== true || input === 'ratings',
     spreads: (data, values) => hasCachedTable(custom, data, values),
@@ -214,7 +214,7 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     ...(isShortForm(program) && program.model.shuffle === true && { shuffles: () => true }),
     options: toOptionSpecs(toOptionTable(options ?? {})),
     defaultPasses: passes ?? 1,
-    noProbabilities: 'its program says which class, and no probabilities',
+    noProbabilities: 'its program predicts classes without probabilities',
     noPredictions: (facts) => findNoPredictReason(custom, facts),
     train(session, request) {
       warnings.forEach(session.warn);

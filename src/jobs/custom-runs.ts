@@ -182,7 +182,10 @@ export function summarizeRun(session: Session, { model }: OwnProgram, done: RunR
   const objective = computeMeanLoss(now) ?? NaN;
   if (now['loss'] !== undefined && !Number.isFinite(objective)) {
     const rule = `the sum of losses must be finite, got ${now['loss']}`;
-    throw new SystemError('ERR_NOT_FINITE', `${rule}: take smaller steps, or scale the data`);
+    throw new SystemError(
+      'ERR_NOT_FINITE',
+      `${rule}: decrease the learning rate, or scale the data`,
+    );
   }
   const end = { passes, objective, metrics: now };
   if (model.stop === undefined || before === undefined) return { ...end, converged: null };
@@ -190,7 +193,9 @@ export function summarizeRun(session: Session, { model }: OwnProgram, done: RunR
   // A `stop` rule like `before - now < little` also holds if the loss grows.
   const grew = (now['loss'] ?? 0) > growth * (before['loss'] ?? Infinity);
   if (!isEnough || !grew) return { ...end, converged: isEnough };
-  session.warn('the loss grew in the last pass: take smaller steps, or scale the data');
+  session.warn(
+    'the loss increased in the last pass: decrease the learning rate, or scale the data',
+  );
   return { ...end, converged: false, stalled: 'divergence' };
 }
 

@@ -15,7 +15,7 @@ function wrongCommandError(
   input: Exclude<Dataset['kind'], 'samples'>,
 ) {
   const command = { corpus: 'topics', ratings: 'recommend' }[input];
-  const rule = `${directory} holds ${name}, which has no columns to explain`;
+  const rule = `${directory} contains ${name}, which has no features to explain`;
   return new SystemError('ERR_CONFIG', `${rule}: use perpetuum ${command} ${directory}`);
 }
 

@@ -42,8 +42,8 @@ function findHoldoutBlocker(
   world: Pick<World, 'size'>,
   from: TrainedModel | undefined,
 ): string | undefined {
-  if (world.size > 1) return 'several hosts each hold a part of them';
-  return from && 'the model that training goes on from may have seen them';
+  if (world.size > 1) return 'the rows are sharded across several hosts';
+  return from && 'the warm-start model may have been trained on them';
 }
 
 /** The reason why no rows of this data can be held out; undefined if some can. */
@@ -55,8 +55,8 @@ function findDataBlocker(
   const reason = findHoldoutBlocker(world, request.from);
   if (reason !== undefined) return reason;
   if (data.spill !== undefined) {
-    if (data.kind !== 'samples') return 'they are in files';
-    if (data.groups ?? data.times) return 'with --group and --time they have to be in memory';
+    if (data.kind !== 'samples') return 'the data is on disk';
+    if (data.groups ?? data.times) return '--group and --time need the rows in memory';
   }
   const count = countRecords(data);
   return count < limits.holdoutRowsMin ? `there are only ${count}` : undefined;
@@ -65,7 +65,7 @@ function findDataBlocker(
 /** The reason why an operating point cannot be computed. */
 function findThresholdBlocker({ model, request }: HoldoutCheckInput): string | undefined {
   const { classes = [] } = request.data as Partial<Samples>;
-  if (classes.length !== 2) return 'they decide between two classes';
+  if (classes.length !== 2) return 'they are for binary classification';
   const reason = model.noProbabilities;
   return typeof reason === 'function' ? reason(request.options) : reason;
 }
@@ -73,8 +73,8 @@ function findThresholdBlocker({ model, request }: HoldoutCheckInput): string | u
 /** @throws ERR_CONFIG if there is a reason why no rows can be held out */
 function throwIfBlocked(reason: string | undefined): void {
   if (reason === undefined) return;
-  const cannot = 'no rows can be held back to try the model on';
-  throw new SystemError('ERR_CONFIG', `${cannot}: ${reason}\nname a file with --test`);
+  const cannot = 'cannot hold out rows for a test set';
+  throw new SystemError('ERR_CONFIG', `${cannot}: ${reason}\npass a test set with --test FILE`);
 }
 
 /** If the user asked to hold out rows, checks that this is possible before the data is read. @throws ERR_CONFIG */
@@ -95,7 +95,7 @@ export function formatUnusedTimeWarning(
   const reason = apart?.time && findHoldoutBlocker(world, from);
   return (
     reason &&
-    `--time has no effect, for no rows are held back: ${reason}; name later rows with --test`
+    `--time has no effect, because no rows are held out: ${reason}; pass later rows with --test FILE`
   );
 }
 
@@ -198,7 +198,7 @@ async function evaluateOnHoldout(
   } catch (error) {
     session.signal.throwIfAborted();
     if (!(error instanceof SystemError)) throw error;
-    if (how.asked) session.warn(`the model was not tried on rows held back: ${error.message}`);
+    if (how.asked) session.warn(`could not evaluate the model on held-out rows: ${error.message}`);
     return undefined;
   }
 }

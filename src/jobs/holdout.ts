@@ -310,11 +310,11 @@ function chooseOperatingPoint(
   const predictions = joinPredictions(folds.flatMap((part) => part.predictions));
   const truth = joinTruth(folds.map((part) => part.truth));
   if (predictions?.kind !== 'classes' || !(truth instanceof Int32Array)) {
-    throw new SystemError('ERR_CONFIG', '--threshold and --cost decide between two classes');
+    throw new SystemError('ERR_CONFIG', '--threshold and --cost are for binary classification');
   }
   if (predictions.probabilities === undefined) {
-    const rule = '--threshold and --cost need probabilities, which the model does not give';
-    throw new SystemError('ERR_CONFIG', `${rule}; svm has them with --calibration-folds 5`);
+    const rule = '--threshold and --cost need probabilities, which the model does not provide';
+    throw new SystemError('ERR_CONFIG', `${rule}; for svm, add --calibration-folds 5`);
   }
   const weights = folds.flatMap((part) => (part.weights ? [part.weights] : []));
   if (weights.length === 0) return chooseThreshold({ ...predictions, truth }, thresholdSpec);

@@ -81,11 +81,15 @@ async function readInferringLabels(
     canReadAgain(paths, { ...options, allowsFolders }, reader.world);
   let classError: SystemError | undefined;
   let rows = 0;
-  let shape: LabelShape = { kind: 'number', why: 'there are too many values for classes' };
+  let shape: LabelShape = {
+    kind: 'number',
+    why: 'there are too many distinct values for classification',
+  };
   try {
     const samples = await load('class');
     if (samples.targets !== undefined) return samples;
-    if (samples.labels === 'number') return recordLabelReason(samples, 'the values have fractions');
+    if (samples.labels === 'number')
+      return recordLabelReason(samples, 'the values are not integers');
     // If every host has all rows, no host needs the labels of the others.
     const { arena, world } = reader;
     const values = await countLabelValues(

@@ -160,7 +160,7 @@ export async function readSamples(
   const { length } = samples.classes;
   const named = {
     class: length === 0 ? '' : `, ${length} ${length === 1 ? 'class' : 'classes'}`,
-    number: ', numbers to predict',
+    number: ', numeric target',
     none: '',
   }[samples.labels];
   const text = `${paths[0]}: ${size}${entries}${samples.label === undefined ? named : ''}`;
@@ -232,7 +232,7 @@ export async function readCorpus(
   const corpus = await loadCorpus(paths, options, toLoaderContext(context));
   const documents = `${formatCount(corpus.documents)} documents`;
   const words = `${formatCount(corpus.words)} words, ${formatCount(corpus.tokens)} tokens`;
-  const spillNote = corpus.spill === undefined ? '' : ', read into a file';
+  const spillNote = corpus.spill === undefined ? '' : ', kept on disk';
   emitNotes(context, `${paths[0]}: ${documents}, ${words}${spillNote}`, corpus.warnings);
   return corpus;
 }

@@ -141,7 +141,11 @@ export async function withRemoteFiles<J extends Job, T>(
   const address = paths.find(isAddress);
   if (address === undefined || (await readsOwnFiles(job))) return run(job, hooks);
   if ('record' in job && job.record !== undefined) {
-    requireLocalPath(address, `--record: ${address}`, 'a replay reads it again: download it');
+    requireLocalPath(
+      address,
+      `--record: ${address}`,
+      'replay has to read it again: download it first',
+    );
   }
   return withRemote(paths, hooks, (rename, remoteHooks) =>
     run(mapJobPaths(job, rename), remoteHooks),

@@ -27,11 +27,12 @@ export function uniqueLabelsWarning(
   if (label.labels !== 'class' || rows < 3 || classes.length < rows) return [];
   const column = formatColumn(label);
   return [
-    `${path}: ${column} is different in every row, so rows of a class have nothing in common; --label names the column to predict`,
+    `${path}: ${column} is unique in every row, so each class has one row; choose the ` +
+      'target with --label',
   ];
 }
 
-/** `customers.csv: predicts "churned", the last column, as 2 classes (no, yes); --label names another column` */
+/** `customers.csv: predicts "churned", the last column, as 2 classes (no, yes); override with --label` */
 export function formatLabelNote(
   path: string,
   choice: LabelChoice,
@@ -39,15 +40,14 @@ export function formatLabelNote(
 ): string {
   const { isGuessed, notLast, labels, unit, why } = choice;
   const position = isGuessed && notLast !== true ? ', the last column,' : '';
-  const numbers = unit === undefined ? 'as numbers' : `as numbers, in ${unit}`;
+  const numbers = unit === undefined ? 'for regression' : `for regression, in ${unit}`;
   const kind = labels === 'class' ? formatClasses(classes) : numbers;
   // The reason quotes times in seconds, so it is left out if the label has another unit.
-  const reason = why === undefined || unit !== undefined ? '' : `, since ${why}`;
-  const [task, others] =
-    labels === 'class' ? ['regression', 'numbers'] : ['classification', 'classes'];
+  const reason = why === undefined || unit !== undefined ? '' : `, because ${why}`;
+  const task = labels === 'class' ? 'regression' : 'classification';
   const remedies = [
-    ...(isGuessed ? ['--label names another column'] : []),
-    ...(why === undefined ? [] : [`--task ${task} predicts ${others}`]),
+    ...(isGuessed ? ['override with --label'] : []),
+    ...(why === undefined ? [] : [`switch with --task ${task}`]),
   ];
   const remedy = remedies.length === 0 ? '' : `; ${remedies.join(', ')}`;
   return `${path}: predicts ${formatColumn(choice)}${position} ${kind}${reason}${remedy}`;

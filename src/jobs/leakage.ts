@@ -145,8 +145,10 @@ function formatWarning(
   condition: string,
 ): readonly string[] {
   if (names.length === 0) return [];
-  const reason = `If they are ${condition}, new rows lack them, and the score is too good`;
-  return [`columns that ${rule}. ${reason}: --drop ${quoteForShell(names.join())} leaves them out`];
+  const reason = `If they are ${condition}, they leak the label and the score is optimistic`;
+  return [
+    `columns that ${rule}. ${reason}: exclude them with --drop ${quoteForShell(names.join())}`,
+  ];
 }
 
 /** Warnings about columns that leak the label. Only for a training set in this host's memory. */
@@ -161,13 +163,13 @@ export function findLeakageWarnings(arena: Arena, data: Dataset): readonly strin
   const others = data.schema.features.filter(({ name }) => !lateNames.includes(name));
   const synonyms = findLabelCopies(arena, data, others);
   const label = data.schema.label === null ? 'the label' : quoteExcerpt(data.schema.label.name);
-  const restatement = `say ${label} in other words: ${synonyms.map(quoteExcerpt).join(', ')}`;
+  const restatement = `restate ${label}: ${synonyms.map(quoteExcerpt).join(', ')}`;
   return [
     ...formatWarning(
       lateNames,
-      `only one class has: ${details.join(', ')}`,
+      `are filled in for only one class: ${details.join(', ')}`,
       'filled in after the outcome',
     ),
-    ...formatWarning(synonyms, restatement, 'known only with the outcome'),
+    ...formatWarning(synonyms, restatement, 'derived from the outcome'),
   ];
 }

@@ -83,7 +83,7 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
     ...(resumed?.warmStartPath !== undefined && { warmStart: resumed.warmStartPath }),
     ...(resumed?.legacyWeights && { legacyWeights: true as const }),
     ...(resumed?.hasOffsets === false && {
-      needsOrigin: 'the checkpoint was begun without offsets',
+      needsOrigin: 'the checkpoint was created without offsets',
     }),
   };
   // Library calls have no `typed` list, so every option with a value counts as given.

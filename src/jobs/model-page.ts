@@ -36,9 +36,9 @@ function describeContents(card: Card): string {
   const more =
     texts.length > examples.length ? ` and ${texts.length - examples.length} others` : '';
   const summary = containsTrainingRows(card)
-    ? 'This file holds rows of the data that the model was trained on'
-    : 'This file holds the model, and no row of the data that it was trained on';
-  const words = texts.length === 0 ? '' : `, and texts from it: ${examples.join(', ')}${more}`;
+    ? 'This file contains rows of the training set'
+    : 'This file contains the model, but no rows of the training set';
+  const words = texts.length === 0 ? '' : `, and strings from it: ${examples.join(', ')}${more}`;
   return `${summary}; the names of its columns${words}.`;
 }
 

@@ -123,9 +123,9 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
     try {
       await write(out, unscored, { data, seed, threads, stoppedEarly: by });
       onEvent({ kind: 'saved', out });
-      onEvent({ kind: 'facts', text: `the model is saved in ${out}; its scores follow` });
+      onEvent({ kind: 'facts', text: `model saved to ${out}; evaluating it now` });
     } catch (thrown) {
-      warn(`${(thrown as Error).message}\nthe model stays in memory until its scores are there`);
+      warn(`${(thrown as Error).message}\nthe model stays in memory until it has been evaluated`);
     }
   };
   return {
@@ -173,8 +173,8 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
 }
 
 function formatRetryNote(reason: string): string {
-  const every = `it is tried again every ${limits.saveRetryMs / 1000} s, until you or --deadline end the run`;
-  return `${reason}\nthe model is kept in memory: make room, and it is saved; ${every}`;
+  const every = `retrying every ${limits.saveRetryMs / 1000} s, until you or --deadline stop the run`;
+  return `${reason}\nthe model is kept in memory, and will be saved once space is free; ${every}`;
 }
 
 /** The model with the schema of its table. */

@@ -19,7 +19,7 @@ function checkRequested(requested: string, all: readonly Labelled[]): void {
   const classes = all.flatMap((labelled) => labelled.classes);
   if (classes.includes(requested)) return;
   const known = classes.slice(0, classesShown).join(' or ');
-  const rule = known === '' ? 'is for models that predict classes' : `must be ${known}`;
+  const rule = known === '' ? 'is for classification' : `must be ${known}`;
   throw new SystemError('ERR_CONFIG', `--positive ${rule}, got "${requested}"`);
 }
 

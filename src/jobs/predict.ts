@@ -76,8 +76,8 @@ function checkProbabilities(
 ): void {
   const reason = typeof why === 'function' ? why(facts) : why;
   if (!probabilities || reason === undefined) return;
-  const rule = `${name} gives no probabilities: ${reason}`;
-  throw new SystemError('ERR_CONFIG', `${rule}; leave --probabilities out`);
+  const rule = `${name} has no probabilities: ${reason}`;
+  throw new SystemError('ERR_CONFIG', `${rule}; remove --probabilities`);
 }
 
 /** True for implicit-feedback models, whose data needs only a user and an item, no rating. */
@@ -93,12 +93,11 @@ async function readTrainingRatings(
   const { ranking, modelDirectory, input } = job;
   if (model.ranking === undefined) {
     if (ranking === undefined) return undefined;
-    const rule = `--exclude-known is for models of ratings, and ${modelDirectory} is one of ${trained.model}`;
-    throw new SystemError('ERR_CONFIG', `${rule}; leave it out`);
+    const rule = `--exclude-known is for recommendation models, but ${modelDirectory} is a ${trained.model} model`;
+    throw new SystemError('ERR_CONFIG', `${rule}; remove it`);
   }
   if (ranking === undefined) {
-    const text =
-      'with --exclude-known DATA, the ratings it was trained on, this also says how well it recommends';
+    const text = 'for ranking metrics, pass the training ratings with --exclude-known DATA';
     hooks.onEvent({ kind: 'facts', text });
     return undefined;
   }
@@ -124,17 +123,20 @@ function requireLabels({ data: [path] }: EvaluateJob, data: Dataset): void {
   if (data.kind !== 'samples' || data.unlabelled !== true) return;
   if (data.targets !== undefined) {
     const named = (data.schema?.targets ?? []).map(({ name, at }) => name || `column ${at}`);
-    const rule = `${path} has none of the columns that the model predicts, ${named.join(', ')}`;
+    const rule = `${path} has none of the model's targets, ${named.join(', ')}`;
     throw new SystemError('ERR_DATA', `${rule}: use perpetuum predict`);
   }
   if (data.image !== undefined && data.ids !== undefined) {
-    const rule = 'images to compare with are in a subfolder for each class';
-    throw new SystemError('ERR_DATA', `${path}: ${rule}; use perpetuum predict for others`);
+    const rule = 'labeled images must be in one subfolder per class';
+    throw new SystemError(
+      'ERR_DATA',
+      `${path}: ${rule}; use perpetuum predict for unlabeled images`,
+    );
   }
   const label = data.schema?.label?.name ?? '';
   const column = label === '' ? 'label column' : `column "${label}"`;
   const remedy = 'name it with --label, or use perpetuum predict';
-  throw new SystemError('ERR_DATA', `${path} has no ${column} to compare with: ${remedy}`);
+  throw new SystemError('ERR_DATA', `${path} has no ${column} to evaluate against: ${remedy}`);
 }
 
 /** Warns if the model is evaluated on files that it was trained on. Files are compared by path. */
@@ -145,7 +147,7 @@ function warnIfTrainingData({ data }: EvaluateJob, { card, session }: AppliedMod
   );
   if (overlap.length === 0) return;
   const files = overlap.join(', ');
-  session.warn(`the model was trained on ${files}: how good it is there says little of new rows`);
+  session.warn(`the model was trained on ${files}, so these scores are optimistic`);
 }
 
 export function evaluateJob(job: EvaluateJob, hooks: JobHooks): Promise<JobDone> {
@@ -190,8 +192,8 @@ async function writePage(
 ): Promise<void> {
   const what = `--page ${file}`;
   if (report === undefined) {
-    const rule = `${what} needs predicted classes or numbers, and ${model} gives neither here`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nleave --page out`);
+    const rule = `${what} needs a classifier or a regressor, and ${model} is neither here`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nremove --page`);
   }
   const description = `${basename(modelDirectory)} (${model}) on ${data.map((path) => basename(path)).join(', ')}`;
   // Imported lazily, because the module includes the page's script.
@@ -245,7 +247,7 @@ async function requireCodes({ model, trained }: CodedModel): Promise<Codes<Sampl
   if (codes !== undefined) return codes;
   const supported = (await loadModels()).filter((candidate) => candidate.codes !== undefined);
   const names = supported.map(({ name }) => name).join(', ');
-  const rule = `--inverse is for models that turn rows into codes: ${names}`;
+  const rule = `--inverse is for models that encode rows: ${names}`;
   throw new SystemError('ERR_CONFIG', `${rule}; got ${trained.model}`);
 }
 
@@ -277,10 +279,12 @@ async function restoreRows(
 function warnAboutSpreadsheets({ out, as }: PredictJob, data: Dataset, { warn }: Session): void {
   if (out === undefined) return;
   if (/\.(xlsx?|ods)$/i.test(out)) {
-    warn(`${out} will be plain text, not a workbook: spreadsheets open --as csv --out FILE.csv`);
+    warn(
+      `${out} will be plain text, not a workbook: for spreadsheets, use --as csv --out FILE.csv`,
+    );
   } else if (as === 'csv' && data.kind === 'samples' && data.schema?.decimal === ',') {
     const remedy = 'the page of predict --page FILE.html saves them with semicolons';
-    warn(`${out} will have decimal points, and commas between cells: ${remedy}`);
+    warn(`${out} will use decimal points and comma delimiters: ${remedy}`);
   }
 }
 

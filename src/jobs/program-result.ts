@@ -92,13 +92,13 @@ export function* warnAboutRun(
   run: RunResult,
 ): Generator<void, void> {
   if (run.clocks === 0) {
-    warn('no push has run: the program says that it lasts 0 clocks');
+    warn('no push has run: the program declares 0 clocks');
     return;
   }
   for (const table of listUserTables(run)) {
     if (table.cache !== undefined || !(yield* isEmpty(arena, table))) continue;
-    const hint = 'a push changes it with inc; what get returns is a copy';
-    warn(`table "${table.name}" has nothing but zeros: ${hint}`);
+    const hint = 'update it with inc in a push; get returns a copy';
+    warn(`table "${table.name}" is all zeros: ${hint}`);
   }
 }
 
@@ -117,8 +117,8 @@ export function warnAboutLabels(
   if (data.kind !== 'samples' || data.labels === 'number') return;
   const { classes } = data;
   if (hasNumericClasses(data)) {
-    const what = `the labels are ${classes.length} different numbers, each read as a class`;
-    warn(`${what}\nfor numbers to predict the program needs labels: 'number'`);
+    const what = `the labels are ${classes.length} distinct numbers, each treated as a class`;
+    warn(`${what}\nfor regression, the program needs labels: 'number'`);
   } else if (declared === undefined && areRenumbered(classes)) {
     const what = `y is the class index, from 0: the label ${classes[0]} becomes 0`;
     warn(`${what}\nfor the label itself write labels: 'number', for classes labels: 'class'`);

@@ -84,7 +84,7 @@ async function readUserRatings(
   });
   const unrated = job.users.filter((_, u) => byUser[u]?.size === 0);
   if (unrated.length > 0) {
-    const text = `${paths.join(', ')}: no rating of ${unrated.slice(0, 5).join(', ')} for an item that the model knows`;
+    const text = `${paths.join(', ')}: ${unrated.slice(0, 5).join(', ')} has not rated any item that the model knows`;
     hooks.onEvent({ kind: 'warning', text });
   }
   return byUser.map((ratings) => Array.from(ratings, ([item, rating]) => ({ item, rating })));
@@ -119,7 +119,7 @@ type RankedList = {
 
 function formatHeading(of: RankedList['of']): string {
   if ('like' in of) return `like ${printable(of.like)}`;
-  return `${printable(of.user)}${of.known ? '' : ' (unknown: the best-liked items)'}`;
+  return `${printable(of.user)}${of.known ? '' : ' (unknown user: top-rated items)'}`;
 }
 
 /** A heading and a line for each item, best first. */
@@ -179,7 +179,7 @@ async function findSimilarItems(
   const items = await withLoaders(host, (pool) => findIds(host, pool, ids, side), []);
   const missing = ids[items.indexOf(-1)];
   if (missing !== undefined) {
-    const rule = '--item must be an item of the training data';
+    const rule = '--item must be an item in the training set';
     throw new SystemError('ERR_CONFIG', `${rule}, got ${JSON.stringify(missing)}`);
   }
   const neighbours = await model.itemsAlike!(session, trained, { items, top, leastRatings });
@@ -221,7 +221,7 @@ async function recommendForUsers(
   const unknown = ids.filter((_, i) => results[i]?.known === false);
   if (unknown.length > 0) {
     const examples = unknown.slice(0, 5).join(', ') + (unknown.length > 5 ? ', …' : '');
-    session.warn(`not in the training data: ${examples}; the items that most users like are shown`);
+    session.warn(`not in the training set: ${examples}; showing the top-rated items`);
   }
   const best = results.map(({ items }) => items);
   return resolveItemNames(host, preprocessing, best).map((items, i) => {

@@ -47,7 +47,7 @@ export type HostRecording<Job> = RecordingHeader<Job> & { readonly runs: readonl
 const sha256 = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex');
 
 function recordingError(path: string, reason: string, cause?: unknown): SystemError {
-  const next = 'perpetuum train --record DIR writes a record';
+  const next = 'perpetuum train --record DIR writes a recording';
   return new SystemError('ERR_DATA', `${path}: ${reason}\n${next}`, { cause });
 }
 
@@ -111,7 +111,7 @@ async function loadHost<Job>(folder: string): Promise<HostRecording<Job>> {
   const parsed = await readFile(path, 'utf8').then(
     (text) => JSON.parse(text) as Partial<SavedRecording<Job>>,
     (cause: unknown) => {
-      throw recordingError(path, 'cannot be read: it is missing, or no record', cause);
+      throw recordingError(path, 'cannot be read: it is missing, or not a recording', cause);
     },
   );
   if (parsed.format !== formatVersion) {
@@ -120,10 +120,7 @@ async function loadHost<Job>(folder: string): Promise<HostRecording<Job>> {
   const saved = parsed as SavedRecording<Job>;
   const bytes = await readFile(join(folder, 'record.bin'));
   if (sha256(bytes) !== saved.sha256) {
-    throw recordingError(
-      join(folder, 'record.bin'),
-      'is not what was recorded: its check sum differs',
-    );
+    throw recordingError(join(folder, 'record.bin'), 'is corrupt: checksum mismatch');
   }
   const slice = ([from, to]: ByteRange) => new Uint8Array(bytes.subarray(from, to));
   const runs = saved.runs.map((run): RunRecording =>

@@ -30,7 +30,7 @@ function resolveVariant({ variant }: HostRecording<TrainJob>): KernelVariant {
   const known = (['release', 'relaxed', 'debug'] as const).find((name) => name === variant);
   const relaxed = known === 'relaxed' && chooseVariant({ reproducible: false }) !== 'relaxed';
   if (known !== undefined && !relaxed) return known;
-  const rule = `the record was made with ${variant} kernels, which this machine does not have`;
+  const rule = `the recording was made with ${variant} kernels, which this machine does not support`;
   throw new SystemError('ERR_CONFIG', `${rule}: replay it where it was recorded`);
 }
 
@@ -115,7 +115,7 @@ async function rerunScheduled(
   { job }: HostRecording<TrainJob>,
   hooks: JobHooks,
 ): Promise<TrainDone> {
-  const text = 'a scheduled program has no order to replay: it is run again';
+  const text = 'a scheduled program is deterministic, so it is simply run again';
   hooks.onEvent({ kind: 'facts', text });
   return trainJob({ ...job, out: undefined, record: undefined }, hooks);
 }

@@ -20,20 +20,20 @@ async function locateProgram(directory: string, path: string): Promise<string> {
   for (const candidate of candidates) {
     if (await stat(candidate).catch(() => undefined)) return candidate;
   }
-  const rule = `${directory} was trained by ${path}, which is not there`;
-  const remedy = `put the program back, or beside the folder ${directory}`;
+  const rule = `${directory} was trained by ${path}, which does not exist`;
+  const remedy = `restore the program, or put it next to the folder ${directory}`;
   throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
 }
 
 async function resolveModel(directory: string, trained: TrainedModel): Promise<AnyModel> {
   const { program } = trained.facts;
   if (program === '') {
-    const rule = `${directory} was trained by a program that is in no file of its own`;
+    const rule = `${directory} was trained by a program that was defined inline`;
     throw new SystemError('ERR_CHECKPOINT', `${rule}\nload it with load(…, program)`);
   }
   if (typeof program === 'string' && isAddress(directory)) {
-    const rule = `${directory} was trained by a program, which does not come with the model`;
-    const remedy = `download its folder, and put ${basename(program)} beside it`;
+    const rule = `${directory} was trained by a custom algorithm, which is not saved with the model`;
+    const remedy = `download its folder, and put ${basename(program)} next to it`;
     throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
   }
   if (typeof program === 'string') {
@@ -42,7 +42,7 @@ async function resolveModel(directory: string, trained: TrainedModel): Promise<A
   }
   const model = await findModel(trained.model);
   if (model !== undefined) return model;
-  const rule = `${directory} holds "${trained.model}", which is not a model of this version`;
+  const rule = `${directory} contains a "${trained.model}" model, which this version does not support`;
   throw new SystemError('ERR_CHECKPOINT', rule);
 }
 
@@ -130,7 +130,7 @@ export function openWarmStartModel(
     return { ...trained, tensors };
   }).catch((cause: unknown) => {
     if (!(cause instanceof SystemError) || cause.code !== 'ERR_LIMIT') throw cause;
-    const rule = `--warm-start ${directory}: each host needs the whole model, and has no room for it`;
-    throw new SystemError('ERR_LIMIT', `${rule}\nbegin without it`, { cause });
+    const rule = `--warm-start ${directory}: each host needs the whole model, which does not fit in memory`;
+    throw new SystemError('ERR_LIMIT', `${rule}\nremove --warm-start`, { cause });
   });
 }

@@ -262,7 +262,7 @@ export async function simulateJob(job: SimulateJob, hooks: JobHooks): Promise<Si
     const text = `${virtual.toFixed(2)} virtual seconds (${real.toFixed(1)} real)`;
     hooks.onEvent({ kind: 'facts', text: `${formatPolicy(policy)}: ${text}` });
     if (!simulated.scheduled) continue;
-    const reason = 'its program has a schedule, which no policy changes: it is simulated once';
+    const reason = 'its algorithm is scheduled, so policies have no effect: simulating it once';
     hooks.onEvent({ kind: 'facts', text: `${job.train.model}: ${reason}` });
     break;
   }

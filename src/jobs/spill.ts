@@ -12,7 +12,7 @@ export async function removeSpill(data: Dataset | undefined, warn: Warn): Promis
     await closeSpill(data.spill);
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    warn(`${dirname(data.spill.path)} could not be removed (${reason}): nobody needs it any more`);
+    warn(`could not remove ${dirname(data.spill.path)} (${reason}): it is safe to delete`);
   }
 }
 

@@ -28,12 +28,12 @@ function choose({ test, heldBack }: TrainJob, layout: SplitFolders): SplitChoice
   const unused = parts
     .filter((part) => part !== trainPart && part !== testPart)
     .map(({ subpath }) => path(subpath));
-  const trial = testPart === undefined ? '' : `, tries the model on ${path(testPart.subpath)}`;
-  const rest = unused.length === 0 ? '' : `, leaves out ${unused.join(' and ')}`;
+  const trial = testPart === undefined ? '' : `, testing on ${path(testPart.subpath)}`;
+  const rest = unused.length === 0 ? '' : `, ignoring ${unused.join(' and ')}`;
   return {
     data: [path(trainPart.subpath)],
     test: testPart === undefined ? test : [path(testPart.subpath)],
-    note: `${folder}: learns from ${path(trainPart.subpath)}${trial}${rest}`,
+    note: `${folder}: training on ${path(trainPart.subpath)}${trial}${rest}`,
   };
 }
 

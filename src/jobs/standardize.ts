@@ -32,7 +32,7 @@ async function shouldKeepScale(
 
 /** Warns that a penalty depends on the units of the columns. */
 async function warnOfUnscaledPenalty(session: Session, data: Samples): Promise<void> {
-  const remedy = '--lambda is in the units of columns, and --standardize makes them count alike';
+  const remedy = '--lambda depends on feature scales, which --standardize equalizes';
   warnIfScalesDiffer(session, data, { ...(await computeMeanAndStdDev(session, data)), remedy });
 }
 

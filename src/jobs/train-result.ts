@@ -168,7 +168,7 @@ export async function finishTraining(
   if (threaded && done.stoppedEarly === undefined) {
     await writeRecording(job, threaded, done.modelHash);
   } else if (threaded) {
-    session.warn('not recorded: a run that was ended early cannot be replayed');
+    session.warn('not recorded: a run that was stopped early cannot be replayed');
   }
   return done;
 }

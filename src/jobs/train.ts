@@ -62,8 +62,8 @@ function warnOfUntunedCosts(
   { operatingPoint: point }: ReturnType<typeof createThresholdMetadata>,
 ): void {
   if (thresholdSpec?.costs === undefined || point === undefined) return;
-  const reason = 'no held-back rows were used to tune --cost';
-  const caveat = 'which is best if the probabilities are calibrated';
+  const reason = 'no held-out rows were used to tune --cost';
+  const caveat = 'which is optimal if the probabilities are calibrated';
   warn(`${reason}: the threshold is ${point.threshold}, ${caveat}`);
 }
 

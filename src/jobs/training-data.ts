@@ -55,8 +55,8 @@ function readTimes(arena: Arena, data: Dataset, name: string): Float32Array {
   const column = dated.find((feature) => feature.name === name);
   if (column !== undefined) return readColumn(arena, data as Samples, column.to);
   const names = dated.slice(0, 12).map((feature) => feature.name);
-  const rule = '--time must name a column of dates or numbers that the model learns from';
-  const hint = names.length === 0 ? 'the data has none' : `these are ${names.join(', ')}`;
+  const rule = '--time must name a date or numeric feature';
+  const hint = names.length === 0 ? 'the data has none' : `candidates: ${names.join(', ')}`;
   throw new SystemError('ERR_CONFIG', `${rule}, got "${name}"\n${hint}`);
 }
 

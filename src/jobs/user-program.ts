@@ -88,7 +88,7 @@ function suggestRemedy(path: string, error: Error): string {
     return location === undefined ? '' : `\nat ${location}`;
   }
   if (/Cannot find package 'perpetuum'/.test(error.message)) {
-    return '\ninstall the package perpetuum in its folder, or begin with perpetuum new';
+    return '\ninstall the perpetuum package in its folder, or start with perpetuum new';
   }
   const url = toFileUrl(path);
   const frame = error.stack?.split('\n').find((line) => line.includes(url)) ?? '';
@@ -101,7 +101,10 @@ async function loadModule(
   path: string,
 ): Promise<{ readonly url: string; readonly loaded: object }> {
   if (!existsSync(path)) {
-    throw new SystemError('ERR_CONFIG', `${path} is not there\nname the file of a program`);
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${path} does not exist\npass the path of a custom algorithm`,
+    );
   }
   const url = toFileUrl(await resolveRunnablePath(path));
   try {

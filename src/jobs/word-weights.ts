@@ -101,7 +101,7 @@ export async function chooseWordWeighting<Read extends WithData>(
   const [now, before] = [tfIdfMetrics, countMetrics].map((metrics) =>
     (metrics[metric] ?? 0).toFixed(3),
   );
-  const rule = `words count by their rarity (tf-idf): ${metric} ${now} instead of ${before}`;
-  const note = `${rule} in a trial on ${formatCount(count)} rows; --no-tf-idf counts all alike`;
+  const rule = `using TF-IDF weighting: ${metric} ${now} instead of ${before}`;
+  const note = `${rule} in a trial on ${formatCount(count)} rows; --no-tf-idf disables it`;
   return { ...tfIdf, note };
 }

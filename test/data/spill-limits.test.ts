@@ -149,7 +149,7 @@ test('spill: a job reads what it trains on into a file, not what it is tested on
   assert.equal([data.spill?.bytes, data.blocks.length], [24, 1]);
   assert.equal([test.spill, test.blocks.length], [undefined, 1]);
   const facts = `${path}: 2 documents, 3 words, 5 tokens`;
-  assert.equal(said, [`${facts}, read into a file`, facts]);
+  assert.equal(said, [`${facts}, kept on disk`, facts]);
 });
 
 const full = '/dev/full'; // a file of a disk without room

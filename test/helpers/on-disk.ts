@@ -120,7 +120,7 @@ export function createDiskFixture() {
     };
     const where = isLarge ? { spill: disk } : { memory };
     const done = await trainOn(model, { ...job, ...where, onEvent });
-    if (!isLarge) assert.match(told.join('\n'), /rows are kept in .*disk while it trains/);
+    if (!isLarge) assert.match(told.join('\n'), /rows are kept in .*disk during training/);
     const sets = job.test === undefined ? 1 : 2;
     assert.is(files, sets, 'all was read from files');
     assert.equal(filesLeft(), []);

@@ -177,12 +177,12 @@ test('addresses: a killed training resumes from its state in a bucket', () =>
     assert.is((await ended).code, 143);
     assert.ok(states().length <= 3, states().join());
     const other = await perpetuum([...line, ...saved, '--seed', '7'], folder);
-    assert.match(other.err, /bucket\/state has the state of another training: .*--seed/);
+    assert.match(other.err, /bucket\/state is from a different training run: .*--seed/);
     const [rest, whole] = await Promise.all([
       perpetuum([...line, ...saved], folder),
       perpetuum(line, folder),
     ]);
-    assert.match(rest.err, /goes on after pass \d+: the state of .* in s3:\/\/bucket\/state/);
+    assert.match(rest.err, /resuming after pass \d+: checkpoint of .* in s3:\/\/bucket\/state/);
     assert.is(lastEvent(rest)['modelHash'], lastEvent(whole)['modelHash']);
     assert.equal(states(), [], 'a finished training leaves no states');
     checkSignatures(server);
@@ -240,7 +240,7 @@ test('addresses: unsupported locations of a model or a state are refused before 
       /^ERR_CONFIG .*state must be on this machine or in a bucket/,
     );
     server.files.set('/bucket/other/model.json', Buffer.from('{"name": "something else"}'));
-    assert.match(await refused({ out: 's3://bucket/other' }), /^ERR_CONFIG .* another program's/);
+    assert.match(await refused({ out: 's3://bucket/other' }), /^ERR_CONFIG .* another program/);
     assert.match(await refused({ out: 'https://localhost/a' }), /^ERR_CONFIG .* must be a folder/);
     server.fault = ({ method }, response) => {
       if (method !== 'PUT') return false;

@@ -55,7 +55,7 @@ test('checkpoint: killed twice, on other threads each time', () =>
     const others = ['--seed', '7', '--seeding', 'kmeans++'];
     const other = await perpetuum([...line, ...often, ...others], folder);
     assert.is(other.code, 2);
-    assert.match(other.err, /the state of another training: .*--seed was 1 and is 7/);
+    assert.match(other.err, /is from a different training run: .*--seed was 1 and is now 7/);
     assert.match(other.err, /--seeding was "parallel" and is "kmeans\+\+"/);
 
     cpSync(join(folder, 'state'), join(folder, 'damaged'), { recursive: true });
@@ -66,8 +66,8 @@ test('checkpoint: killed twice, on other threads each time', () =>
     damage(join(folder, 'state', listStates(folder).at(-1) ?? ''));
     const ended = await perpetuum([...line, ...often, '--threads', '2'], folder);
     assert.is(ended.code, 0, ended.err);
-    assert.match(ended.err, /state is not used: its check sum differs/);
-    assert.match(ended.err, /goes on after pass \d+: the state of .* in state/);
+    assert.match(ended.err, /state: it is corrupt/);
+    assert.match(ended.err, /resuming after pass \d+: checkpoint of .* in state/);
     assert.is(lastEvent(ended)['modelHash'], await referenceHash);
     assert.not(existsSync(join(folder, 'state')), 'a finished training leaves no states');
   }));
@@ -79,7 +79,7 @@ test('checkpoint: another training is refused in the folder from the first momen
     while (!existsSync(lock)) await sleep(10);
     const second = await perpetuum([...line, '--checkpoint', 'state', '--seed', '7'], folder);
     assert.is(second.code, 2);
-    assert.match(second.err, /--checkpoint \S*state: process \d+ on .* keeps its states there/);
+    assert.match(second.err, /--checkpoint \S*state: in use by process \d+ on .*/);
     assert.is((await first.ended).code, 0);
     assert.not(existsSync(join(folder, 'state')));
   }));
@@ -115,10 +115,7 @@ test('checkpoint: states of another version are replaced by the model that the t
     asOfLater();
     const ended = await perpetuum([...line, ...saved], folder);
     assert.is(ended.code, 0, ended.err);
-    assert.match(
-      ended.err,
-      /goes on from the parameters of the model in .*model, as --warm-start does/,
-    );
+    assert.match(ended.err, /resuming from the model in .*model, as with --warm-start/);
     assert.not(existsSync(state));
     const same = await perpetuum([...line, '--warm-start', left], folder);
     assert.is(lastEvent(ended)['modelHash'], lastEvent(same)['modelHash']);
@@ -137,7 +134,7 @@ test('checkpoint: SIGUSR1 writes one, and the run continues', () =>
     run.child.kill('SIGINT');
     const ended = await run.ended;
     assert.is(ended.code, 130, `it went on: ${ended.err}`);
-    assert.match(ended.err, /the state after pass \d+ is saved in state/);
+    assert.match(ended.err, /checkpoint after pass \d+ saved to state/);
   }));
 
 longTest('checkpoint: states that are written leave no garbage behind (100 states of 12 MB)', () =>

@@ -384,7 +384,7 @@ longTest(
       renameSync(join(folder, 'line.mjs'), join(folder, 'moved.mjs'));
       const moved = await perpetuum(['predict', 'model', 'line.txt'], folder);
       assert.is(moved.code, 7);
-      assert.match(moved.err, /model was trained by \.\/line\.mjs, which is not there/);
+      assert.match(moved.err, /model was trained by \.\/line\.mjs, which does not exist/);
     }),
 );
 

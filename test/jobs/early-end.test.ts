@@ -53,7 +53,7 @@ longTest('--deadline: the result says so, exit code 124', async () => {
   const args = ['train', 'mlr', 'examples/data/digits.csv.gz', '--solver', 'sgd'];
   const ended = await start([...args, '--passes', '1000000', '--deadline', '10']).ended;
   assert.is(ended.code, 124, ended.err);
-  assert.match(ended.out, /stopped early +by --deadline, after \d+ passes/);
+  assert.match(ended.out, /stopped early +by --deadline after \d+ (epochs|iterations)/);
   assert.match(ended.err, /ERR_DEADLINE --deadline 10 s passed while training/);
 });
 
@@ -166,7 +166,7 @@ longTest('SIGUSR1 and SIGUSR2: no debugger, and the run continues', async () => 
   run.child.kill('SIGINT');
   const { code, err } = await run.ended;
   assert.is(code, 130, err);
-  assert.match(err, /SIGUSR1: a time limit may be near; the run goes on/);
+  assert.match(err, /SIGUSR1: a time limit may be near; continuing/);
   assert.not.match(err, /Debugger listening/);
 });
 

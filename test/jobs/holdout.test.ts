@@ -294,7 +294,7 @@ test('holdout: a model that auto found after a long search is evaluated if its o
   performance.now = () => now() + searched;
   try {
     const { unseen } = await train('auto table.csv --folds 2', { asked: false }, (event) => {
-      if (event.kind === 'facts' && event.text.startsWith('the best: ')) searched = 60_000;
+      if (event.kind === 'facts' && event.text.startsWith('selected: ')) searched = 60_000;
     });
     assert.is(searched, 60_000);
     assert.is(unseen?.report?.rows, 90);

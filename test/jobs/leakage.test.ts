@@ -45,7 +45,7 @@ for (const [kind, cellOf] of Object.entries(cells)) {
 
     test(`telling columns: ${name} that only customers who left have`, async () => {
       const most = await collectWarnings((i, left) => left && i % 5 > 0);
-      assert.match(most, /"column" \(80 of 80 rows are "yes"\)\. .* --drop column leaves/);
+      assert.match(most, /"column" \(80 of 80 rows are "yes"\)\. .* --drop column/);
       assert.match(
         await collectWarnings((i, left) => left || i === 1),
         '(100 of 101 rows are "yes")',
@@ -75,7 +75,7 @@ for (const [name, words] of Object.entries({
     test(`telling columns: the label in other words, as ${name}${coded ? ' for trees' : ''}`, async () => {
       assert.match(
         await collectWarnings(() => true),
-        /^columns that say "churned" in other words: "column"\. .* --drop column leaves/,
+        /^columns that restate "churned": "column"\. .* --drop column/,
       );
       assert.match(await collectWarnings((i) => i !== 7), '"column"');
       assert.is(await collectWarnings((i) => i % 20 > 0), '');
@@ -89,7 +89,7 @@ for (const coded of [false, true]) {
     const rows = Array.from({ length: 150 }, (_, i) => `${(i * 7) % 31},${i % 3},${kinds[i % 3]}`);
     const path = put(host, ['width,target,species', ...rows, ''].join('\n'));
     const data = await loadSamples([path], { coded, label: 'species' }, host);
-    assert.match(findLeakageWarnings(host.arena, data).join(), 'in other words: "target"');
+    assert.match(findLeakageWarnings(host.arena, data).join(), ': "target"');
   });
 }
 
@@ -110,8 +110,8 @@ test('telling columns: inspect warns of them, as train does', async () => {
   };
   for (const label of ['last', 'churned']) {
     const said = await findWarnings(label);
-    assert.match(said, /columns that only one class has: "reason"/);
-    assert.match(said, /columns that say "churned" in other words: "status"/);
+    assert.match(said, /columns that are filled in for only one class: "reason"/);
+    assert.match(said, /columns that restate "churned": "status"/);
   }
   assert.not.match(await findWarnings('age'), 'columns that');
   // A training refuses these options for this table.

@@ -91,7 +91,7 @@ test('positive class: --positive names another class, also among more than two',
     /must be ja or nein, got "yes"/,
   );
   const numbers = 'train lasso @ja.csv --label days --positive ja';
-  assert.match(await wrong(numbers), /--positive is for models that predict classes/);
+  assert.match(await wrong(numbers), /--positive is for classification/);
 });
 
 test('positive class: each of several columns has its own', async () => {

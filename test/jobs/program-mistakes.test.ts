@@ -328,7 +328,10 @@ test('mistakes: a program that is not there is reported', async () => {
   const job = a9aJob({ model: './nowhere.mjs', data: [data], options: {} });
   const hooks = { onEvent: () => undefined, signal: new AbortController().signal };
   const error = await trainJob(job, hooks).catch((thrown: Error) => thrown);
-  assert.is((error as Error).message, './nowhere.mjs is not there\nname the file of a program');
+  assert.is(
+    (error as Error).message,
+    './nowhere.mjs does not exist\npass the path of a custom algorithm',
+  );
 });
 
 const warned = ({ events }: Ran) =>
@@ -362,7 +365,7 @@ test('mistakes: numbers to predict that are read as classes: a warning', async (
   const prices = join(folder, 'prices.csv');
   writeFileSync(prices, Array.from({ length: 60 }, (_, i) => `${i % 7},${i / 7}\n`).join(''));
   const said = warned(await run(short({}), {}, undefined, prices));
-  assert.match(said, /60 different numbers, each read as a class\n.*labels: 'number'/);
+  assert.match(said, /60 distinct numbers, each treated as a class\n.*labels: 'number'/);
 });
 
 test('mistakes: labels that are numbers, and others as classes: a warning, unless classes are meant', async () => {

@@ -48,7 +48,7 @@ test('names: train, predict pairs, evaluate, recommend', async () => {
     const known = ['--exclude-known', 'known.csv', '--user', 'Zoë', '--json', '--out', 'r.jsonl'];
     const { code, out, err } = await run([...words, ...known]);
     assert.equal([code, out], [0, ''], err);
-    assert.match(err, /not in the training data: Zoë/);
+    assert.match(err, /not in the training set: Zoë/);
     const lines = readFileSync(join(folder, 'r.jsonl'), 'utf8').trimEnd().split('\n');
     const events = lines.map((line) => JSON.parse(line) as Record<string, unknown>);
     const own = events.filter(({ user }) => user === 'Jörg 2').map(({ item }) => item);
@@ -66,7 +66,7 @@ test('a model saved by the first release recommends, too; others say what they a
   assert.is(code, 0, err);
   assert.ok(out.split('\n').length > 3, out);
   const other = await perpetuum(['recommend', `${models}/lasso/model`, '--user', '5']);
-  assert.equal([other.code, /must hold a model of mf, got lasso/.test(other.err)], [2, true]);
+  assert.equal([other.code, /must contain a mf model, got lasso/.test(other.err)], [2, true]);
 });
 
 test('recommended items are compared with liked ones: train, evaluate and score agree', async () => {
@@ -93,7 +93,7 @@ test('recommended items are compared with liked ones: train, evaluate and score 
     const model = await load(join(folder, 'm'), Mf);
     assert.equal(shown(await model.score(held!, { exclude: seen! })), shown(metrics));
     const few = await run('evaluate m held.csv --exclude-known seen.csv --top 3');
-    assert.match(few.out, /3 items for each user[^]* this model +\d[^]* most popular items +\d/);
+    assert.match(few.out, /Top-3 recommendations[^]* model +\d[^]* popularity baseline +\d/);
     assert.match((await run('evaluate m held.csv --top 3')).err, /--top needs --exclude-known/);
     await close();
   });
@@ -130,7 +130,7 @@ test('similar items, and ratings of somebody new', async () => {
     assert.match(json.out, /^\{"event":"item","like":"film 5","place":1,"item":"film/);
     const wrong = await run(['recommend', 'm', '--item', 'opera']);
     assert.equal(
-      [wrong.code, /--item must be an item of the training data/.test(wrong.err)],
+      [wrong.code, /--item must be an item in the training set/.test(wrong.err)],
       [2, true],
     );
   });
@@ -145,7 +145,7 @@ test('ratings that are all equal are called what they are; their users are known
     const asked = ['recommend', 'm', '--user', '5', '--user', '6', '--top', '2'];
     const { out, err } = await perpetuum(asked, folder);
     assert.match(out, /^5\n/);
-    assert.match(err, /not in the training data: 6;/);
+    assert.match(err, /not in the training set: 6;/);
   });
 });
 

@@ -257,7 +257,7 @@ test('rows on disk: an evaluation without memory for rankings leaves them out, a
   assert.not.match(texts.join('\n'), /too many rows/);
   // 8 bytes a row lie in memory beside the numbers, and 4 are its label.
   assert.equal((await evaluate(14 * rows)).metrics, others);
-  assert.match(texts.join('\n'), /too many rows to rank them in memory/);
+  assert.match(texts.join('\n'), /too many rows to rank in memory/);
   await refused(
     () => evaluate(11 * rows),
     'ERR_LIMIT',
@@ -282,7 +282,7 @@ test('rows on disk: models that cannot say at once what they would need, and whi
     () => few('neighbours'),
     'ERR_LIMIT',
     // Others learn numbers, or groups, or have too little room as well.
-    /would need .* MB .*\nlogistic, mlr, .*dnn have room: rows are read from disk$/,
+    /would need .* MB .*\nlogistic, mlr, .*dnn can train out of core, reading rows from disk$/,
   );
   await refused(
     () => few('kmeans', { 'batch-size': 100 }),

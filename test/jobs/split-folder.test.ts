@@ -93,7 +93,7 @@ test('parts: what --test names comes first', async () => {
   const other = dataSet(['x']);
   const done = await train(root, '--test', join(other, 'x'));
   assert.is(done.unseen?.report?.rows, 12);
-  assert.ok(done.said.includes(`leaves out ${join(root, 'val')}`), done.said);
+  assert.ok(done.said.includes(`ignoring ${join(root, 'val')}`), done.said);
 });
 
 const asks: readonly (readonly [string, () => string, string])[] = [

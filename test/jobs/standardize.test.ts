@@ -58,7 +58,7 @@ test('standardize: a given penalty applies to the unscaled columns, and a warnin
   const own = `${named} --lambda 0.01`;
   const given = await train(`logistic ${own}`, warnings);
   assert.is(given.modelHash, await hash(`logistic ${own} --no-standardize`));
-  assert.match(warnings.join(), /^salary varies \d+ times as much as age.*--lambda.*--standardize/);
+  assert.match(warnings.join(), /^salary has \d+ times the scale of age.*--lambda.*--standardize/);
   // That of a kernel is on rows.
   const kernel = `svm ${own} --kernel rbf`;
   assert.is(await hash(kernel), await hash(`${kernel} --standardize`));

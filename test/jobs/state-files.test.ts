@@ -208,13 +208,13 @@ test('state files: a missing or damaged one is named, and the state before it is
     const said: string[] = [];
     const [before] = await readFolderStates(directory, said);
     assert.is(before?.kept.clock, 2);
-    assert.match(said.join(), `run-0-3.state is not used: ${path} is damaged`);
+    assert.match(said.join(), `run-0-3.state: ${path} is damaged`);
 
     const other = join(before!.folder, before!.files![0]!.file);
     rmSync(other);
     const refused = await readFolderStates(directory).then(() => 'read', String);
     assert.match(refused, `${other} is missing`);
-    assert.match(refused, '--fresh begins anew');
+    assert.match(refused, '--fresh starts over');
     // It went while the hosts read their data.
     const { folder, files = [] } = before!;
     const [world] = fakeWorlds(1);
@@ -223,7 +223,7 @@ test('state files: a missing or damaged one is named, and the state before it is
       () => 'read',
       String,
     );
-    assert.match(gone, `${other} is missing: it has a part of the state`);
+    assert.match(gone, `${other} is missing: it holds part of the checkpoint`);
   }));
 
 test('state files: in a bucket, with the files of older states removed', async () => {

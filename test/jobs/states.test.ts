@@ -54,9 +54,9 @@ test('states: the version that has written a state of another format is named', 
     }).catch((error: Error) => (said = error.message));
     assert.match(
       said,
-      /it has format 7, and this version reads 1 and 2; perpetuum 9\.1\.0 goes on with it/,
+      /it has format 7, and this version reads 1 and 2; perpetuum 9\.1\.0 can resume it/,
     );
-    assert.match(said, /--fresh begins anew/);
+    assert.match(said, /--fresh starts over/);
   }));
 
 test.run();

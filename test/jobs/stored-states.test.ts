@@ -228,7 +228,7 @@ for (const [name, training] of Object.entries(trainings)) {
 test('stored states: one of a machine with other kernels is resumed, with a note', async () => {
   const change = (text: string) => text.replace('"kernels":"release"', '"kernels":"relaxed"');
   const { said } = await goOn('mlr', { change });
-  assert.match(said, /computed with relaxed kernels, and this machine has release ones/);
+  assert.match(said, /computed with relaxed kernels, but this machine has release ones/);
   assert.match(said, /goes on after pass \d+/);
 });
 

@@ -97,7 +97,7 @@ test('targets: unsupported models, options and files are refused', async () => {
   );
   assert.match(
     await failure(`train random-forest @known.csv ${both}`),
-    /ERR_CONFIG .*all classes or all numbers: "grade" has classes, "price" numbers/,
+    /ERR_CONFIG .*all categorical or all numeric: "grade"; numeric: "price"/,
   );
   assert.match(
     await failure(`train boosting @known.csv ${both} --join-case`),
@@ -105,13 +105,16 @@ test('targets: unsupported models, options and files are refused', async () => {
   );
   assert.match(
     await failure('explain @boosting'),
-    /ERR_CONFIG the model predicts grade, price: --label/,
+    /ERR_CONFIG the model predicts grade, price: choose one with --label/,
   );
   assert.match(
     await failure(`convert @boosting @model.onnx`),
-    /ERR_CONFIG convert is for models of one column/,
+    /ERR_CONFIG convert supports only single-target models, and this one /,
   );
-  assert.match(await failure('evaluate @boosting @plain.csv'), /ERR_DATA .*none of the columns/);
+  assert.match(
+    await failure('evaluate @boosting @plain.csv'),
+    /ERR_DATA .*none of the model's targets/,
+  );
   assert.match(
     await failure('evaluate @boosting @fresh.csv --label size'),
     /ERR_CONFIG --label must name columns that the model predicts, grade,price/,

@@ -30,7 +30,7 @@ write('texts.csv', rows);
 
 test('words: they count by their rarity where holdout rows are predicted better so', async () => {
   const notes = await run('train logistic @texts.csv --label topic --text text --out @rare');
-  assert.match(notes, /words count by their rarity \(tf-idf\): accuracy 0\.\d+ instead of 0\.\d+/);
+  assert.match(notes, /using TF-IDF weighting: accuracy 0\.\d+ instead of 0\.\d+/);
   assert.match(read('rare/model.json'), /"rarity"/);
   await run('predict @rare @texts.csv --out @all.txt');
   write('one.csv', rows.slice(7, 8));

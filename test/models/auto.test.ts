@@ -77,7 +77,7 @@ longTest('auto: a table of squares goes to trees, and is saved as their model', 
   assert.match(card.model, /^(random-forest|boosting)$/);
   const compared = told.filter((line) => line.startsWith('log loss '));
   assert.ok(compared.length >= 4 && compared.some((line) => line.includes('svm')), told.join('\n'));
-  assert.match(told.at(-1) ?? '', /^the best: (random-forest|boosting)/);
+  assert.match(told.at(-1) ?? '', /^selected: (random-forest|boosting)/);
   const model = (await load(out)) as { predictOne(row: object): unknown };
   assert.is(model.predictOne({ x: 0.9, z: 0.9 }), 'same');
   assert.is(model.predictOne({ x: 0.9, z: 0.1 }), 'other');
@@ -168,10 +168,10 @@ test('auto: a line goes to a linear model, of classes and of numbers', async () 
   const kinds = rows.map((row) => (score(row) > 0 ? 'up' : 'down'));
   const classes = await new Auto({ folds: 3, onMessage }).fit(rows, kinds);
   assert.ok((classes.summary.metrics['heldOutAccuracy'] ?? 0) > 0.93, messages.join('\n'));
-  assert.match(messages.at(-1) ?? '', /^the best: (logistic|svm)/);
+  assert.match(messages.at(-1) ?? '', /^selected: (logistic|svm)/);
   if (!all) return;
   const numbers = await new AutoRegressor({ folds: 3, onMessage }).fit(rows, rows.map(score));
-  assert.match(messages.at(-1) ?? '', /^the best: (elastic-net|svr)/);
+  assert.match(messages.at(-1) ?? '', /^selected: (elastic-net|svr)/);
   assert.ok(Math.abs(numbers.predictOne(rows[0]!) - score(rows[0]!)) < 0.1);
 });
 

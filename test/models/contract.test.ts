@@ -80,11 +80,11 @@ const others: Readonly<Record<Kind, readonly [text: string, difference: RegExp]>
   number: ['2\n3\n5\n', /^ERR_DATA /],
   ratings: [
     '200,300,5\n201,301,4\n200,301,1\n',
-    /ERR_CONFIG .*no user and no item of the data is one of/,
+    /ERR_CONFIG .*the data shares no users or items with the model/,
   ],
   corpus: [
     'label\ttext\na\tpiano violin\nb\tviolin flute\na\tpiano flute\n',
-    /ERR_CONFIG .*no word of the data is one of/,
+    /ERR_CONFIG .*the data shares no words with the model's vocabulary of /,
   ],
 };
 

@@ -255,8 +255,11 @@ test('explain: a table has what each cell of every row adds', async () => {
 test('explain: what cannot be explained says why, and what to do', async () => {
   const model = await new Neighbours(options).fit(flats, 'place');
   const wrong: readonly (readonly [() => Promise<unknown>, RegExp])[] = [
-    [() => model.explain(), /neighbours can only be explained with rows: name a file/],
-    [() => model.explain(flats, { rows: join(folder, 'a.csv') }), /rows is for trees and linear/],
+    [() => model.explain(), /neighbours needs data: pass a data file/],
+    [
+      () => model.explain(flats, { rows: join(folder, 'a.csv') }),
+      /rows supports only tree and linear/,
+    ],
     [() => model.explain(undefined, { rows: 'a.csv' }), /rows needs the rows/],
   ];
   for (const [body, reason] of wrong) {

@@ -185,7 +185,7 @@ test('label scaling: printed predictions, intervals and explanations have the of
   assertNear(mean, FAR + 4, 0.3);
   await model.save(join(folder, 'model'));
   const text = formatExplanation(await model.explain(X, { row: 1 }), { width: 200, all: false });
-  assertNear(Number(/Row 1: ([\d.]+)/.exec(text)?.[1]), value, 0.1);
+  assertNear(Number(/Row 1: predicted ([\d.]+)/.exec(text)?.[1]), value, 0.1);
   await runLine(folder, 'predict @model @plain.csv --out @said.txt');
   const printed = readFileSync(join(folder, 'said.txt'), 'utf8').split(/\s/, 3).map(Number);
   [value, low, high].forEach((expected, i) => assertNear(printed[i]!, expected, 1e-4));

@@ -135,7 +135,7 @@ test('weights that another program wrote are read, if the card has their hash', 
       () => '',
       (error: Error) => error.message,
     );
-    assert.match(refused, /is not the one that model.json was written for/);
+    assert.match(refused, /does not match model.json/);
     const own = createHash('sha256').update(written).digest('hex');
     const { checksum: _, ...whole } = JSON.parse(readFileSync(text!, 'utf8')) as ModelCard & {
       readonly checksum?: string;
@@ -254,7 +254,7 @@ test("another program's model.json is not replaced, a damaged one of ours is", a
     const path = join(folder, 'model.json');
     const theirs = '{"format": "layers-model", "modelTopology": {}}';
     writeFileSync(path, theirs);
-    assert.match((await failure(reserveFolder(folder))).message, /another program's/);
+    assert.match((await failure(reserveFolder(folder))).message, /another program/);
     assert.match(
       (await failure(saveModel(folder, arena, placeModel(arena), card))).message,
       /another/,
@@ -405,9 +405,9 @@ const damages: readonly (readonly [string, Damage, RegExp])[] = [
       file[file.length - 100]! ^= 1;
       return file;
     }),
-    /is not the one that model\.json was written for: train and save/,
+    /does not match model\.json: train and save/,
   ],
-  ['weights of another model', headerIs(tensor({})), /is not the one that model\.json/],
+  ['weights of another model', headerIs(tensor({})), /does not match model\.json/],
   ['odd offsets', headerIs(tensor({ data_offsets: ['0', '32'] })), /"weights"/],
 ];
 
@@ -447,7 +447,7 @@ test('a first model that finds no space is refused with advice', () =>
     };
     const { code, message } = await failure(openWarmStartModel(folder, place, () => undefined));
     assert.is(code, 'ERR_LIMIT');
-    assert.match(message, /^--warm-start .* no room for it\nbegin without it$/);
+    assert.match(message, /^--warm-start .*which does not fit in memory\nremove --warm-start$/);
   }));
 
 for (const [name, damage, words] of damages) {

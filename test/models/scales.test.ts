@@ -111,11 +111,11 @@ for (const model of ['pca', 'sparse-coding']) {
       const found: string[] = [];
       const onEvent = (event: JobEvent) => event.kind === 'warning' && found.push(event.text);
       await trainOn(model, { data, passes: 2, options, onEvent });
-      return found.filter((text) => text.includes('times as much'));
+      return found.filter((text) => text.includes('times the scale of'));
     };
     const own = model === 'pca' ? { components: 1 } : { atoms: 2 };
     const [told = ''] = await collectWarnings(10_000, own);
-    assert.match(told, /^money varies \d+ times as much as age/);
+    assert.match(told, /^money has \d+ times the scale of age/);
     assert.equal(await collectWarnings(1, own), []);
     if (model === 'pca')
       assert.equal(await collectWarnings(10_000, { ...own, standardize: true }), []);

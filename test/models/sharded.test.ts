@@ -194,7 +194,7 @@ test(
       const broken = toTrainedTables(other, (await loadModel(folder, other)).trained.tensors);
       const readAll = () =>
         [broken['vectors']!, broken['mixed']!].map((table) => table.map(([x]) => x));
-      assert.throws(readAll, /from \d+ on are not those that were saved/);
+      assert.throws(readAll, /from \d+ on differ from those that were saved/);
     }).finally(() => Object.assign(limits, { residentBytes })),
   ),
 );

@@ -126,9 +126,9 @@ test('boosting: a line for each reason, for what was given alone', async () => {
   assert.equal(
     told.filter((text) => / ignores /.test(text)),
     [
-      'boosting ignores --consistency and --staleness because it runs in lock-step',
-      'boosting ignores --tolerance because it ends after its trees, or by --held-out',
-      'boosting ignores --user and --vocabulary because it learns from rows',
+      'boosting ignores --consistency and --staleness because it is synchronous',
+      'boosting ignores --tolerance because it stops after its rounds, or by --held-out',
+      'boosting ignores --user and --vocabulary because it trains on rows',
     ],
   );
 });
@@ -158,7 +158,7 @@ test('options that count on some data only are reported where they have no effec
   // --group has an effect: the model is tried on groups that it has not seen.
   assert.equal(await collectWarnings('boosting', ratings, ['group']), []);
   assert.equal(await collectWarnings('mf', ratings, ['group']), [
-    'mf ignores --group because it learns from ratings',
+    'mf ignores --group because it trains on ratings',
   ]);
   const [small, large] = [60, 10_001].map((length) => Array.from({ length }, lines.class));
   assert.equal(await collectWarnings('boosting', small!, ['patience']), []);

@@ -145,12 +145,12 @@ test('warm start: models that do not fit are refused with advice', async () => {
   const kind = await refused('mlr', { data: 'not-read.csv', warmStart });
   assert.match(
     kind,
-    /^ERR_CONFIG warm start: mlr goes on from a model of mlr, got one of kmeans\n/,
+    /^ERR_CONFIG warm start: mlr can only continue from a mlr model, got kmeans\n/,
   );
   const size = await refused('kmeans', { data: classes, options: { clusters: 4 }, warmStart });
   assert.match(
     size,
-    /^ERR_CONFIG .*the model has --clusters 3, this training 4\nuse --clusters 3$/,
+    /^ERR_CONFIG .*the model has --clusters 3, but this run has 4\nuse --clusters 3$/,
   );
   const none = await refused('kmeans', { data: classes, warmStart: join(folder, 'nowhere') });
   assert.match(none, /^ERR_CHECKPOINT .*nowhere/);
@@ -162,12 +162,12 @@ test('warm start: models that do not fit are refused with advice', async () => {
   });
   const net = { data: classes, passes: 1, warmStart };
   const bent = await refused('dnn', net);
-  assert.match(bent, /^ERR_CONFIG .*the model has --activation tanh, this training relu\n/);
+  assert.match(bent, /^ERR_CONFIG .*the model has --activation tanh, but this run has relu\n/);
   const loss = await refused('dnn', { ...net, options: { activation: 'tanh', loss: 'logistic' } });
-  assert.match(loss, /^ERR_CONFIG .*the model has --loss softmax, this training logistic\n/);
+  assert.match(loss, /^ERR_CONFIG .*the model has --loss softmax, but this run has logistic\n/);
   await trainOn('cnn', { data: classes, options: { image: '4x3' }, passes: 1, out: warmStart });
   const turned = await refused('cnn', { ...net, options: { image: '3x4' } });
-  assert.match(turned, /^ERR_CONFIG .*the model has --image 4x3x1, this training 3x4x1\n/);
+  assert.match(turned, /^ERR_CONFIG .*the model has --image 4x3x1, but this run has 3x4x1\n/);
   await trainOn('mlr', { data: classes, out: warmStart });
   const ascent = await refused('mlr', { data: 'x.csv', options: { method: 'ascent' }, warmStart });
   assert.match(ascent, /^ERR_CONFIG .*use --method descent/);

@@ -28,9 +28,9 @@ test('a wrong label: the message says why it was taken, and names columns with t
   assert.is(code, 'ERR_DATA');
   assert.match(
     message,
-    '"days" has 40 different values\nit was taken because it is the last column',
+    '"days" has 40 distinct values\nit was chosen because it is the last column',
   );
-  assert.match(message, 'with two values there is --label left, --label vip');
+  assert.match(message, 'columns with two values: --label left, --label vip');
 });
 
 test('labels in capitals and not: the message names the option that joins them', async () => {
@@ -66,7 +66,7 @@ test('forests: one line says what is predicted, as what, and what changes it', a
   const times = await decided(writeCsv('size,took', (i) => `${i % 7},${i % 3}:${10 + i}:07`));
   assert.match(
     times,
-    /"took", the last column, as numbers, in hours; --label .* --task classification/,
+    /"took", the last column, for regression, in hours; --label .* --task classification/,
   );
 });
 
@@ -77,7 +77,7 @@ test('a label that is different in every row is questioned', async () => {
     options: { trees: 2 },
     onEvent: (event) => event.kind === 'warning' && warnings.push(event.text),
   });
-  assert.match(warnings.join('\n'), '"customer" is different in every row');
+  assert.match(warnings.join('\n'), '"customer" is unique in every row');
 });
 
 test.run();

@@ -9,13 +9,13 @@ import type { InspectedColumn, Inspection } from '../../data/inspect.ts';
 import { formatCount, formatSignificant } from '../../models/metrics/format.ts';
 import { truncate, wrapHanging, formatDefinitions, wrapText } from './results/text-layout.ts';
 
-const delimiters: Readonly<Record<string, string>> = { '\t': 'tabs', ' ': 'blanks' };
+const delimiters: Readonly<Record<string, string>> = { '\t': 'tab', ' ': 'space' };
 const kinds: Readonly<Record<string, string>> = {
   numbers: 'number',
   dates: 'date',
   categories: 'category',
-  'truth values': 'yes or no',
-  texts: 'words',
+  'truth values': 'boolean',
+  texts: 'text',
 };
 const gap = '  ';
 
@@ -84,7 +84,7 @@ function formatColumns(columns: readonly InspectedColumn[], width: number): stri
     const value = truncate(values[i] ?? '', missing === '' ? available : valueWidthMax);
     return line([names[i] ?? '', formatKind(column), value], missing);
   });
-  return line(['column', 'read as', 'values'], missingWidth === 0 ? '' : 'missing') + rows.join('');
+  return line(['column', 'type', 'values'], missingWidth === 0 ? '' : 'missing') + rows.join('');
 }
 
 function formatHeading({ path, was, format, rows, columns, names }: Inspection): string {
@@ -95,7 +95,7 @@ function formatHeading({ path, was, format, rows, columns, names }: Inspection):
     ...(columns === undefined
       ? []
       : [`${formatCount(columns.length)} ${columns.length === 1 ? 'column' : 'columns'}`]),
-    ...(names === false ? ['without names'] : []),
+    ...(names === false ? ['no header'] : []),
   ];
   return `${path}: ${parts.join(', ')}`;
 }
@@ -107,9 +107,9 @@ function formatDetails(
   width: number,
 ): string {
   const separator = delimiters[delimiter] ?? `"${delimiter}"`;
-  const delimiterNote = columns.length === 1 ? '' : `\nSeparated by ${separator}.\n`;
+  const delimiterNote = columns.length === 1 ? '' : `\nDelimiter: ${separator}.\n`;
   const list = columns.map((column) => [formatName(column), column.use] as const);
-  return `${delimiterNote}\nWhat becomes of them\n${formatDefinitions(list, width)}`;
+  return `${delimiterNote}\nEncoding\n${formatDefinitions(list, width)}`;
 }
 
 export function formatInspection(
@@ -120,14 +120,14 @@ export function formatInspection(
   const formatList = (texts: readonly string[]) =>
     texts.map((text) => `${wrapHanging(gap, text, width)}\n`).join('');
   const isTable = columns.length > 0;
-  const recommends = `If these are ratings of items by users: perpetuum train mf ${quoteForShell(inspection.path)}`;
-  const otherwise = 'To predict another column: --label NAME. To read one otherwise: --help';
+  const recommends = `If these are user-item ratings: perpetuum train mf ${quoteForShell(inspection.path)}`;
+  const otherwise = 'To choose another target: --label NAME. To override a column type: see --help';
   return [
     `${wrapText(formatHeading(inspection), width)}\n`,
     isTable ? `\n${formatColumns(columns, width)}` : '',
     formatList(facts),
     isTable && details ? formatDetails(columns, delimiter, width) : '',
-    doubts.length > 0 ? `\nTo decide\n${formatList(doubts)}` : '',
+    doubts.length > 0 ? `\nTo check\n${formatList(doubts)}` : '',
     isTable ? `\n${wrapText(otherwise, width)}\n` : '',
     inspection.ratings === true ? `${wrapText(recommends, width)}\n` : '',
   ].join('');

@@ -43,7 +43,7 @@ export async function listAvailableModels(
   );
   if (clash !== undefined) {
     const rule = `${path}: --${clash.name} is an option of perpetuum train`;
-    throw new SystemError('ERR_CONFIG', `${rule}\ngive the program's option another name`);
+    throw new SystemError('ERR_CONFIG', `${rule}\nrename the option in your program`);
   }
   return [...models, { ...program, name: path }];
 }

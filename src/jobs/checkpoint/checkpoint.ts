@@ -148,7 +148,7 @@ export function loadResumeInfo(
     const model = join(resolve(directory), modelCopyName);
     const [from = null] = await comm.allGather(existsSync(model) ? model : null);
     if (from !== null && localStates.length === 0) {
-      const text = `goes on from the parameters of the model in ${job.out}, as --warm-start does`;
+      const text = `resuming from the model in ${job.out}, as with --warm-start`;
       hooks.onEvent({ kind: 'facts', text });
     }
     const states = await broadcastStates(comm, localStates);
@@ -184,18 +184,18 @@ export function loadResumeInfo(
 function checkIdentity(directory: string, before: Identity, now: Identity): void {
   const differences = diffIdentities(before, now);
   if (differences.length === 0) return;
-  const rule = `--checkpoint ${directory} has the state of another training`;
-  const next = 'train as before to go on with it, or begin anew with --fresh';
+  const rule = `--checkpoint ${directory} is from a different training run`;
+  const next = 'use the original options to resume it, or start over with --fresh';
   throw new SystemError('ERR_CONFIG', `${rule}: ${differences.join(', ')}\n${next}`);
 }
 
 function formatResumeNote({ kept: { pass }, written }: SharedState, directory: string): string {
-  const where = pass === undefined ? 'where it was' : `after pass ${pass}`;
-  return `goes on ${where}: the state of ${written} in ${directory}`;
+  const where = pass === undefined ? 'from where it stopped' : `after pass ${pass}`;
+  return `resuming ${where}: checkpoint of ${written} in ${directory}`;
 }
 
 function formatSavedNote({ pass }: Snapshot, directory: string): string {
-  return `the state${pass === undefined ? '' : ` after pass ${pass}`} is saved in ${directory}`;
+  return `checkpoint${pass === undefined ? '' : ` after pass ${pass}`} saved to ${directory}`;
 }
 
 type StateInfo = Omit<StateHeader, 'identity'>;
@@ -274,7 +274,7 @@ function createWriter(write: (snapshot: Snapshot, header: StateInfo) => Promise<
 
 /** Warns if no state is saved for a long time, as with very long passes or none. Returns a cancel function. */
 function warnIfNeverSaved({ model }: TrainJob, everyMs: number, hooks: JobHooks): () => void {
-  const text = `--checkpoint: no state is saved yet; ${model} saves one only at the end of a pass, if at all`;
+  const text = `--checkpoint: nothing is saved yet; ${model} only checkpoints at the end of a pass, if at all`;
   const warn = () => hooks.onEvent({ kind: 'warning', text });
   const timer = setTimeout(warn, Math.min(Math.max(3 * everyMs, 60_000), 2 ** 31 - 1)).unref();
   return () => clearTimeout(timer);
@@ -351,8 +351,8 @@ function verifySameTraining(
     if (resumed.identity === undefined) return;
     checkIdentity(directory, resumed.identity, await identity());
     if (resumed.identity.kernels === kernels) return;
-    const text = `the state was computed with ${resumed.identity.kernels} kernels, and this machine has ${kernels} ones`;
-    hooks.onEvent({ kind: 'warning', text: `${text}: the model will be nearly the same` });
+    const text = `the checkpoint was computed with ${resumed.identity.kernels} kernels, but this machine has ${kernels} ones`;
+    hooks.onEvent({ kind: 'warning', text: `${text}: the model may differ slightly` });
   });
 }
 
@@ -421,7 +421,7 @@ export async function openCheckpoint(
       resumed.release();
       if (!isComplete) return;
       await withStates(directory, { needsContent: false }, removeStates).catch((thrown) => {
-        const text = `the states in ${directory} could not be removed: ${toFault(thrown).message}`;
+        const text = `could not remove the checkpoints in ${directory}: ${toFault(thrown).message}`;
         hooks.onEvent({ kind: 'warning', text });
       });
     },

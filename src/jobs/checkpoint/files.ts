@@ -129,16 +129,16 @@ async function readState(path: string): Promise<SavedState | UnusableState> {
     if (header.format !== formatVersion && header.format !== partFilesVersion) {
       const supported = `${formatVersion} and ${partFilesVersion}`;
       const mismatch = `it has format ${header.format}, and this version reads ${supported}`;
-      const reason = `${mismatch}; perpetuum ${header.version} goes on with it`;
+      const reason = `${mismatch}; perpetuum ${header.version} can resume it`;
       return { path, isForeign: true, reason };
     }
     const body = bytes.subarray(end + 1);
     if (computeChecksum([body], header.files) !== header.sha256) {
-      return { path, reason: 'its check sum differs: it was damaged' };
+      return { path, reason: 'it is corrupt (checksum mismatch)' };
     }
     return { ...header, kept: decodeSnapshot(body), folder: toPartsFolder(path) };
   } catch {
-    return { path, reason: 'it is damaged' };
+    return { path, reason: 'it is corrupt' };
   }
 }
 
@@ -187,11 +187,11 @@ export async function readStates(
     else if (reason !== undefined) unusable.push({ path, reason });
     else states.push(state);
   }
-  const reasons = unusable.map(({ path, reason }) => `${path} is not used: ${reason}`);
+  const reasons = unusable.map(({ path, reason }) => `ignoring ${path}: ${reason}`);
   const foreign = unusable.find(({ isForeign }) => isForeign === true);
   const isReplaced = states.length === 0 && foreign !== undefined && (await replace(foreign.path));
   if (states.length === 0 && reasons.length > 0 && !isReplaced) {
-    const next = '--fresh begins anew, and replaces what is there';
+    const next = '--fresh starts over and replaces it';
     throw new SystemError('ERR_CHECKPOINT', `${reasons.join('\n')}\n${next}`);
   }
   reasons.forEach(onSkip);

@@ -108,7 +108,7 @@ function listChanges(before: object, now: object): readonly string[] {
     if (isDeepStrictEqual(was, is)) return [];
     const nested = [was, is].every((side) => typeof side === 'object' && !Array.isArray(side));
     if (nested) return listChanges(was ?? {}, is ?? {});
-    return [`--${kebabCase(name)} was ${formatValue(was)} and is ${formatValue(is)}`];
+    return [`--${kebabCase(name)} was ${formatValue(was)} and is now ${formatValue(is)}`];
   });
 }
 

@@ -69,7 +69,7 @@ export const encodeSnapshot = (snapshot: Snapshot): Uint8Array =>
 /** @throws ERR_DATA when the bytes end too early. */
 export function decodeSnapshot(bytes: Uint8Array): Snapshot {
   const truncatedError = () =>
-    new SystemError('ERR_DATA', `the state of the run ends after ${bytes.length} bytes`);
+    new SystemError('ERR_DATA', `the checkpoint is truncated after ${bytes.length} bytes`);
   if (bytes.length < 4) throw truncatedError();
   const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true);
   if (bytes.length < 4 + length) throw truncatedError();

@@ -156,8 +156,8 @@ export async function readStateFiles(
       );
     } catch (cause) {
       if (!isBadFile(cause)) throw cause;
-      const rule = `${await describeBadFile(folder, file)}: it has a part of the state`;
-      const next = 'the next start goes on from the state before it, and --fresh begins anew';
+      const rule = `${await describeBadFile(folder, file)}: it holds part of the checkpoint`;
+      const next = 'the next run resumes from the previous checkpoint, or starts over with --fresh';
       throw new SystemError('ERR_CHECKPOINT', `${rule}\n${next}`, { cause });
     }
   }

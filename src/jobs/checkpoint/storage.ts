@@ -57,8 +57,8 @@ async function fetchStateList(address: string): Promise<StateList> {
   try {
     return groupByState((JSON.parse(text) as unknown[]).map(String));
   } catch (cause) {
-    const rule = `${address}/${listName} is no list of states`;
-    throw new SystemError('ERR_CHECKPOINT', `${rule}: name another folder`, { cause });
+    const rule = `${address}/${listName} is not a checkpoint list`;
+    throw new SystemError('ERR_CHECKPOINT', `${rule}: choose another folder`, { cause });
   }
 }
 
@@ -94,7 +94,7 @@ function toBucketAddress(directory: string): string | undefined {
   if (!isAddress(directory)) return undefined;
   if (!isS3(directory)) {
     const rule = `--checkpoint ${redactAddress(directory)} must be on this machine or in a bucket`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nname it as in --checkpoint s3://bucket/state`);
+    throw new SystemError('ERR_CONFIG', `${rule}\nfor example --checkpoint s3://bucket/state`);
   }
   requirePlainAddress(directory, 'states');
   return directory.replace(/\/+$/, '');
@@ -166,9 +166,9 @@ export async function claimStates(directory: string): Promise<Lock> {
       return lock;
     }
     const { pid, machine } = lock;
-    const who = pid === undefined ? 'another training' : `process ${pid} on ${machine}`;
-    const rule = `--checkpoint ${folder}: ${who} keeps its states there`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nwait until it has ended, or name another folder`);
+    const who = pid === undefined ? 'another training run' : `process ${pid} on ${machine}`;
+    const rule = `--checkpoint ${folder}: in use by ${who}`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nwait for it to finish, or choose another folder`);
   } catch (cause) {
     throw toWriteError(`--checkpoint ${folder}`, cause);
   }

@@ -57,12 +57,12 @@ function createReader(variables: Variables, source: string) {
     const number = /^\d{1,10}$/.test(value) ? Number(value) : -1;
     if (number >= min && number <= max) return number;
     const rule = `${name} must be an integer from ${min} to ${max}, got "${value}"`;
-    throw configError(source, rule, 'unset it, or give --host-rank, --world-size and --master');
+    throw configError(source, rule, 'unset it, or pass --host-rank, --world-size and --master');
   };
   const requireInteger = (name: string, min: number, max: number): number => {
     const value = integer(name, min, max);
     if (value !== undefined) return value;
-    const next = 'unset the others, or give --host-rank, --world-size and --master';
+    const next = 'unset the others, or pass --host-rank, --world-size and --master';
     throw configError(source, `${name} is missing`, next);
   };
   /** Rank and size; undefined if the size is 1. */
@@ -88,7 +88,7 @@ function readTorchrun(variables: Variables): RankEnvironment | undefined {
   const { host, port } = readMaster(read);
   if (host === undefined || port === undefined) {
     const what = `${host === undefined ? 'MASTER_ADDR' : 'MASTER_PORT'} is missing`;
-    throw configError(source, what, 'set it to where rank 0 listens, the same for all ranks');
+    throw configError(source, what, 'set it to the address of rank 0, on all ranks');
   }
   // With an agent store, torchrun itself listens on MASTER_PORT, so rank 0 takes the adjacent port.
   const isPortTaken = text('TORCHELASTIC_USE_AGENT_STORE') === 'True';
@@ -169,7 +169,7 @@ function readSlurm(variables: Variables): RankEnvironment | undefined {
   const job = text('SLURM_JOB_ID') ?? text('SLURM_JOBID');
   if (list === undefined || job === undefined) {
     const what = `${list === undefined ? 'SLURM_JOB_NODELIST' : 'SLURM_JOB_ID'} is missing`;
-    throw configError(source, what, 'start perpetuum by srun');
+    throw configError(source, what, 'start perpetuum with srun');
   }
   const { host, port } = readMaster(read);
   const node = integer('SLURM_NODEID', 0, limits.hostsMax) ?? 0;

@@ -67,7 +67,7 @@ export function isSelfInflicted(end: SilentEnd & { readonly how?: string }): boo
 
 /** A description of the end: `exited with code 1`. */
 export function describeExit({ code, signal }: Pick<SilentEnd, 'code' | 'signal'>): string {
-  if (signal !== null) return `was ended by ${signal}`;
+  if (signal !== null) return `was killed by ${signal}`;
   return code === null ? 'has ended' : `exited with code ${code}`;
 }
 
@@ -76,15 +76,16 @@ export function suggestRemedy(end: SilentEnd, isCustomProgram: boolean): string 
   const { signal, outputTail } = end;
   if (end.outOfMemory === true) {
     const more = 'give the machine, or this container, more memory';
-    return `memory ran out: ${more}, or use less data; perpetuum doctor shows what is free`;
+    return `out of memory: ${more}, or use less data; perpetuum doctor shows free memory`;
   }
   if (isOutOfAddressSpace(end)) return addressSpaceRemedy;
   const remedy = findThreadRemedy(end);
   if (remedy !== undefined) return remedy;
   const heap = outputTail.some((line) => line.includes('heap out of memory'));
   if (heap) return 'a thread ran out of JavaScript heap: NODE_OPTIONS=--max-old-space-size=8192';
-  if (signal === 'SIGKILL') return 'was it the out-of-memory killer? perpetuum doctor shows memory';
+  if (signal === 'SIGKILL')
+    return 'it may have been the out-of-memory killer; perpetuum doctor shows free memory';
   if (isCustomProgram && signal === null)
-    return 'a program must not call process.exit; it ends a run by returning';
+    return 'a custom algorithm must not call process.exit; return to end the run';
   return 'please report this with the command line that led to it';
 }

@@ -69,8 +69,8 @@ export function createFileRendezvous({
         }
         await new Promise((resolve) => setTimeout(resolve, pollMs));
       }
-      const what = `rank 0 of ${launch} did not come in ${timeoutMs / 1000} s`;
-      const next = 'see its output; --join-timeout waits longer';
+      const what = `rank 0 of ${launch} did not join within ${timeoutMs / 1000} s`;
+      const next = 'check its output, or increase --join-timeout';
       throw new SystemError('ERR_PEER_LOST', `${what}\n${next}`);
     },
     close() {

@@ -26,7 +26,7 @@ export function hostAddress({ name }: HostSpec): string {
 // Only names that ssh cannot mistake for an option, and that a shell reads as a single word.
 const namePattern = /^(?:[A-Za-z0-9_][\w.-]*@)?[A-Za-z0-9_:][\w.:-]*$/;
 
-const nextStep = 'write hosts as `name slots=N`, one a line; # begins a comment';
+const nextStep = 'list hosts as `name slots=N`, one per line; # starts a comment';
 
 /** Maximum slots in a host file. It exceeds a host's thread limit, because other launchers' slots are processes. */
 const slotsMax = 9999;
@@ -134,7 +134,7 @@ export function parseHostFile(text: string, path: string): readonly HostSpec[] {
     if (first === undefined) return;
     const numbered = /^\d+$/.test(first.text) && third !== undefined && /^\d+$/.test(third.text);
     if (numbered && second !== undefined && words.length === 3) {
-      if (plain.length > 0) throw syntaxError(first, 'the lines before this one have no id');
+      if (plain.length > 0) throw syntaxError(first, 'the earlier lines have no id');
       bosen.push(parseBosenLine(first, second, third));
     } else {
       if (bosen.length > 0) throw syntaxError(first, 'every line must be `id address port`');

@@ -58,7 +58,7 @@ function parseMaster(text: string): { host: string; port: number } {
   const host = bracketed ?? plain;
   const port = Number(digits);
   if (host !== undefined && port >= 1 && port <= 65535) return { host, port };
-  const next = 'for example --master 10.0.0.1:29511; an IPv6 address stands in brackets';
+  const next = 'for example --master 10.0.0.1:29511; put an IPv6 address in brackets';
   throw usageError(`--master must be HOST:PORT of rank 0, got "${text}"`, next);
 }
 
@@ -76,13 +76,13 @@ function readExplicitDiscovery({
   const count = [rank, size, master].filter((value) => value !== undefined).length;
   if (count === 0) return undefined;
   if (rank === undefined || size === undefined || master === undefined) {
-    const next = 'every host is given its rank (0 to N - 1), N, and where rank 0 listens';
+    const next = 'every host needs its rank (0 to N - 1), N, and the address of rank 0';
     throw usageError('--host-rank, --world-size and --master must be given together', next);
   }
   if (rank >= size) {
     throw usageError(
       `--host-rank must be below --world-size ${size}, got ${rank}`,
-      'ranks begin at 0',
+      'ranks start at 0',
     );
   }
   const rankInfo = {
@@ -134,7 +134,7 @@ export function chooseDiscovery(
   }
   if (pmi !== undefined) return { kind: 'pmi', descriptor: pmi };
   if (host === undefined) {
-    const next = 'name the host of rank 0 to all: mpirun -x MASTER_ADDR=HOST … (MPICH: -genv)';
+    const next = "pass rank 0's host to all ranks: mpirun -x MASTER_ADDR=HOST … (MPICH: -genv)";
     const what = 'MASTER_ADDR is missing, and the ranks are on several machines';
     throw usageError(`${source}: ${what}`, next);
   }
@@ -144,7 +144,7 @@ export function chooseDiscovery(
 
 function formatSecretRemedy(source: string): string {
   const make = 'head -c 32 /dev/urandom > secret; chmod 600 secret';
-  const other = source === 'Slurm' ? 'srun --mpi=pmi2' : '--insecure on a network of your own';
+  const other = source === 'Slurm' ? 'srun --mpi=pmi2' : '--insecure on a private network';
   return `${make}; or ${other}`;
 }
 

@@ -318,7 +318,7 @@ export class LauncherMachine {
       silent.state = 'over';
       return [{ kind: 'kill', rank: silent.rank }];
     }
-    const what = `${this.#name(silent)} has not answered for ${silentTicksMax} s`;
+    const what = `${this.#name(silent)} has not responded for ${silentTicksMax} s`;
     const unreachable = silent.state === 'starting' ? 'silent' : undefined;
     this.#loss = { rank: silent.rank, clock: this.#clock, unreachable, isSelfInflicted: false };
     const message = `${what}, ${this.#describeProgress(silent)}; it was killed\nis its machine up and reachable?`;
@@ -412,7 +412,7 @@ export class LauncherMachine {
     if (state === 'waiting' || state === 'starting') return 'while starting';
     if (state === 'ready') return 'while waiting for rank 0';
     if (clock !== undefined) return `while training, at clock ${clock}`;
-    return loading ? 'while loading' : 'before the first clock since its start';
+    return loading ? 'while loading' : 'before its first progress report';
   }
 
   #name({ rank }: RankState): string {
@@ -438,7 +438,7 @@ export class LauncherMachine {
     const what = `--deadline ${seconds} s passed ${this.#describeProgress(this.#rankState(0))}${formatModelStatus(this.#saved)}`;
     return createVerdict({
       code: 'ERR_DEADLINE',
-      message: `${what}\nallow more seconds or fewer --passes`,
+      message: `${what}\nincrease --deadline, or decrease --passes`,
     });
   }
 
@@ -456,7 +456,7 @@ export class LauncherMachine {
     // Ctrl-C reaches the whole process group; a host that has just begun does not ignore it yet.
     if (signal !== null && signal in stopSignals) return this.#signalVerdict(signal as StopSignal);
     const how = end.how ?? `its host process ${describeExit(end)}`;
-    const output = outputTail.length > 0 ? `; it last wrote: ${outputTail.join(' | ')}` : '';
+    const output = outputTail.length > 0 ? `; last output: ${outputTail.join(' | ')}` : '';
     const { isCustomProgram } = this.#config;
     const what = `${this.#name(host)} is lost: ${how} ${this.#describeProgress(host)}${output}`;
     const advice =

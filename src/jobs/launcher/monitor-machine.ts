@@ -223,7 +223,7 @@ export class MonitorMachine {
   #onTick(): readonly MonitorOutput[] {
     this.#silentTicks += 1;
     if (this.#phase === 'closing' || this.#silentTicks < this.#config.silentTicksMax) return [];
-    const what = `the host process has not answered for ${this.#silentTicks} s ${this.#describeProgress()}`;
+    const what = `the host process has not responded for ${this.#silentTicks} s ${this.#describeProgress()}`;
     // Node.js hangs at startup if the system refuses to create its internal threads.
     const remedy = this.#phase === 'starting' ? `\n${threadsRemedy}` : '';
     const message = `${what}; it was killed${remedy}`;
@@ -271,8 +271,8 @@ export class MonitorMachine {
     const seconds = (this.#config.deadlineMs ?? 0) / 1000;
     const what = `--deadline ${seconds} s passed ${this.#describeProgress()}${this.#modelStatus()}`;
     const next = this.#progress
-      ? 'allow more seconds or fewer --passes'
-      : 'allow more seconds, or use more --threads';
+      ? 'increase --deadline, or decrease --passes'
+      : 'increase --deadline or --threads';
     return createVerdict({ code: 'ERR_DEADLINE', message: `${what}\n${next}` });
   }
 
@@ -303,7 +303,7 @@ export class MonitorMachine {
     // Ctrl-C reaches the whole process group; a host that has just begun does not ignore it yet.
     if (signal !== null && signal in stopSignals) return this.#signalVerdict(signal as StopSignal);
     const { isCustomProgram } = this.#config;
-    const output = outputTail.length > 0 ? `; it last wrote: ${outputTail.join(' | ')}` : '';
+    const output = outputTail.length > 0 ? `; last output: ${outputTail.join(' | ')}` : '';
     const next = suggestRemedy(exit, isCustomProgram);
     const message = `the host process ${describeExit(exit)} ${this.#describeProgress()}${output}\n${next}`;
     const silent = isCustomProgram && signal !== 'SIGKILL' ? 'ERR_PROGRAM' : 'ERR_INTERNAL';

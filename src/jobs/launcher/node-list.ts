@@ -15,10 +15,10 @@ function splitTopLevel(list: string): readonly string[] {
   for (let at = 0; at < list.length; at++) {
     const character = list[at];
     if (character === '[') {
-      if (inside) throw syntaxError(list, 'a bracket opens inside a bracket');
+      if (inside) throw syntaxError(list, 'brackets are nested');
       inside = true;
     } else if (character === ']') {
-      if (!inside) throw syntaxError(list, 'a bracket closes that was not opened');
+      if (!inside) throw syntaxError(list, 'a closing bracket is unmatched');
       inside = false;
     } else if (character === ',' && !inside) {
       items.push(list.slice(from, at));

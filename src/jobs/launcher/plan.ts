@@ -58,8 +58,8 @@ export function planHosts(
   { threads, port, spares = 0 }: PlanOptions,
 ): LaunchPlan {
   if (spares >= hosts.length) {
-    const rule = `--spares ${spares} leaves no host to begin with: ${hosts.length} are named`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nname more, or fewer spare ones`);
+    const rule = `--spares ${spares} leaves no active host: only ${hosts.length} are listed`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nlist more hosts, or use fewer spares`);
   }
   const localNames = ['localhost', local, '::1', hostname];
   const ranks = hosts.map((spec, rank): RankPlan => {
@@ -75,8 +75,11 @@ export function planHosts(
   const remote = ranks.find(({ host }) => !isLoopback(host) && host !== hostname);
   const loopback = ranks.find(({ host }) => isLoopback(host));
   if (remote !== undefined && loopback !== undefined) {
-    const rule = `${remote.host} cannot reach ${loopback.host}: on each machine that name means the machine itself`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nname this machine as ${remote.host} knows it`);
+    const rule = `${remote.host} cannot reach ${loopback.host}: that name is a loopback address on every machine`;
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${rule}\nuse the name by which ${remote.host} reaches this machine`,
+    );
   }
   const isAllLocal = ranks.every(({ ssh }) => ssh === undefined);
   const first = ranks[0]?.host ?? local;

@@ -74,8 +74,8 @@ export function createPmiRendezvous({
   const withTimeout = <T>(action: () => Promise<T>) =>
     new Promise<T>((resolve, reject) => {
       const fail = () => {
-        const what = `not all ${size} ranks of the launch came in ${timeoutMs / 1000} s`;
-        const next = 'see their output; --join-timeout waits longer';
+        const what = `not all ${size} ranks joined within ${timeoutMs / 1000} s`;
+        const next = 'check their output, or increase --join-timeout';
         reject(new SystemError('ERR_PEER_LOST', `${what}\n${next}`));
       };
       const timer = setTimeout(fail, timeoutMs);

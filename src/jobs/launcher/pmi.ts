@@ -26,8 +26,11 @@ export function parseResponse(line: string): PmiResponse {
 }
 
 function pmiError(what: string): SystemError {
-  const next = 'a launcher lets its processes meet once: start another one for the next run';
-  return new SystemError('ERR_PEER_LOST', `the launcher does not let ranks meet: ${what}\n${next}`);
+  const next = 'a launcher supports only one rendezvous: start a new one for the next run';
+  return new SystemError(
+    'ERR_PEER_LOST',
+    `rendezvous through the launcher failed: ${what}\n${next}`,
+  );
 }
 
 /** The socket that this process has inherited. */

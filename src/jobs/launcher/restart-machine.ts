@@ -48,7 +48,7 @@ export function restartEvent({
   // Before the first restart, a new attempt only puts a spare host in place of one that never began.
   const isFirst = numbers.restart === 0;
   const number = isFirst
-    ? 'another begins in its place'
+    ? 'a spare replaces it'
     : `restart ${numbers.restart} of ${numbers.restartsMax}`;
   const text = `${what}\n${number}, on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
   return { kind: 'restart', ...numbers, hosts, text };

@@ -24,12 +24,12 @@ export function readSecret(path: string): { secret: Uint8Array; warning: string 
     bytes = readFileSync(path);
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    const next = 'make one: head -c 32 /dev/urandom > secret; chmod 600 secret';
+    const next = 'create one: head -c 32 /dev/urandom > secret; chmod 600 secret';
     throw new SystemError('ERR_CONFIG', `--secret ${path} cannot be read: ${reason}\n${next}`);
   }
   if (bytes.length < secretBytesMin) {
     const rule = `--secret must be a file of at least ${secretBytesMin} bytes`;
-    const next = 'make one: head -c 32 /dev/urandom > secret; chmod 600 secret';
+    const next = 'create one: head -c 32 /dev/urandom > secret; chmod 600 secret';
     throw new SystemError('ERR_CONFIG', `${rule}, ${path} has ${bytes.length}\n${next}`);
   }
   // Group access is fine if root owns the file: it was granted on purpose, as Kubernetes does.
@@ -37,7 +37,7 @@ export function readSecret(path: string): { secret: Uint8Array; warning: string 
   const isExposed =
     process.platform !== 'win32' && (stats.mode & (isRootOwned ? 0o007 : 0o077)) !== 0;
   const warning = isExposed
-    ? `--secret ${path} can be read by others: chmod 600 ${path}`
+    ? `--secret ${path} is readable by other users: chmod 600 ${path}`
     : undefined;
   return { secret: new Uint8Array(createHash('sha256').update(bytes).digest()), warning };
 }

@@ -24,14 +24,14 @@ export function createFinalOutputs({ code, fault }: Verdict) {
 /** Message when a training ends after its present pass. */
 export function formatEndingNote(by: EarlyEnd): string {
   const what = by === 'deadline' ? 'the deadline has passed' : `stopped by ${by}`;
-  return `${what}: the run ends after this pass, with the model that it has; a second signal ends it now`;
+  return `${what}: stopping after this pass and keeping the model; a second signal stops immediately`;
 }
 
 /** Message for a signal that batch schedulers send ahead of a time limit. */
 export function formatSignalWarning(name: WarningSignal, hasCheckpoints: boolean): string {
   return requestsCheckpoint(name, hasCheckpoints)
-    ? `${name}: the run saves its state after this pass, and goes on`
-    : `${name}: a time limit may be near; the run goes on`;
+    ? `${name}: saving a checkpoint after this pass, then continuing`
+    : `${name}: a time limit may be near; continuing`;
 }
 
 /** True if a signal asks for a checkpoint. */
@@ -40,7 +40,7 @@ export const requestsCheckpoint = (name: WarningSignal, hasCheckpoints: boolean)
 
 /** The fault for a rank whose launcher is gone. */
 export function orphanedFault(launcher: string): Fault {
-  const message = `${launcher}, which started this process, is gone: nobody waits for it`;
+  const message = `${launcher}, which started this process, has exited`;
   return { code: 'ERR_PEER_LOST', message };
 }
 

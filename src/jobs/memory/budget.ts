@@ -61,5 +61,5 @@ export const computeEmptyCapacity = ({
 
 /** The error for --memory or --spill where the data cannot go to disk. */
 export function uselessOptionError(option: string, reason: string): SystemError {
-  return new SystemError('ERR_CONFIG', `${option} is of no use here: ${reason}\nleave it out`);
+  return new SystemError('ERR_CONFIG', `${option} has no effect here: ${reason}\nremove it`);
 }

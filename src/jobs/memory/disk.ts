@@ -26,7 +26,7 @@ export async function checkDisk(directory: string, bytes: number): Promise<void>
   const free = await readFreeBytes(directory);
   if (free > bytes) return;
   const rule = `the rows need ${formatBytes(bytes)} of disk in ${directory}`;
-  const remedy = 'free some, or set TMPDIR to a folder on a larger disk';
+  const remedy = 'free up space, or set TMPDIR to a folder on a larger disk';
   throw new SystemError('ERR_LIMIT', `${rule}, ${formatBytes(free)} are free\n${remedy}`);
 }
 

@@ -31,8 +31,8 @@ function checkEvaluationFits(sizes: SizeEstimate, capacity: number, hasCharts: b
   const rule = `evaluate would need at least ${formatBytes(need)} of memory, and has ${formatBytes(capacity)}`;
   const reason = 'it compares the predictions and labels of all rows in memory';
   const remedy = hasCharts
-    ? 'leave --page out, or evaluate some of the rows'
-    : 'evaluate some of the rows';
+    ? 'remove --page, or evaluate a subset of the rows'
+    : 'evaluate a subset of the rows';
   throw new SystemError('ERR_LIMIT', `${rule}: ${reason}\n${remedy}`);
 }
 

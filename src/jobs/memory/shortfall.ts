@@ -52,7 +52,7 @@ async function suggestRemedy(
   );
   if (alternatives.length === 0) return 'use less data, or more memory';
   const names = alternatives.map(({ name }) => name).join(', ');
-  return `${names} ${alternatives.length === 1 ? 'has' : 'have'} room: rows are read from disk`;
+  return `${names} can train out of core, reading rows from disk`;
 }
 
 /** True if the training can restart in several processes: not with piped input, or with requested held-out rows. */
@@ -126,7 +126,7 @@ function createShardingError(
 ): SystemError | undefined {
   const hosts = countRequiredProcesses(training, estimate);
   if (hosts === undefined) return undefined;
-  const remedy = `${hosts} processes have room: perpetuum launch --local ${hosts}`;
+  const remedy = `it fits in ${hosts} processes: perpetuum launch --local ${hosts}`;
   return new SystemError('ERR_LIMIT', `${formatShortfall(training, shortfall)}\n${remedy}`, {
     hosts,
   });
@@ -177,7 +177,7 @@ function createRuntimeError(
   if (hosts === undefined) return undefined;
   const have = world.size === 1 ? 'one process has' : `${world.size} processes have`;
   const rule = `${job.data[0]}: ${model.name} needs more memory than ${have}`;
-  const remedy = `${hosts} processes have more: perpetuum launch --local ${hosts}`;
+  const remedy = `${hosts} processes have more memory: perpetuum launch --local ${hosts}`;
   return new SystemError('ERR_LIMIT', `${rule}\n${remedy}`, { hosts });
 }
 

@@ -153,7 +153,7 @@ async function chooseStorage(
   const shortfall = fits
     ? ''
     : `${formatBytes(inMemory)} do not fit into ${formatBytes(capacity)} of memory: `;
-  const disk = `${formatBytes(bytes)} of ${rowsNoun(model)} are kept in ${directory} while it trains`;
+  const disk = `${formatBytes(bytes)} of ${rowsNoun(model)} are kept in ${directory} during training`;
   const seconds = formatSeconds(passBytes / measureReadSpeed(path));
   const text = `${path}: ${shortfall}${disk}, and a pass reads them in about ${seconds}`;
   hooks.onEvent({ kind: 'facts', text });

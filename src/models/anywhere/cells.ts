@@ -36,7 +36,8 @@ export function matchColumnNames(row: Row, { features, rewritten }: Schema): rea
   const names = Object.keys(row);
   const exactMatches = modelNames.map((name) => names.indexOf(name));
   const { places, doubt } = findRewritten(modelNames, names, exactMatches);
-  if (doubt !== undefined) throw configError(`${doubt}; name it as the model does`, names.join());
+  if (doubt !== undefined)
+    throw configError(`${doubt}; rename it to match the model`, names.join());
   return modelNames.map((name, i) => names[places[i]!] ?? name);
 }
 

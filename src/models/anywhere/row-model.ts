@@ -38,7 +38,7 @@ export type RowModel<P extends Prediction | bigint | TargetsPrediction = Predict
 
 /** Stands in for `probabilities` in a model with several targets or without classes. @throws ERR_CONFIG always */
 export const throwNoClasses = () => {
-  throw new SystemError('ERR_CONFIG', 'the model has no classes of its own, so no probabilities');
+  throw new SystemError('ERR_CONFIG', 'the model is not a classifier, so it has no probabilities');
 };
 
 export type ModelOpeners = Readonly<Record<string, (saved: SavedModel) => RowModel>>;
@@ -67,8 +67,11 @@ export function openModel<P extends Prediction | bigint | TargetsPrediction>(
   if (open !== undefined) {
     return ('targets' in facts ? openTargets(saved, open) : open(saved)) as RowModel<P>;
   }
-  const remedy = 'use another file of perpetuum/anywhere, or perpetuum predict';
-  throw new SystemError('ERR_CONFIG', `${model} cannot be scored here, a row at a time: ${remedy}`);
+  const remedy = 'use another perpetuum/anywhere entry point, or perpetuum predict';
+  throw new SystemError(
+    'ERR_CONFIG',
+    `${model} does not support single-row prediction here: ${remedy}`,
+  );
 }
 
 /**
@@ -86,7 +89,7 @@ export const createOpener =
   (card, weights) => {
     const { model, facts } = (card ?? {}) as Partial<SavedModel>;
     if (typeof model !== 'string' || typeof facts !== 'object' || facts === null) {
-      const rule = 'the card must be what model.json of a saved model has, parsed';
+      const rule = 'the card must be the parsed model.json of a saved model';
       throw new SystemError('ERR_CHECKPOINT', rule);
     }
     return openModel({ model, facts, tensors: readTensors(weights) }, openers);

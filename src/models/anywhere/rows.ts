@@ -127,7 +127,7 @@ export function createRowEncoder(schema: Schema, columns: number): (row: Row) =>
         const matches = Object.keys(row).filter((other) => foldName(other) === foldName(name));
         if (matches.length === 1) cell = readCell(row, matches[0]!, 'row');
         else if (features[i]!.aside !== true) {
-          const rule = `the row must have "${name}" (null: it is missing)`;
+          const rule = `the row must have "${name}" (use null for a missing value)`;
           throw configError(rule, Object.keys(row).slice(0, 20).join());
         }
       }

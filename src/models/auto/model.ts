@@ -45,18 +45,21 @@ import { listCandidates, formatCandidate, capFolds, type Candidate } from './can
 import { orderCandidates, extrapolateSeconds } from './trials.ts';
 
 const table = {
-  budget: text('time limit: 60s, 10m, 2h', { placeholder: 'TIME', defaultText: '60s' }),
-  task: choice('what is predicted; auto: what the labels are', [
+  budget: text('time budget: 60s, 10m, 2h', { placeholder: 'TIME', defaultText: '60s' }),
+  task: choice('task type; auto: inferred from the labels', [
     'auto',
     'classification',
     'regression',
   ]),
-  folds: integer('folds of the cross-validation', {
+  folds: integer('number of cross-validation folds', {
     default: 5,
     min: 2,
     max: 100,
   }),
-  by: dataDependent(choice('metric that decides', metricNames), 'log-loss; for numbers rmse'),
+  by: dataDependent(
+    choice('metric used for model selection', metricNames),
+    'log-loss; rmse for regression',
+  ),
   ...weightsOption,
 };
 
@@ -248,7 +251,10 @@ function limitRowsToBudget(
     Math.floor((data.rows * room) / seconds),
   );
   const rows = pickSampleRows(session.host.arena, data, count);
-  log(`auto had time to train the best model on ${count} of ${data.rows} rows: raise --budget`);
+  log(
+    `the time budget allowed training the best model on only ${count} of ${data.rows} rows: ` +
+      'increase --budget',
+  );
   return takeSamples(session.host.arena, data, rows);
 }
 
@@ -263,7 +269,7 @@ function checkRequest(session: Session, { data, from, options }: ChoiceRequest):
   }
   if (data.targets !== undefined) {
     const names = data.targets.map(({ name }) => name).join(', ');
-    throw new SystemError('ERR_CONFIG', `auto finds a model for one column, got ${names}`);
+    throw new SystemError('ERR_CONFIG', `auto supports one target, got ${names}`);
   }
 }
 
@@ -303,7 +309,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
     await compare(search, entries, createCrossValidationSplits(facts, { folds, seed }));
   const best = pickBest(entries, search);
   const { model } = best.candidate;
-  search.log(`the best: ${best.name}`);
+  search.log(`selected: ${best.name}`);
   const availableSeconds = Math.max(search.secondsLeft(), finalBudgetFraction * budgetSeconds);
   const all = await request.rowsFor(model);
   const rows = isLarge
@@ -333,14 +339,14 @@ export type Chooser = Omit<Defined<Samples, typeof table>, 'train' | 'evaluate' 
 export const auto: Chooser = {
   table,
   name: 'auto',
-  summary: 'tries several and keeps the best: begin here',
+  summary: 'automatic model selection: start here',
   purpose: 'column',
   everyday: ['budget', 'by', 'task'],
   input: 'samples',
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options: toOptionSpecs(table),
   weightRules: {},
-  defaultPasses: "the models'",
-  startsAnew: () => "auto cannot continue from a model: name that model's kind instead of auto",
+  defaultPasses: 'depends on the model',
+  startsAnew: () => "auto does not support warm start: name the saved model's type instead of auto",
   choose,
 };

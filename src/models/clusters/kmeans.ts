@@ -52,18 +52,18 @@ const [minTextColumns, textRestarts] = [1000, 5];
 
 const options = {
   clusters: orAuto(integer('number of clusters', { default: 8, min: 1, max: 100_000 })),
-  centers: text('table with the first centres, in place of --clusters', { placeholder: 'FILE' }),
+  centers: text('table of initial centers, instead of --clusters', { placeholder: 'FILE' }),
   seeding: choice(
-    'first centres are rows far apart; parallel: drawn many at once (k-means‖); kmeans++: one by one',
+    'initialization; parallel: k-means‖, which samples many centers at once; kmeans++: one at a time',
     ['parallel', 'kmeans++'],
   ),
-  restarts: integer('number of runs from other centres; the best one counts', {
+  restarts: integer('number of runs with different initial centers; the best is kept', {
     min: 1,
     max: 999,
-    defaultText: '1; 5 for texts',
+    defaultText: '1; 5 for text',
   }),
-  batchSize: integer('rows in a mini-batch; 0: all rows', { default: 0, min: 0, max: 1e9 }),
-  standardize: standardizeFlag('scale numbers to the same spread, so that units do not matter'),
+  batchSize: integer('mini-batch size; 0: full batch', { default: 0, min: 0, max: 1e9 }),
+  standardize: standardizeFlag('standardize numeric features to unit variance'),
   ...weightsOption,
 };
 
@@ -184,14 +184,18 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
 
 export const kmeans = defineModel({
   name: 'kmeans',
-  summary: 'groups of similar rows (clustering)',
+  summary: 'k-means clustering',
   formula: [
     'Σ_i w_i min_k ‖s (x_i − c_k)‖²',
-    'c_k: centres; s = 1, or 1/deviation of numbers with --standardize; w_i: weight of the row',
+    'c_k: centers; s = 1, or 1/std of numeric features with --standardize; w_i: sample weight',
   ].join('\n'),
   purpose: 'patterns',
   everyday: ['clusters', 'standardize', 'weights', 'restarts'],
-  ...({ input: 'samples', labels: 'none', noProbabilities: 'a row is in one cluster' } as const),
+  ...({
+    input: 'samples',
+    labels: 'none',
+    noProbabilities: 'each row is assigned to exactly one cluster',
+  } as const),
   options,
   defaultPasses: defaultLimits.passes,
   tolerance: improvementTolerance(defaultLimits.tolerance),
@@ -200,8 +204,8 @@ export const kmeans = defineModel({
     return { ...lockStepUnusedOptions, clusters: reason, seeding: reason, restarts: reason };
   },
   startsAnew({ clusters, centers }) {
-    if (centers !== undefined) return '--centers has the first centres';
-    return clusters === 'auto' ? 'the number of clusters follows from the data' : undefined;
+    if (centers !== undefined) return '--centers sets the initial centers';
+    return clusters === 'auto' ? 'the number of clusters depends on the data' : undefined;
   },
   mustNotSpill({ batchSize, weights }) {
     if (weights !== undefined) return weightsInMemory;

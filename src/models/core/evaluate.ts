@@ -199,8 +199,7 @@ export type EvaluableModel<Data extends Dataset> = Pick<
   'labels' | 'labelsBy' | 'purpose' | 'predict' | 'evaluate'
 >;
 
-const unrankedNotice =
-  'too many rows to rank them in memory: AUC and average precision are left out';
+const unrankedNotice = 'too many rows to rank in memory: ROC AUC and average precision are omitted';
 
 /** Compares the predictions for the rows of all hosts with their labels. All hosts must call this. */
 async function computeReport(

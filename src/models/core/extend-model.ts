@@ -49,14 +49,14 @@ export function findColumnMapping({ facts }: TrainedModel, data: Samples): Int32
 /** @throws ERR_CONFIG if the batch has new columns or classes, and the model cannot grow */
 function checkGrowth({ model, facts }: TrainedModel, data: Samples, axes: Axes): void {
   const { classes, features } = facts as { readonly classes: string[]; readonly features: number };
-  const remedy = 'leave these rows out, or train a new model on all rows';
+  const remedy = 'remove these rows, or train a new model on all rows';
   const added = data.classes[classes.length];
   if (added !== undefined && axes.fixedClasses === true) {
-    const rule = `this model of ${model} cannot get more classes than its ${classes.length}`;
+    const rule = `this ${model} model cannot add classes to its ${classes.length}`;
     throwWarmStartError(`${rule}, and the data has the new class "${added}"`, remedy);
   }
   if (data.columns > features && axes.fixedColumns === true) {
-    const rule = `this model of ${model} cannot get more columns than its ${features}`;
+    const rule = `this ${model} model cannot add features to its ${features}`;
     throwWarmStartError(`${rule}, and the data has ${data.columns}`, remedy);
   }
 }
@@ -66,19 +66,19 @@ function checkGrowth({ model, facts }: TrainedModel, data: Samples, axes: Axes):
  * @throws ERR_CONFIG if the batch moves a column, a user or an item
  */
 export function checkStableIndices(from: TrainedModel, data: Dataset): void {
-  const remedy = 'leave these rows out, or train a new model on all rows';
-  const rule = "a program's tables keep their rows";
+  const remedy = 'remove these rows, or train a new model on all rows';
+  const rule = 'the tables of a custom algorithm have a fixed size';
   if (data.kind === 'samples') {
     const moved = findColumnMapping(from, data)?.findIndex((to, column) => to !== column) ?? -1;
     if (moved < 0) return;
-    const added = `the new column "${data.columnNames[moved]}" would move later ones`;
+    const added = `the new column "${data.columnNames[moved]}" would shift the later ones`;
     throwWarmStartError(`${rule}, and ${added}`, remedy);
   }
   if (data.kind !== 'ratings') return;
   for (const side of ['user', 'item'] as const) {
     if (mapIdsToModelRows(from, data, side)[0] === 0) continue;
     throwWarmStartError(
-      `${rule}, and the new ${side} ${data[`${side}Base`]} would move them`,
+      `${rule}, and the new ${side} ${data[`${side}Base`]} would shift them`,
       remedy,
     );
   }

@@ -19,13 +19,13 @@ import { countLocalRows } from './parallel/rows.ts';
 import type { Predictions } from './predictions.ts';
 
 export const validationOption = {
-  validation: text('file of rows that decide when to stop, in place of a part of the data', {
+  validation: text('validation set for early stopping, instead of a held-out fraction', {
     placeholder: 'FILE',
   }),
 };
 
 export const stopByOption = {
-  stopBy: choice('metric of the rows that decide when to stop', ['loss', ...metricNames]),
+  stopBy: choice('validation metric for early stopping', ['loss', ...metricNames]),
 };
 
 /** The metric's key in evaluations, or undefined for the loss. @throws ERR_CONFIG if it does not fit the task */
@@ -133,12 +133,12 @@ export function joinValidation(
 ): { readonly data: Samples } & Holdout {
   if (validation === undefined) return { data, held: heldOut, heldFrom: undefined };
   if (heldOut > 0) {
-    const rule = '--validation and --held-out exclude each other';
-    throw new SystemError('ERR_CONFIG', `${rule}: leave one out`);
+    const rule = '--validation and --held-out are mutually exclusive';
+    throw new SystemError('ERR_CONFIG', `${rule}: remove one of them`);
   }
   const labelled = keepKnownLabels(arena, validation);
   if (labelled.rows === 0) {
-    throw new SystemError('ERR_DATA', '--validation: no row has a label that the data has, too');
+    throw new SystemError('ERR_DATA', '--validation: none of its labels occur in the training set');
   }
   const groups = joinGroups(data, labelled);
   const rows = data.rows + labelled.rows;

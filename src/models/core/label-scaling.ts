@@ -86,8 +86,8 @@ async function fitScaling(
   if (fixed === undefined) return fitLabelScaling(sample);
   const median = findRoundedMedian(sample, fixed.offset);
   if (median !== undefined) {
-    const what = `labels near ${Number(median.toPrecision(6))} lose their last digits as 32-bit floats`;
-    session.warn(`${what}, because ${fixed.cause} allows no offset to be fitted: train without it`);
+    const what = `labels near ${Number(median.toPrecision(6))} lose precision as 32-bit floats`;
+    session.warn(`${what}, because ${fixed.cause} rules out a fitted offset: train without it`);
   }
   return hasLogLink(options['loss'])
     ? fitLogLinkScaling(sample)

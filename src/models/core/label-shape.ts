@@ -114,16 +114,16 @@ function inferIntegerLabelKind(values: readonly LabelValue[]): LabelShape {
   const beginsAsClasses = from === 0 || from === 1;
   const singletons = values.filter((value) => value.rows === 1).length;
   const as = (kind: LabelShape['kind'], why: string): LabelShape => ({ kind, why });
-  const different = `there are ${length} different values`;
+  const different = `there are ${length} distinct values`;
   if (length > 3 && hasThinTail(values)) {
     return as('number', `${different}, and the largest are rare`);
   }
   if (areAmounts(values, span)) return as('number', `${different} from ${from} to ${to}`);
   if (hasSmoothCounts(values)) {
-    return as('number', `${different}, and neighbouring ones have about as many rows`);
+    return as('number', `${different}, and adjacent values have similar counts`);
   }
   if (span === length) {
-    const all = `the values are the whole numbers from ${from} to ${to}`;
+    const all = `the values are the integers from ${from} to ${to}`;
     if (beginsAsClasses)
       return as(length <= CLASSES_MAX || singletons === 0 ? 'class' : 'number', all);
     if (from >= RANGE_FROM) return as('number', all);
@@ -132,25 +132,25 @@ function inferIntegerLabelKind(values: readonly LabelValue[]): LabelShape {
     const areShared = length <= SPARSE_CLASSES_MAX || rows >= 5 * length;
     return as(areShared && singletons <= length / 5 ? 'class' : 'number', different);
   }
-  if (areCodes(values, span)) return as('class', `${different} of one length`);
+  if (areCodes(values, span)) return as('class', `${different} of equal length`);
   const hasFewGaps = beginsAsClasses && span <= 1.2 * length && singletons === 0;
   if (hasFewGaps) return as('class', `${different}, nearly all from ${from} to ${to}`);
-  return as('number', `${different}, with gaps between them`);
+  return as('number', `${different}, not consecutive`);
 }
 
 /** Decides between classes and numbers. `values`: distinct and ascending. `name`: the column's name, may be empty. */
 export function inferLabelKind(values: readonly LabelValue[], name = ''): LabelShape {
   const { length } = values;
-  if (length <= 2) return { kind: 'class', why: `there are ${length} different values` };
+  if (length <= 2) return { kind: 'class', why: `there are ${length} distinct values` };
   if (!values.every(({ value }) => Number.isInteger(value))) {
-    return { kind: 'number', why: 'the values have fractions' };
+    return { kind: 'number', why: 'the values are not integers' };
   }
   const rows = countRows(values);
   if (rows < 2 * length) {
-    return { kind: 'number', why: `${rows} rows have ${length} different values` };
+    return { kind: 'number', why: `${rows} rows have ${length} distinct values` };
   }
   if (length > SPARSE_CLASSES_MAX && isAmountName(name)) {
-    return { kind: 'number', why: `there are ${length} different values of "${name}"` };
+    return { kind: 'number', why: `"${name}" has ${length} distinct values` };
   }
   return inferIntegerLabelKind(values);
 }

@@ -22,7 +22,7 @@ export function hasNumericClasses({ classes, rows }: Labelled): boolean {
 /** The end of the error message for fewer than two classes. */
 function describeTooFewClasses([only]: readonly string[]): string {
   if (only === undefined) return 'none';
-  return `only "${only}"\nif empty cells are the other class, write a word in them: a row without a label is left out`;
+  return `only "${only}"\nif empty cells are the other class, fill them in: unlabeled rows are dropped`;
 }
 
 /** @throws ERR_DATA for fewer than two classes */
@@ -35,7 +35,7 @@ export function requireClasses(model: string, { classes }: Labelled): void {
 }
 
 /** The hint that classifiers give when the labels look numeric. */
-const regressionHint = 'lasso and elastic-net predict numbers';
+const regressionHint = 'for regression, use lasso or elastic-net';
 
 /** Name of the predicted column in messages. */
 function labelName({ label }: Pick<Samples, 'label'>): string {
@@ -55,7 +55,7 @@ export async function warnIfNumericLabels(
     values !== undefined && inferLabelKind(values, data.label?.name).kind === 'number';
   if (!isNumber && !hasNumericClasses(data)) return;
   const what = `${labelName(data)}: the labels are ${data.classes.length} numbers`;
-  warn(`${what}, and ${model} learns each as a class of its own; ${regressionHint}`);
+  warn(`${what}, and ${model} treats each as a separate class; ${regressionHint}`);
 }
 
 /** Maximum number of columns named in a message. */
@@ -107,11 +107,13 @@ export function requireTwoClasses(
   if (label?.isGuessed !== true) refuse(`the labels have ${classes.length}: ${other}`);
   const others = findBinaryColumns(arena, data).map((name) => `--label ${name}`);
   const remedy =
-    others.length === 0 ? '--label names another' : `with two values there is ${others.join(', ')}`;
+    others.length === 0
+      ? 'choose another target with --label'
+      : `columns with two values: ${others.join(', ')}`;
   const reason = label?.notLast === true ? 'no --label was given' : 'it is the last column';
   const lines = [
-    `${model} answers yes-or-no questions, and ${labelName(data)} has ${classes.length} different values`,
-    `it was taken because ${reason}; ${remedy}`,
+    `${model} is a binary classifier, but ${labelName(data)} has ${classes.length} distinct values`,
+    `it was chosen because ${reason}; ${remedy}`,
     `to predict ${labelName(data)}: ${other}`,
   ];
   throw new SystemError('ERR_DATA', lines.join('\n'));
@@ -125,8 +127,8 @@ export function labellingForTask(task: string): Labelling | 'either' {
 /** `remedy`: the option or model that predicts numbers. @throws ERR_CONFIG if numbers were read as classes */
 export function rejectNumericLabels(data: Samples, remedy: string): void {
   if (!hasNumericClasses(data)) return;
-  const what = `the labels are ${data.classes.length} different numbers, each read as a class`;
-  throw new SystemError('ERR_CONFIG', `${what}: ${remedy} predicts numbers`);
+  const what = `the labels are ${data.classes.length} distinct numbers, each treated as a class`;
+  throw new SystemError('ERR_CONFIG', `${what}: for regression, use ${remedy}`);
 }
 
 /** The requested task, or the task that fits the labels. @throws ERR_CONFIG if numbers were read as classes */

@@ -186,7 +186,7 @@ export function auditMetrics({ auditedPairs }: RunResult): Metrics {
 
 /** The reply to --audit for scheduled programs without conflicts, whose reads cannot be stale. */
 export const nothingToAudit =
-  '--audit has nothing to check here: this solver runs in lock-step, no read of it can be stale';
+  '--audit has nothing to check: this solver is synchronous, so reads are never stale';
 
 /** An item's index and its predicted rating. */
 export type ScoredItem = { readonly item: number; readonly score: number };

@@ -120,14 +120,14 @@ export function text(
 
 /** The --tolerance of a model that ends when passes hardly lower the objective.  */
 export const improvementTolerance = (defaultValue: number) =>
-  number('stop when a pass lowers the objective by at most this share of it', {
+  number('stop when the relative decrease of the objective in one iteration is at most this', {
     default: defaultValue,
     min: 0,
   });
 
 /** The --tolerance of a model that computes a duality gap, a bound on its distance from the optimum. */
 export const dualityGapTolerance = (defaultValue: number) =>
-  number('stop when the duality gap is at most this share of the objective', {
+  number('stop when the duality gap, relative to the objective, is at most this', {
     default: defaultValue,
     min: 0,
   });

@@ -7,5 +7,5 @@ export const explainOrigin = (
   options: Readonly<Record<string, unknown>>,
 ): string | undefined =>
   options['intercept'] === false
-    ? 'a model without an intercept depends on where zero is'
+    ? 'a model without an intercept is not shift-invariant'
     : needsOrigin;

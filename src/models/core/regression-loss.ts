@@ -7,31 +7,27 @@ import { readLabels } from './evaluate.ts';
 import { choice, number, text } from './options.ts';
 
 export const lossOptions = {
-  loss: choice('for numbers: the loss to minimize', [
-    'squared',
-    'poisson',
-    'gamma',
-    'tweedie',
-    'huber',
-    'quantile',
-  ]),
-  power: number('with --loss tweedie: near 1 for mostly zeros, near 2 for hardly any', {
-    default: 1.5,
-    above: 1,
-    max: 1.99,
-  }),
-  delta: number('with --loss huber: larger errors count linearly instead of squared', {
+  loss: choice('regression loss', ['squared', 'poisson', 'gamma', 'tweedie', 'huber', 'quantile']),
+  power: number(
+    'with --loss tweedie: variance power; near 1 for mostly zeros, near 2 for few zeros',
+    {
+      default: 1.5,
+      above: 1,
+      max: 1.99,
+    },
+  ),
+  delta: number('with --loss huber: error above which the loss is linear instead of quadratic', {
     above: 0,
     max: 1e30,
-    defaultText: 'half the distance between the quartiles of the label',
+    defaultText: 'half the interquartile range of the target',
   }),
-  exposure: text('column with the exposure of each row, such as time: the model learns rates', {
+  exposure: text('exposure column, such as time at risk: the model learns rates', {
     placeholder: 'COLUMN',
   }),
 };
 
 export const intervalOption = {
-  interval: number('for numbers: also predict an interval that holds this percentage of the rows', {
+  interval: number('regression: also output a prediction interval with this coverage, in percent', {
     min: 1,
     max: 99.9,
   }),
@@ -49,11 +45,11 @@ export function checkInterval({
 }): void {
   if (interval === undefined) return;
   if (task !== 'regression') {
-    const rule = '--interval is for numbers: use it with --task regression';
+    const rule = '--interval is for regression: add --task regression';
     throw new SystemError('ERR_CONFIG', rule);
   }
   if (exposure === undefined) return;
-  const rule = '--interval and --exposure exclude each other: leave one out';
+  const rule = '--interval and --exposure are mutually exclusive: remove one of them';
   throw new SystemError('ERR_CONFIG', rule);
 }
 
@@ -82,7 +78,7 @@ export function checkTargets(arena: Arena, data: Samples, loss: LossOptions['los
   const row = readLabels(arena, data).findIndex((y: number) => !(allowsZero ? y >= 0 : y > 0));
   if (row < 0) return;
   const actual = `row ${data.first + row + 1} has ${readLabels(arena, data)[row]}`;
-  const rule = `--loss ${loss} learns from numbers ${allowsZero ? 'from 0 on' : 'above 0'}`;
+  const rule = `--loss ${loss} needs ${allowsZero ? 'non-negative' : 'positive'} targets`;
   throw new SystemError('ERR_DATA', `${rule}; ${actual}`);
 }
 

@@ -3,22 +3,22 @@ import { choice, integer, number, toOptionSpecs, type OptionSpec } from './optio
 
 export const runTable = {
   consistency: choice(
-    'which updates of others a read may miss',
+    'consistency model: which updates from other workers a read can miss',
     ['bsp', 'ssp', 'essp', 'async', 'auto'],
     'essp',
   ),
-  staleness: integer('how many clocks a read may lag behind; with auto, the maximum', {
+  staleness: integer('staleness bound, in clocks; with auto, the maximum', {
     default: 1,
     min: 0,
     defaultText: '1; 8 with auto and on two hosts, less on more; 0 with bsp',
   }),
-  passes: integer('maximum number of passes over the data', {
+  passes: integer('maximum number of epochs or iterations', {
     min: 1,
-    defaultText: "the model's",
+    defaultText: 'depends on the model',
   }),
-  tolerance: number('stop when the solution is this accurate', {
+  tolerance: number('convergence tolerance', {
     min: 0,
-    defaultText: "the model's",
+    defaultText: 'depends on the model',
   }),
   seed: integer('random seed', { default: 1, min: 0, max: 2 ** 32 - 1 }),
 };

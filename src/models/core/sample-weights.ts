@@ -15,10 +15,13 @@ import type { Session } from './model.ts';
 import { choice, text } from './options.ts';
 
 export const weightsOption = {
-  weights: text('column with the weight of each row', { placeholder: 'COLUMN' }),
+  weights: text('sample weight column', { placeholder: 'COLUMN' }),
 };
 export const classWeightOption = {
-  classWeight: choice('balanced: rare classes count as much as common ones', ['none', 'balanced']),
+  classWeight: choice('balanced: weight classes inversely to their frequency', [
+    'none',
+    'balanced',
+  ]),
 };
 
 /** The reason that `mustNotSpill` gives with --weights. */
@@ -84,9 +87,11 @@ export function withSampleWeights<Options extends { readonly classWeight?: 'none
     isBalanced: boolean,
   ): Promise<Samples> => {
     if (isBalanced && data.classes.length === 0) {
-      const why = data.targets ? 'is for one column to predict' : 'needs classes';
-      const rule = `--class-weight balanced ${why}, and ${data.targets ? 'several' : 'numbers'} are learnt here`;
-      throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
+      const why = data.targets ? 'supports only one target' : 'is for classification';
+      const rule =
+        `--class-weight balanced ${why}, but ${data.targets ? 'several' : 'numbers'} are ` +
+        'predicted here';
+      throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
     }
     if (!isBalanced && (data.weights === undefined || scale === 'counts')) return data;
     const { arena } = session.host;

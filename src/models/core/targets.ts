@@ -23,8 +23,8 @@ export type TargetModel<T> = { readonly name: string; readonly trained: ModelWit
 export function requireSingleTarget(facts: Metadata, what: string): void {
   const names = listTargetNames(facts);
   if (names === undefined) return;
-  const rule = `${what} is for models of one column, and this one predicts ${names.join(', ')}`;
-  throw new SystemError('ERR_CONFIG', `${rule}: train one by itself for it`);
+  const rule = `${what} supports only single-target models, and this one predicts ${names.join(', ')}`;
+  throw new SystemError('ERR_CONFIG', `${rule}: train a separate model for that target`);
 }
 
 /** Names of the targets of a model; undefined for a model of a single target. */
@@ -64,7 +64,7 @@ export function selectTarget<T extends Named>(trained: ModelWith<T>, name: strin
   if (match !== undefined) return match;
   const names = all.map((target) => target.name).join(', ');
   const got = name === 'last' ? '' : `, got "${name}"`;
-  throwConfigError(`the model predicts ${names}: --label names one of them${got}`);
+  throwConfigError(`the model predicts ${names}: choose one with --label${got}`);
 }
 
 /** Merges per-target models into one set of facts and tensors. A tensor that all of them share is stored once. */

@@ -13,7 +13,7 @@ export type Unused<Names extends PropertyKey> = {
   readonly [Name in Names | (typeof runSettings)[number]]?: string | false;
 };
 
-const lockStepReason = 'because it runs in lock-step';
+const lockStepReason = 'because it is synchronous';
 /** Options without effect in models whose reads are never stale. */
 export const lockStepOnly = { consistency: lockStepReason, staleness: lockStepReason };
 /** Like `lockStepOnly`, but also marks --audit as unused, for models that have no message of their own for it. */
@@ -64,7 +64,7 @@ const learnsFrom = { samples: 'rows', ratings: 'ratings', corpus: 'documents' };
 
 /** Marks the reading options for other kinds of data as unused. */
 function unusedForOtherData(input: Dataset['kind']): Unused<string> {
-  const why = `because it learns from ${learnsFrom[input]}`;
+  const why = `because it trains on ${learnsFrom[input]}`;
   const relevant = new Set(readingOptions[input]);
   const others = Object.values(readingOptions)
     .flat()
@@ -112,7 +112,7 @@ export function listUnusedForSavedModel(
   { name, input }: Pick<Model<never>, 'name' | 'input'>,
   typed: readonly string[],
 ) {
-  const why = 'because its training has decided that';
+  const why = 'because that was fixed during training';
   const unused: Unused<string> = {
     ...Object.fromEntries(fixedAtTraining.map((option) => [option, why])),
     ...unusedForOtherData(input),

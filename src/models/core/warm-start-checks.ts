@@ -7,7 +7,7 @@ import type { ModelOptions } from './options.ts';
 
 export function throwWarmStartError(
   difference: string,
-  remedy = 'train on data like that of the model, or begin without it',
+  remedy = 'use data that matches the model, or remove --warm-start',
 ): never {
   throw new SystemError('ERR_CONFIG', `warm start: ${difference}\n${remedy}`);
 }
@@ -19,15 +19,15 @@ export function checkWarmStart(
   from: Pick<TrainedModel, 'model' | 'facts'>,
 ): void {
   if ('targets' in from.facts) {
-    const rule = 'a model of several targets is not trained further';
-    throwWarmStartError(rule, 'begin without it, or go on from models of one target each');
+    const rule = 'multi-target models do not support warm start';
+    throwWarmStartError(rule, 'remove --warm-start, or use one model per target');
   }
   if (from.model !== name) {
-    const rule = `${name} goes on from a model of ${name}, got one of ${from.model}`;
-    throwWarmStartError(rule, `train ${from.model}, or name a model of ${name}`);
+    const rule = `${name} can only continue from a ${name} model, got ${from.model}`;
+    throwWarmStartError(rule, `train ${from.model}, or pass a ${name} model`);
   }
   const why = startsAnew?.(options);
-  if (why !== undefined) throwWarmStartError(why, 'change that, or begin without a model');
+  if (why !== undefined) throwWarmStartError(why, 'use the same setting, or remove --warm-start');
 }
 
 /** Options that determine the shape of the model must have the same values as in the first training. */
@@ -40,15 +40,18 @@ export function checkShape(
   if (saved === requested) return;
   const option =
     typeof saved === 'boolean' ? (saved ? '' : 'no-') + name : `${name} ${String(saved)}`;
-  throwWarmStartError(`the model has --${option}, this training ${requested}`, `use --${option}`);
+  throwWarmStartError(
+    `the model has --${option}, but this run has ${requested}`,
+    `use --${option}`,
+  );
 }
 
 /** @throws ERR_CONFIG if the samples cannot continue the model's training; the message names the difference */
 export function checkSamples({ facts }: TrainedModel, data: Samples): void {
   if (data.targets !== undefined) {
     throwWarmStartError(
-      'the model predicts one column, this training several',
-      'name one with --label',
+      'the model has one target, but this run has several',
+      'choose one with --label',
     );
   }
   const { scale, classes } = facts as Pick<Samples, 'scale' | 'classes'>;
@@ -62,7 +65,7 @@ export function checkSamples({ facts }: TrainedModel, data: Samples): void {
   ];
   if (before === now) return;
   throwWarmStartError(
-    `the model has ${before}, this training ${now}`,
+    `the model has ${before}, but this run has ${now}`,
     'use the --task of the model',
   );
 }

@@ -68,8 +68,8 @@ function leaveUnchanged(
   trained: TrainedModel,
   label: string,
 ): TrainOutcome {
-  const rule = `warm start: all rows have the class "${label}", so nothing tells classes apart`;
-  warn(`${rule}, and the model stays as it is; add these rows to a later batch`);
+  const rule = `warm start: all rows have the class "${label}"`;
+  warn(`${rule}, so the model is unchanged; add these rows to a later batch`);
   const limits = { converged: null, gap: null, tolerance: null };
   const run = { clocks: 0, passes: 0, stalenessHistogram: [], policy, workers: 1 };
   return { trained, objective: NaN, metrics: {}, ...limits, ...run };
@@ -79,7 +79,7 @@ function leaveUnchanged(
 function warnOfAbsentClasses({ warn }: Session, axes: Axes, absent: readonly string[]): void {
   if (absent.length === 0 || !hasSharedLayers(axes)) return;
   const rule = `warm start: the batch has no row of ${formatTruncatedList(absent.map((name) => `"${name}"`))}`;
-  warn(`${rule}, and a network then confuses classes; add some earlier rows of every class`);
+  warn(`${rule}, so the network may forget them; add some earlier rows of every class`);
 }
 
 /** Options that change what the rows mean, or what the model predicts. A warm start does not inherit them. */
@@ -91,7 +91,8 @@ function warnOfOmittedOptions({ warn }: Session, { from, options }: TrainRequest
     if (typeof value !== 'string' && typeof value !== 'number') continue;
     if (options[name] !== undefined) continue;
     warn(
-      `warm start: the model was trained with --${name} ${value}, and this training is not; give it again to keep it`,
+      `warm start: the model was trained with --${name} ${value}, but this run is not; pass ` +
+        'it again to keep it',
     );
   }
 }

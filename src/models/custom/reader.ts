@@ -25,7 +25,7 @@ export function loadFileRows<Row>(load: Load<Row>, path: string, share: FileShar
   const isList = typeof rows === 'object' && rows !== null && Symbol.iterator in rows;
   if (isList) return rows as Iterable<Row>;
   const actual = rows === undefined ? 'nothing' : `a ${typeof rows}`;
-  const rule = 'load must return the rows of a file, as a list or one by one with yield';
+  const rule = 'load must return or yield the rows of a file';
   throw new SystemError('ERR_PROGRAM', `${rule}, got ${actual}`);
 }
 

@@ -47,7 +47,7 @@ export function readPassTotals(read: ReadRow, partitions: number, pass: number):
     if (row[0] !== pass) return undefined;
     if (row[1] === 0) continue;
     if (row[1] !== hashText(JSON.stringify(names))) {
-      const rule = 'ctx.sum: all pushes must sum up the same names';
+      const rule = 'ctx.sum: all pushes must sum the same keys';
       throw new SystemError('ERR_PROGRAM', `${rule}, partition 0 has ${names.join(', ')}`);
     }
     const values = new Float64Array(row.slice(2).buffer);
@@ -81,7 +81,7 @@ export function createPassSums() {
     add(partition: number, values: Sums): void {
       const invalid = Object.values(values).find((value) => typeof value !== 'number');
       if (typeof values !== 'object' || invalid !== undefined) {
-        const rule = 'ctx.sum takes names with numbers, as in ctx.sum({ loss, rows })';
+        const rule = 'ctx.sum takes an object of numbers, as in ctx.sum({ loss, rows })';
         throw new SystemError('ERR_PROGRAM', `${rule}, got ${JSON.stringify(invalid ?? values)}`);
       }
       const sums = byPartition.get(partition) ?? {};

@@ -28,8 +28,11 @@ export async function writeContributions(
   }: { readonly data: Samples; readonly file: string; readonly offsetDigits: number },
 ): Promise<void> {
   if (isSampled === true) {
-    const rule = '--rows is for trees and linear models';
-    throw new SystemError('ERR_CONFIG', `${rule}: explain rows of others one by one, with --row`);
+    const rule = '--rows supports only tree and linear models';
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${rule}: for other models, explain one row at a time with --row`,
+    );
   }
   const { arena, kernels } = host;
   const { at } = buildRowIndex(host, data, { first: 0, last: data.rows });

@@ -128,14 +128,14 @@ function checkExplainable({ model, trained }: ExplainTarget, data: Samples | und
   if (model.labels === 'none' || task === 'autoencoder')
     throwConfigError(notExplainableMessage(trained));
   if (image !== undefined) {
-    const rule = 'explain describes columns, and in images each column is a single pixel';
+    const rule = 'explain works on features, and each feature of an image is a single pixel';
     throwConfigError(
       `${rule}: use perpetuum evaluate to see which classes ${trained.model} confuses`,
     );
   }
   if (data !== undefined) return;
-  const remedy = 'name a file that it can predict, best with labels that it has not learnt from';
-  throwConfigError(`${trained.model} can only be explained with rows: ${remedy}`);
+  const remedy = 'pass a data file, ideally a labeled test set';
+  throwConfigError(`explaining ${trained.model} needs data: ${remedy}`);
 }
 
 /** Creates the model's own explainer, or else one that works from its predictions. */
@@ -147,7 +147,7 @@ async function prepareExplainer(target: ExplainTarget, { data, row: number, labe
     data && number !== undefined ? await predictRequestedRow(target, data, number) : undefined;
   const classIndex = chooseExplainedClass(trained, label, row);
   if (label !== undefined && (trained.facts as ColumnMetadata).classes.length === 0)
-    session.warn('--class has no effect: the model predicts numbers');
+    session.warn('--class has no effect on a regression model');
   const context = {
     ...target,
     classIndex,
@@ -221,7 +221,7 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
     sample && hasLabels ? await computePermutationImportance(context, sample, fields) : undefined;
   if (importance && importance.costs.length < fields.length) {
     session.warn(
-      `there was time to shuffle ${importance.costs.length} of ${fields.length} columns`,
+      `time limit reached: permutation importance covers ${importance.costs.length} of ${fields.length} features`,
     );
   }
   const rows =

@@ -13,7 +13,7 @@ import { allocateDenseRows, viewDenseRow, sampleDenseRows, withShuffledColumns }
 const rowsCompared = 300;
 
 export const notExplainableMessage = ({ model }: Pick<TrainedModel, 'model'>) =>
-  `explain is for models that predict classes or numbers, and for clusters, got ${model}`;
+  `explain supports classification, regression and clustering models, got ${model}`;
 
 /** Estimates Shapley values: turns random sample rows into the explained row, one field at a time. */
 async function estimateShapleyValues(
@@ -75,7 +75,7 @@ export async function explainPredictions(
     });
   }
   if (changes.length < all.length) {
-    session.warn(`only the first ${changes.length} of ${all.length} columns were looked at`);
+    session.warn(`only the first ${changes.length} of ${all.length} features were analyzed`);
   }
   const total = changes.reduce((sum, x) => sum + x, 0) || 1;
   const order = [...changes.keys()].sort((a, b) => changes[b]! - changes[a]!);

@@ -36,7 +36,7 @@ function createTensorLookup(arena: Arena, { tensors }: TrainedModel) {
 /** A tree model as XGBoost's JSON. */
 function formatXgboost(arena: Arena, trained: TrainedModel, from: string): string {
   if (!trained.tensors.some(({ name }) => name === 'nodes')) {
-    const rule = `${from} must hold a model of boosting or random-forest, or the result be a FILE.onnx`;
+    const rule = `${from} must contain a boosting or random-forest model; export other models to FILE.onnx`;
     throw new SystemError('ERR_CONFIG', `${rule}, got ${trained.model}`);
   }
   const { floats, integers } = createTensorLookup(arena, trained);
@@ -53,7 +53,7 @@ const measureSpacing = (near: number) =>
 /** The warning for a format whose predictions are f32, which cannot hold all digits of labels near `offset`. */
 function describeRounding(path: string, offset: number): string {
   const rule = `${path} predicts 32-bit floats, which are ${measureSpacing(offset)} apart near ${offset}`;
-  return `${rule}; FILE.onnx keeps all digits`;
+  return `${rule}; FILE.onnx keeps full precision`;
 }
 
 /** Warnings for XGBoost and PyTorch, which subtract no offsets: they round a column as it is given. */
@@ -61,7 +61,7 @@ const describeRoundedColumns = (facts: TrainedModel['facts']): string[] =>
   listOffsets(facts).map(({ column, offset }) => {
     const name = (facts['columnNames'] as readonly string[])[column] ?? `column ${column}`;
     const rule = `${name} is near ${offset}, where 32-bit floats are ${measureSpacing(offset)} apart`;
-    return `${rule}: this format rounds it, so predictions may differ; FILE.onnx keeps the digits`;
+    return `${rule}: this format rounds it, so predictions may differ; FILE.onnx keeps full precision`;
   });
 
 /** Writes a saved model for other programs: as ONNX, trees for XGBoost, or a network for PyTorch. */
@@ -84,11 +84,11 @@ export async function exportModel(
   if (!isOnnx) for (const text of describeRoundedColumns(facts)) warn(text);
   if (!isOnnx && !to.endsWith('.safetensors')) return write(formatXgboost(arena, trained, from));
   if (!isNet && !isOnnx) {
-    const rule = `${from} must hold a model of dnn or cnn for FILE.safetensors`;
+    const rule = `${from} must contain a dnn or cnn model for FILE.safetensors`;
     throw new SystemError('ERR_CONFIG', `${rule}, got ${model}`);
   }
   if (facts['kernels'] !== undefined) {
-    const rule = `${from} has layers of your own, which other programs do not know`;
+    const rule = `${from} has custom layers, which other tools do not support`;
     throw new SystemError('ERR_CONFIG', rule);
   }
   const { floats, integers } = createTensorLookup(arena, trained);

@@ -30,8 +30,8 @@ async function readForeignModel(from: string): Promise<ImportedModel> {
   }
   const text = bytes.toString();
   if (!isLightgbm(text) && !/^\s*\{/.test(text)) {
-    const rule = `${from} must be a model in ONNX, of XGBoost as JSON, or of LightGBM as text or JSON`;
-    const remedy = 'scikit-learn saves its own with examples/from_scikit_learn.py';
+    const rule = `${from} must be an ONNX model, an XGBoost JSON model, or a LightGBM text or JSON model`;
+    const remedy = 'export scikit-learn models with examples/from_scikit_learn.py';
     throw new SystemError('ERR_DATA', `${rule}; ${remedy}`);
   }
   return { model: 'boosting', ...(isLightgbm(text) ? readLightgbm : readXgboost)(from, text) };

@@ -16,7 +16,7 @@ function checkColumns(stored: StateRules): number {
 function checkClasses(stored: StateRules): number {
   const classes = stored.texts('classes');
   const different = new Set(classes).size === classes.length;
-  stored.check(different && classes.length > 1, '"classes" must be different ones, 2 at least');
+  stored.check(different && classes.length > 1, '"classes" must have at least 2 distinct entries');
   return classes.length;
 }
 

@@ -84,7 +84,7 @@ export function toOperatingPoint(
 export function chooseThreshold(predicted: PredictedRows, spec: ThresholdSpec): OperatingPoint {
   const { classes } = predicted;
   if (classes.length !== 2) {
-    const rule = '--threshold and --cost decide between two classes';
+    const rule = '--threshold and --cost are for binary classification';
     throw new SystemError('ERR_CONFIG', `${rule}, the model has ${classes.length}`);
   }
   const point = toOperatingPoint(classes, spec);

@@ -143,7 +143,7 @@ function splitByTime(
   const holdout = filterRows(rows, (row) => isNext(row) && isNew(row));
   const train = filterRows(rows, (row) => isPast(row) && !holdoutGroups.has(groups[row]!));
   if (train.length > 0 && holdout.length > 0) return { train, holdout };
-  const rule = 'the rows must have enough different times for a past and a future';
+  const rule = 'a time split needs enough distinct times for a training set and a test set';
   throw new SystemError('ERR_CONFIG', `${rule}, got ${new Set(Array.from(times)).size}`);
 }
 
@@ -165,7 +165,7 @@ export function createCrossValidationSplits(
 ): readonly Split[] {
   const { folds } = options;
   if (attributes.times !== undefined) {
-    checkFolds(folds, attributes.rows - 1, 'rows less one');
+    checkFolds(folds, attributes.rows - 1, 'rows minus one');
     const ends = timeQuantiles(
       attributes,
       Array.from({ length: folds + 1 }, (_, part) => (part + 1) / (folds + 1)),
@@ -191,7 +191,7 @@ export function createHoldoutSplit(
   if (groups !== undefined) {
     const { size } = new Set(groups);
     if (size < 2) {
-      const rule = 'the rows must be of two groups or more to hold some back';
+      const rule = 'a group split needs at least two groups';
       throw new SystemError('ERR_CONFIG', `${rule}, got ${size}`);
     }
     const folds = Math.min(Math.max(2, Math.round(1 / share)), size);

@@ -38,7 +38,7 @@ import {
 import { votes } from './votes.ts';
 
 const options = {
-  task: choice('what is predicted; auto: what the labels are', [
+  task: choice('task type; auto: inferred from the labels', [
     'auto',
     'classification',
     'regression',
@@ -46,13 +46,13 @@ const options = {
   neighbours: integer('number of neighbours', {
     min: 1,
     max: 1000,
-    defaultText: 'what suits the rows best, 1 to 60',
+    defaultText: 'tuned on the data, 1 to 60',
   }),
-  votes: choice('nearer: closer rows count more; equal: all count the same', votes),
+  votes: choice('neighbour weighting; nearer: by distance; equal: uniform', votes),
   standardize: {
-    ...flag('scale numbers to the same spread, so that units do not matter', true),
+    ...flag('standardize numeric features to unit variance', true),
     default: undefined as boolean | undefined,
-    defaultText: 'what suits the rows best',
+    defaultText: 'tuned on the data',
   },
   ...weightsOption,
 };
@@ -78,7 +78,7 @@ function checkState(stored: StateRules): void {
   stored.floats('centres', [features]);
   stored.floats('scales', [features]);
   if (stored.fact('names') !== undefined) {
-    stored.check(stored.texts('names').length === rows, `"names" must have ${rows} texts`);
+    stored.check(stored.texts('names').length === rows, `"names" must have ${rows} strings`);
   }
   if (stored.length('weights') > 0) stored.floats('weights', [rows]);
 }
@@ -174,7 +174,7 @@ async function storeRows(
 
 export const neighbours = defineModel({
   name: 'neighbours',
-  summary: 'a class or a number, by the rows that are most alike',
+  summary: 'k-nearest neighbours',
   purpose: 'column',
   everyday: ['neighbours', 'task', 'weights'],
   ...({ input: 'samples', whole: true, ids: true } as const),
@@ -182,7 +182,7 @@ export const neighbours = defineModel({
   options,
   defaultPasses: 1,
   unused: () => {
-    const reason = 'because it only keeps the rows';
+    const reason = 'because it only stores the training rows';
     return {
       consistency: reason,
       staleness: reason,

@@ -68,7 +68,7 @@ function trainImages(session: Session, request: Request): Promise<FitResult> {
 
 export const cnn = defineModel({
   name: 'cnn',
-  summary: 'what is in an image? (convolutional neural network)',
+  summary: 'convolutional neural network for images',
   formula,
   purpose: 'media',
   everyday: ['layers', 'task', 'passes', 'flip', 'dropout'],

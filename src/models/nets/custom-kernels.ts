@@ -24,7 +24,10 @@ function listExports(path: string, bytes: Buffer): readonly string[] {
     const module = new WebAssembly.Module(Uint8Array.from(bytes));
     return WebAssembly.Module.exports(module).map(({ name }) => name);
   } catch (cause) {
-    return refuse(`--kernels ${path} is no WebAssembly module: use perpetuum kernel build`, cause);
+    return refuse(
+      `--kernels ${path} is not a WebAssembly module: use perpetuum kernel build`,
+      cause,
+    );
   }
 }
 

@@ -32,12 +32,12 @@ function parseHiddenLayers({ layers, task }: NetOptionValues): NetDesign['shape'
   const items = parseLayers(line);
   if (/^[\d, ]+$/.test(line)) return { hidden: line.split(',').map(Number) };
   if (task === 'autoencoder') {
-    const rule = '--layers of an autoencoder are numbers of units, as in 64,8,64';
+    const rule = '--layers of an autoencoder must be layer sizes, as in 64,8,64';
     throw new SystemError('ERR_CONFIG', `${rule}; got "${line}"`);
   }
   if (items.every(({ kind }) => dnnLayerKinds.has(kind))) return { hidden: [], layers: line };
   const rule =
-    '--layers of dnn are numbers of units, dropout and own layers, as in 512,256; cnn looks at images';
+    '--layers of dnn must be layer sizes, dropout or own layers, as in 512,256; use cnn for images';
   throw new SystemError('ERR_CONFIG', `${rule}; got "${line}"`);
 }
 
@@ -53,7 +53,7 @@ type Request = TrainRequest<Samples, OptionValues<typeof dnnOptions>>;
 
 export const dnn = defineModel({
   name: 'dnn',
-  summary: 'a class, a number or a short code (neural network)',
+  summary: 'multilayer perceptron or autoencoder',
   formula,
   purpose: 'column',
   everyday: ['layers', 'task', 'passes', 'learningRate', 'batchSize', 'dropout'],

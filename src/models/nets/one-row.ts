@@ -92,7 +92,7 @@ export function createNetPredictor(
   const [means, scales] = [floats('means', facts.features), floats('scales')];
   const net = netFromFacts(facts);
   if (net.layers.some(({ own }) => own !== undefined)) {
-    const rule = 'layers of your own are computed for many rows: use predict';
+    const rule = 'custom layers only run in batches: use predict';
     throw new SystemError('ERR_CONFIG', rule);
   }
   const code = task === 'autoencoder' ? codeLayer(facts) : -1;

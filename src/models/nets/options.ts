@@ -15,16 +15,17 @@ export const formula =
 
 const trainingOptions = {
   ...classWeightOption,
-  kernels: text('module with the kernels of layers of your own', {
+  kernels: text('WebAssembly module with the kernels of custom layers', {
     placeholder: 'FILE.wasm',
   }),
   activation: choice('activation function of hidden units', ['relu', 'gelu', 'tanh', 'sigmoid']),
   loss: choice(
-    'auto: softmax for classes, squared for numbers; logistic: for two classes; huber: large errors count less',
+    'auto: softmax for classification, squared for regression; logistic: binary; huber: ' +
+      'robust to outliers',
     ['auto', ...losses],
   ),
   optimizer: choice(
-    'momentum: SGD with momentum; adarevision: steps that allow for stale reads on several hosts',
+    'momentum: SGD with momentum; adarevision: compensates for stale reads on several hosts',
     optimizers,
   ),
   learningRate: number('peak learning rate', {
@@ -32,38 +33,39 @@ const trainingOptions = {
     max: 1e6,
     defaultText: '0.005 with adam, else 0.05',
   }),
-  momentum: number('with --optimizer momentum: share of the last step in the next', {
+  momentum: number('with --optimizer momentum: momentum coefficient', {
     default: 0.9,
     min: 0,
     max: 0.9999,
   }),
-  schedule: choice('how the learning rate falls over all passes', schedules),
-  warmUp: number('share of all steps in which the learning rate rises', {
+  schedule: choice('learning rate schedule', schedules),
+  warmUp: number('fraction of the steps used for learning rate warmup', {
     default: 0.05,
     min: 0,
     max: 1,
   }),
-  batchSize: integer('rows in a batch; each of several hosts takes at most this many', {
+  batchSize: integer('mini-batch size; with several hosts, the maximum per host', {
     min: 1,
     max: 1e9,
     defaultText: '16 to 128, by the number of rows; at most 64 for an autoencoder',
   }),
   lambda: number('weight decay: λ of the L2 penalty λ/2 ‖W‖²', { default: 1e-5, min: 0, max: 1e6 }),
-  dropout: number('share of hidden units that each step drops', {
+  dropout: number('dropout rate of hidden units', {
     default: 0,
     min: 0,
     max: 0.99,
   }),
-  standardize: flag('scale columns to the same spread, so that units do not matter', true),
+  standardize: flag('standardize features to unit variance', true),
   ...validationOption,
   ...stopByOption,
-  heldOut: number('share of the rows held out to choose the best pass', {
+  heldOut: number('validation fraction, used to choose the best epoch', {
     min: 0,
     max: 0.9,
     defaultText: '0.1 with 1000 rows or more; else 0.2 in a trial run, then 0',
   }),
   patience: integer(
-    'passes without improvement before the learning rate falls and training ends; 0: the last pass counts',
+    'epochs without improvement before the learning rate decays and training stops; 0: keep ' +
+      'the last epoch',
     {
       default: 10,
       min: 0,
@@ -76,10 +78,10 @@ const tasks = ['auto', 'classification', 'regression'] as const;
 
 export const dnnOptions = {
   task: choice(
-    'what is learnt; auto: what the labels are; autoencoder: a short code of the columns',
+    'task type; auto: inferred from the labels; autoencoder: learn a low-dimensional code',
     [...tasks, 'autoencoder'],
   ),
-  layers: text('units of each hidden layer; or a description, or FILE.txt with one', {
+  layers: text('hidden layer sizes; or a layer description, inline or in FILE.txt', {
     placeholder: 'N,N,…',
     defaultText: '128,64; 64,8,64 for an autoencoder',
   }),
@@ -89,23 +91,23 @@ export const dnnOptions = {
 };
 
 export const cnnOptions = {
-  task: choice('what is learnt; auto: what the labels are', tasks),
-  layers: text('hidden layers, as in "conv 16, pool, 64"; or FILE.txt with them', {
+  task: choice('task type; auto: inferred from the labels', tasks),
+  layers: text('hidden layers, as in "conv 16, pool, 64", inline or in FILE.txt', {
     placeholder: 'LAYERS',
-    defaultText: 'by the size of the images',
+    defaultText: 'depends on the image size',
   }),
-  image: text('size of the images, if the data does not say it', {
+  image: text('image shape, if the data does not specify it', {
     placeholder: 'WIDTHxHEIGHTxCHANNELS',
-    defaultText: 'a grey square, or else a row',
+    defaultText: 'square grayscale, else a single row',
   }),
   ...trainingOptions,
-  batchNorm: flag('batch normalization of each channel', true),
-  shift: integer('shift images at random by up to this many pixels', {
+  batchNorm: flag('per-channel batch normalization', true),
+  shift: integer('augmentation: random shifts of up to this many pixels', {
     min: 0,
     max: 1000,
     defaultText: '1 for each 14 pixels of the shorter side',
   }),
-  flip: flag('mirror images at random: for images without left and right', false),
+  flip: flag('augmentation: random horizontal flips', false),
 };
 
 type DnnOptionValues = OptionValues<typeof dnnOptions>;
@@ -130,7 +132,7 @@ export function resolveImageShape(
     if (columns > 0 && width * height * channels === columns) {
       return { ...image, width, height, channels };
     }
-    const rule = `--image must have as many numbers as the data has columns, ${columns}, as in 28x28x1`;
+    const rule = `--image must have as many values as the data has columns, ${columns}, as in 28x28x1`;
     throw new SystemError('ERR_CONFIG', `${rule}; got "${requested}"`);
   }
   if (image !== undefined) return image;
@@ -200,7 +202,7 @@ export function listUnusedOptions({
   patience,
 }: Pick<DnnOptionValues, 'optimizer' | 'patience'>) {
   return {
-    tolerance: 'because it ends after its passes, or by --patience',
+    tolerance: 'because it stops after its epochs, or by --patience',
     momentum: optimizer !== 'momentum' && 'without --optimizer momentum',
     heldOut: patience === 0 && 'with --patience 0',
     stopBy: patience === 0 && 'with --patience 0',

@@ -67,7 +67,10 @@ function createDecoder(session: Session, trained: TrainedModel): TrainedModel {
 export function describeCodes(facts: TrainedModel['facts']) {
   const { task, hidden } = facts as NetFacts;
   if (task === 'autoencoder') return { columns: hidden[codeLayer({ hidden })]! };
-  throw new SystemError('ERR_CONFIG', 'a network restores rows only after --task autoencoder');
+  throw new SystemError(
+    'ERR_CONFIG',
+    'only a network trained with --task autoencoder can reconstruct rows',
+  );
 }
 
 /** The columns that an autoencoder restores from codes. */

@@ -269,7 +269,7 @@ export function clearBuffers({ ctx, workerGroup, activations }: WorkerContext): 
 
 export function notFiniteError({ clock }: WorkerContext['ctx'], layer: number): SystemError {
   const what = `table "${layerTableName(layer)}", clock ${clock}: the step is not finite`;
-  return new SystemError('ERR_NOT_FINITE', `${what}; training diverged: take smaller steps`);
+  return new SystemError('ERR_NOT_FINITE', `${what}; training diverged: decrease --learning-rate`);
 }
 
 /** Address of the weights that the steps of this host read: the layer's table, or with local steps its replica. */

@@ -92,7 +92,7 @@ export function createWarmStartRows({ arena }: JobHost, from: TrainedModel, net:
       return f32.subarray(at, at + units);
     };
     if (normed && tensorAddress(from, `moments${number}`) === 0) {
-      const rule = 'warm start: the model has no --batch-norm, this training has';
+      const rule = 'warm start: this run has --batch-norm, but the model does not';
       throw new SystemError('ERR_CONFIG', `${rule}\nuse --no-batch-norm`);
     }
     const initial = (row: number): ArrayLike<number> => {

@@ -87,7 +87,9 @@ function checkData(
     );
   }
   if (loss === 'logistic' && K > 2) {
-    throwConfigError(`--loss logistic is for two classes, the data has ${K}: use softmax`);
+    throwConfigError(
+      `--loss logistic is for binary classification, but the data has ${K} classes: use softmax`,
+    );
   }
   if (batchNorm && optimizer === 'adarevision') {
     throwConfigError('--batch-norm needs --optimizer adam or momentum, got adarevision');
@@ -96,7 +98,7 @@ function checkData(
 
 function checkTargets(name: string, data: Samples, options: Omit<CheckedOptions, 'task'>): void {
   if (options.loss === 'logistic') {
-    throwConfigError('--loss logistic is for one column to predict: use softmax');
+    throwConfigError('--loss logistic supports only one target: use softmax');
   }
   for (const target of data.targets ?? []) {
     checkData(name, withTarget(data, target), { ...options, task: targetTask(target) });
@@ -359,15 +361,15 @@ function estimateWork(options: NetOptions, rows: number) {
 function selectHoldout({ host, world }: Session, request: Request) {
   const { data, validation, partitions, options } = request;
   if (data.targets !== undefined && (validation !== undefined || options.stopBy !== 'loss')) {
-    const rule = '--validation and --stop-by are for one column to predict';
-    throw new SystemError('ERR_CONFIG', `${rule}: leave them out, or name one with --label`);
+    const rule = '--validation and --stop-by support only one target';
+    throw new SystemError('ERR_CONFIG', `${rule}: remove them, or choose one with --label`);
   }
   if (validation === undefined || options.patience === 0) {
     return { data, held: chooseHoldoutShare(data, options), heldFrom: undefined };
   }
   if (world.size > 1 || partitions !== undefined) {
     const rule = '--validation is for one host without --partitions';
-    throw new SystemError('ERR_CONFIG', `${rule}: use --held-out, a share of the data`);
+    throw new SystemError('ERR_CONFIG', `${rule}: use --held-out, a validation fraction`);
   }
   return joinValidation(host.arena, data, { validation, heldOut: options.heldOut });
 }
@@ -422,7 +424,7 @@ export async function trainNet(
   const isPartitioned = session.world.size > 1 || request.partitions !== undefined;
   if (isPartitioned && modelOptions.stopBy !== 'loss') {
     const rule = '--stop-by is for one host without --partitions';
-    throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
+    throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
   }
   const split = selectHoldout(session, request);
   const multiTargets = data.targets && (await writeTargets(session, data, request.options.loss));

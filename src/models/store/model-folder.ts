@@ -79,7 +79,7 @@ async function checkUsable(directory: string, isOwn: Reservation['isOwn']): Prom
   if (names.includes(cardName)) {
     const text = await readFile(join(directory, cardName), 'utf8');
     if (!isForeignCard(text)) return;
-    throw new SystemError('ERR_CONFIG', `${rule}; its ${cardName} is another program's`);
+    throw new SystemError('ERR_CONFIG', `${rule}; its ${cardName} belongs to another program`);
   }
   if (names.length === 0) return;
   throw new SystemError('ERR_CONFIG', `${rule}; it has other files`);
@@ -133,8 +133,8 @@ export async function prepareFolder(
 
 function folderBusyError(path: string, { pid, machine }: Partial<LockHolder>): SystemError {
   const who = pid === undefined ? 'another run' : `another run (process ${pid} on ${machine})`;
-  const next = 'wait until it has ended, or name another folder';
-  return new SystemError('ERR_CONFIG', `--out ${path}: ${who} saves its model there\n${next}`);
+  const next = 'wait for it to finish, or choose another folder';
+  return new SystemError('ERR_CONFIG', `--out ${path}: ${who} is saving its model there\n${next}`);
 }
 
 /** Opens the folder and locks it until `release` is called. */

@@ -78,7 +78,7 @@ function createTensorReader({ name, files, ...tensor }: OnDiskTensor) {
     const bytes = readAt(file, at + (row - first) * rowBytes, count * rowBytes, into);
     const stamp = checkFile(source);
     if (bytes.length < count * rowBytes)
-      throw corruptFileError(file.path, `tensor "${name}" is cut off`);
+      throw corruptFileError(file.path, `tensor "${name}" is truncated`);
     return { bytes, stamp };
   };
   /** Reads rows of a verified block, but not the whole block. Undefined if it is not verified, or has changed since. */
@@ -100,7 +100,7 @@ function createTensorReader({ name, files, ...tensor }: OnDiskTensor) {
     if (verified[number] !== stamp && hashes && !hashMatches()) {
       throw corruptFileError(
         file.path,
-        `rows of "${name}" from ${from} on are not those that were saved`,
+        `rows of "${name}" from ${from} on differ from those that were saved`,
       );
     }
     verified[number] = stamp;

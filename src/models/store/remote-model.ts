@@ -85,14 +85,14 @@ export async function reserveAddress(address: string): Promise<ModelFolder> {
   const what = `--out ${redactAddress(address)}`;
   if (!isS3(address)) {
     const rule = `${what} must be a folder on this machine or in a bucket`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nname it as in --out s3://bucket/model`);
+    throw new SystemError('ERR_CONFIG', `${rule}\nfor example --out s3://bucket/model`);
   }
   requirePlainAddress(address, 'a model');
   await withTempFolder(async (folder) => {
     const card = await fetchFile(address, cardName, folder).catch(() => undefined);
     if (card !== undefined && isForeignCard(await readFile(card, 'utf8'))) {
       const rule = `${what} must be a new folder or one with a saved model`;
-      throw new SystemError('ERR_CONFIG', `${rule}; its ${cardName} is another program's`);
+      throw new SystemError('ERR_CONFIG', `${rule}; its ${cardName} belongs to another program`);
     }
     const probe = join(folder, 'trial');
     await writeFile(probe, '');

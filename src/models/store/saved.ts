@@ -109,7 +109,7 @@ async function readCard(directory: string): Promise<Card> {
   const text = await readFile(path, 'utf8').catch((cause: unknown) => {
     const { code = '', message } = cause as NodeJS.ErrnoException;
     const remedy = ['ENOENT', 'ENOTDIR'].includes(code)
-      ? 'name a directory that `perpetuum train … --out DIR` wrote'
+      ? 'pass a directory written by `perpetuum train … --out DIR`'
       : `${message}; check its permissions`;
     throw new SystemError('ERR_CHECKPOINT', `${path} cannot be read: ${remedy}`, { cause });
   });
@@ -170,7 +170,7 @@ async function readWeights(
     // A model in parts needs no hash of a whole file: each block was checked when it was read.
     const hash = parts ? modelHash : await runCooperatively(hashFile(files[0]!), undefined);
     if (hash === modelHash) return { ...parsed, trained: { model, facts, tensors: loaded } };
-    const rule = `${directory}: ${weightsName} is not the one that ${cardName} was written for`;
+    const rule = `${directory}: ${weightsName} does not match ${cardName}`;
     throw new SystemError('ERR_CHECKPOINT', `${rule}: train and save the model again`);
   } catch (error) {
     stillOpen.clear();

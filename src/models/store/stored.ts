@@ -7,7 +7,7 @@ import type { Tensor, TrainedModel } from '../core/model.ts';
 import type { StateRules } from './stored-rules.ts';
 
 function refuse(directory: string, rule: string): never {
-  const text = `${directory}: model.json and weights.safetensors do not fit together: ${rule}`;
+  const text = `${directory}: model.json and weights.safetensors do not match: ${rule}`;
   throw new SystemError('ERR_CHECKPOINT', `${text}\ntrain and save the model again`);
 }
 
@@ -44,7 +44,7 @@ export function validateSavedModel(
     },
     count(name, min) {
       const holds = Number.isSafeInteger(facts[name]) && Number(facts[name]) >= min;
-      check(holds, `"${name}" must be an integer from ${min} on`);
+      check(holds, `"${name}" must be an integer of at least ${min}`);
       return Number(facts[name]);
     },
     flag(name) {
@@ -77,7 +77,7 @@ export function validateSavedModel(
     length: (name) => find(name)?.shape[0] ?? 0,
   });
   const other = tensors.find(({ name }) => !used.has(name));
-  check(other === undefined, `"${other?.name}" is no tensor of such a model`);
+  check(other === undefined, `"${other?.name}" is not a tensor of this model type`);
 }
 
 const needsShapes = (name: string) => {

@@ -35,7 +35,7 @@ export type TensorEntry = Pick<NamedTensor, 'name' | 'shape'> & {
 };
 
 export function corruptFileError(path: string, rule: string): SystemError {
-  const remedy = 'the file is damaged or not a safetensors file: train and save the model again';
+  const remedy = 'the file is corrupt or not a safetensors file: train and save the model again';
   return new SystemError('ERR_CHECKPOINT', `${path}: ${rule}; ${remedy}`);
 }
 
@@ -95,7 +95,7 @@ export function createTensorLookup(
       const stored = tensors.find((tensor) => tensor.name === name)?.values;
       const values = stored instanceof Values ? stored : new Values(0);
       if (size === undefined || (values.length > 0 && values.length % size === 0)) return values;
-      const rule = `the card and the weights are not of one model: "${name}" has ${values.length} values`;
+      const rule = `model.json and the weights are from different models: "${name}" has ${values.length} values`;
       throw new SystemError('ERR_CHECKPOINT', `${rule}, not ${size} or a multiple`);
     };
   return { floats: find(Float32Array), integers: find(Int32Array), bytes: find(Uint8Array) };

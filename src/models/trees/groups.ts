@@ -29,7 +29,7 @@ function checkGrades(arena: Arena, { blocks }: Samples): void {
       .subarray(target / 4, target / 4 + rows)
       .find((grade) => !(grade >= 0 && grade <= gradeMax));
     if (wrong === undefined) continue;
-    const rule = `a ranking learns from grades from 0 to ${gradeMax}, the higher the better`;
+    const rule = `ranking needs relevance grades from 0 to ${gradeMax}, higher is better`;
     throw new SystemError('ERR_DATA', `${rule}, got ${wrong}`);
   }
 }
@@ -41,7 +41,7 @@ function checkGrades(arena: Arena, { blocks }: Samples): void {
 export async function sortByGroup({ host, world }: Session, data: Samples) {
   const { groups } = data;
   if (groups === undefined) {
-    const rule = 'a ranking needs the group of each row: a column of rows with names';
+    const rule = 'ranking needs the query group of each row: a named column';
     throw new SystemError('ERR_CONFIG', `${rule}, or qid: entries of libsvm`);
   }
   await collective(world, 'grades', () => Promise.resolve(checkGrades(host.arena, data)));

@@ -119,7 +119,7 @@ test('defaults: options that a program names keep their meaning', async () => {
   // A penalty is meant for the columns as they are.
   const penalized = await fit({ lambda: 1 });
   assert.equal(penalized.coefficients, (await fit({ lambda: 1, standardize: false })).coefficients);
-  assert.match(penalized.summary.notes.join('\n'), /income varies \d+ times as much as age/);
+  assert.match(penalized.summary.notes.join('\n'), /income has \d+ times the scale of age/);
   for (const options of [
     { table: { tfIdf: false } },
     { lambda: 0.01 },

@@ -29,7 +29,7 @@ const anything: readonly (readonly [unknown, RegExp])[] = [
   [undefined, /^ERR_CONFIG the row must be/],
   ['{}', /^ERR_CONFIG the row must be/],
   [7, /^ERR_CONFIG the row must be/],
-  [{}, /^ERR_CONFIG the row must have "age" \(null: it is missing\)/],
+  [{}, /^ERR_CONFIG the row must have "age" \(use null for a missing value\)/],
   [{ ...given, age: { x: 1 } }, /^ERR_CONFIG row\.age must be a text, a number, .* got { x: 1 }$/],
   [{ ...given, city: ['Oslo'] }, /^ERR_CONFIG row\.city must be/],
   [{ ...given, age: () => 1 }, /^ERR_CONFIG row\.age must be/],

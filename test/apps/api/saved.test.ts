@@ -127,7 +127,7 @@ test('numbers: rows have the same predictions one at a time as all at once; r2 o
   assert.ok(r2 > 0.5 && r2 <= 1, `${r2}`);
   assert.match(
     await captureRefusal(() => model.predictOne({ size: 1 })),
-    /^ERR_CONFIG the row must have "colour" \(null: it is missing\), got size$/,
+    /^ERR_CONFIG the row must have "colour" \(use null for a missing value\), got size$/,
   );
 });
 

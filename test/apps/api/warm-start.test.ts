@@ -65,7 +65,7 @@ test('a loaded model can be trained further; a model of another kind, other obje
         (error: { code: string; message: string }) => `${error.code} ${error.message}`,
       );
     const other = await code(new Mlr({ ...options, warmStart }).fit(rows, 'old'));
-    assert.match(other, /ERR_CONFIG .*mlr goes on from a model of mlr, got one of logistic/);
+    assert.match(other, /ERR_CONFIG .*mlr can only continue from a mlr model, got logistic/);
     const fewer = rows.map(({ age, old }) => ({ age, old }));
     const columns = await code(new Logistic({ ...options, warmStart }).fit(fewer, 'old'));
     assert.match(columns, /ERR_DATA .*the model needs columns "income"/);

@@ -264,7 +264,7 @@ test('profile kernel: another version is a file or a commit, and a percentage ma
   assert.equal(parseStandalone(`${line} --fail-above 2.5%`), { ...against, failAbove: 0.025 });
   assert.throws(() => request(`${line} --fail-above much`), /must be a percentage, got "much"/);
   assert.throws(() => request('profile kernel a.ts --fail-above 5'), /needs --against/);
-  assert.throws(() => request(`${line} --watch`), /exclude each other/);
+  assert.throws(() => request(`${line} --watch`), /are mutually exclusive/);
 });
 
 test('the demo: hands its options on to train', () => {

@@ -37,11 +37,12 @@ test('evaluate --page has the scores of the terminal, and refuses models without
     assert.match(alone.err, ignored);
     const reading = ['--drop', 'x', '--phrases', '--user', 'y'];
     const read = await run('predict', inFolder('good'), inFolder('a.csv'), ...reading);
-    const decided = 'logistic ignores --drop and --phrases because its training has decided that';
+    const decided = 'logistic ignores --drop and --phrases because that was fixed during training';
     assert.match(read.err, decided);
-    assert.match(read.err, 'logistic ignores --user because it learns from rows');
+    assert.match(read.err, 'logistic ignores --user because it trains on rows');
     const [, title = ''] = /<h1>(.*?)<\/h1>/.exec(readFileSync(page, 'utf8')) ?? [];
-    assert.ok(plain.out.startsWith(title.replaceAll('\u00a0', ' ')), title);
+    const [score] = title.replaceAll('\u00a0', ' ').split(' on ');
+    assert.match(plain.out, `\n${score} (baseline `);
     const other = await run(
       'evaluate',
       inFolder('groups'),
@@ -50,7 +51,7 @@ test('evaluate --page has the scores of the terminal, and refuses models without
       inFolder('b.html'),
     );
     assert.is(other.code, 2);
-    assert.match(other.err, /ERR_CONFIG --page \S+ needs predicted classes or numbers/);
+    assert.match(other.err, /ERR_CONFIG --page \S+ needs a classifier or a regressor/);
     assert.not.ok(existsSync(inFolder('b.html')));
   }));
 

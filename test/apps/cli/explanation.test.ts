@@ -59,7 +59,7 @@ Intercept -2.31; mean prediction 31.0%.
   const all = formatExplanation(churn, { width: 80, all: true });
   assert.match(all, /\n {19}team +× 0\.47 +-0\.76\n/);
   assert.match(all, /\n  age +10 more +× 0\.99 +-0\.001\n/);
-  assert.not.match(all, 'Hardly');
+  assert.not.match(all, 'Negligible');
 });
 
 test('explain: a linear model says how sure it is', () => {

@@ -82,11 +82,11 @@ test('train: options about other hosts', () => {
 const example = 'for example perpetuum launch --local 2 -- train mlr data.csv';
 const needsHosts =
   'perpetuum launch needs one of --local N, -H a:2,b:2, --hosts FILE and --kubernetes N';
-const elsewhere = `${example}; other commands work on one machine, without launch`;
+const elsewhere = `${example}; other commands run on one machine, without launch`;
 const invalid: readonly (readonly [string, string, string])[] = [
-  ['launch', 'perpetuum launch needs a train line behind --', example],
-  ['launch --local 2', 'perpetuum launch needs a train line behind --', example],
-  ['launch --local 2 --', 'perpetuum launch needs a train line behind --', example],
+  ['launch', 'perpetuum launch needs a train command after --', example],
+  ['launch --local 2', 'perpetuum launch needs a train command after --', example],
+  ['launch --local 2 --', 'perpetuum launch needs a train command after --', example],
   ['launch train mlr a', `${needsHosts}, got none`, example],
   ['launch --local 2 mlr a', 'perpetuum launch launches train, got "mlr"', elsewhere],
   ['launch x -- train mlr a', 'perpetuum launch takes no arguments before --, got "x"', example],
@@ -111,7 +111,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
   [
     'launch --slurm -- train mlr a',
     'perpetuum launch has no --slurm',
-    'under srun, perpetuum train joins by itself',
+    'under srun, perpetuum train joins the other ranks automatically',
   ],
   [
     'launch --locl 2 -- train mlr a',
@@ -120,18 +120,18 @@ const invalid: readonly (readonly [string, string, string])[] = [
   ],
   [
     'launch --local 2 -- train mlr a --host-rank 1',
-    '--host-rank is given by launch itself',
+    '--host-rank is set by launch itself',
     'leave out --host-rank',
   ],
   [
     'launch --local 2 -- train mlr a --secret s',
     '--secret is an option of launch',
-    'write it before --',
+    'put it before --',
   ],
   [
     'launch --local 2 -- train mrl a',
-    'there is no model "mrl": did you mean mlr?',
-    'perpetuum models lists the models\na program of your own ends in .js, .mjs or .ts',
+    'unknown model "mrl": did you mean mlr?',
+    'perpetuum models lists the models\nthe path of a custom algorithm ends in .js, .mjs or .ts',
   ],
 ];
 for (const [line, wrong, next] of invalid) {

@@ -94,7 +94,7 @@ function run(inputs: readonly MonitorInput[], changes: Partial<MonitorConfig> = 
 const stopping = ['sendStop', 'startGrace'];
 const stoppingAfter = (by: EarlyEnd) => [`sendStop after ${by}`, 'startGrace'];
 const endsAfter = (what: string) =>
-  `warn ${what}: the run ends after this pass, with the model that it has; a second signal ends it now`;
+  `warn ${what}: stopping after this pass and keeping the model; a second signal stops immediately`;
 const at12 = 'while training, at iteration 3/10, objective 0.5';
 const unsaved = '; the model was not saved';
 const unscored = '; the model is saved in m, without its scores';
@@ -227,8 +227,8 @@ const paths: readonly Path[] = [
       'show progress',
       ...stoppingAfter('deadline'),
       'startGrace',
-      `failure 124 ERR_DEADLINE --deadline 5 s passed ${at12}${unsaved}\n` +
-        'allow more seconds or fewer --passes',
+      `failure 124 ERR_DEADLINE --deadline 5 s passed ${at12}${unsaved}\nincrease ` +
+        '--deadline, or decrease --passes',
       'exit 124',
     ],
   ],
@@ -239,8 +239,8 @@ const paths: readonly Path[] = [
       'sendJob',
       'show load',
       ...stoppingAfter('deadline'),
-      'failure 124 ERR_DEADLINE --deadline 5 s passed while evaluating, before its first progress report\n' +
-        'allow more seconds, or use more --threads',
+      'failure 124 ERR_DEADLINE --deadline 5 s passed while evaluating, before its first ' +
+        'progress report\nincrease --deadline or --threads',
       'exit 124',
     ],
     { activity: 'evaluating' },
@@ -338,8 +338,8 @@ const paths: readonly Path[] = [
       endsAfter('the deadline has passed'),
       ...stopping,
       'startGrace',
-      `failure 124 ERR_DEADLINE --deadline 5 s passed ${at12}${unsaved}\n` +
-        'allow more seconds or fewer --passes',
+      `failure 124 ERR_DEADLINE --deadline 5 s passed ${at12}${unsaved}\nincrease ` +
+        '--deadline, or decrease --passes',
       'exit 124',
     ],
   ],
@@ -379,9 +379,9 @@ const paths: readonly Path[] = [
     [ready, { kind: 'warned', name: 'SIGUSR1' }, { kind: 'warned', name: 'SIGUSR2' }],
     [
       'sendJob',
-      'warn SIGUSR1: the run saves its state after this pass, and goes on',
+      'warn SIGUSR1: saving a checkpoint after this pass, then continuing',
       'sendKeep',
-      'warn SIGUSR2: a time limit may be near; the run goes on',
+      'warn SIGUSR2: a time limit may be near; continuing',
     ],
     { hasCheckpoints: true },
   ],
@@ -390,7 +390,7 @@ const paths: readonly Path[] = [
     [ready, { kind: 'warned', name: 'SIGUSR1' }, done, gone(0)],
     [
       'sendJob',
-      'warn SIGUSR1: a time limit may be near; the run goes on',
+      'warn SIGUSR1: a time limit may be near; continuing',
       'result',
       'startGrace',
       'exit 0',
@@ -404,7 +404,7 @@ const paths: readonly Path[] = [
       'show progress',
       ...stopping,
       'startGrace',
-      'failure 4 ERR_PEER_LOST Open MPI, which started this process, is gone: nobody waits for it',
+      'failure 4 ERR_PEER_LOST Open MPI, which started this process, has exited',
       'exit 4',
     ],
   ],
@@ -441,8 +441,8 @@ const paths: readonly Path[] = [
     [
       'sendJob',
       'show progress',
-      `failure 1 ERR_INTERNAL the host process was ended by SIGKILL ${at12}\n` +
-        'was it the out-of-memory killer? perpetuum doctor shows memory',
+      `failure 1 ERR_INTERNAL the host process was killed by SIGKILL ${at12}\nit may have ` +
+        'been the out-of-memory killer; perpetuum doctor shows free memory',
       'exit 1',
     ],
   ],
@@ -451,9 +451,9 @@ const paths: readonly Path[] = [
     [ready, gone(null, 'SIGABRT', 'FATAL ERROR: JavaScript heap out of memory')],
     [
       'sendJob',
-      'failure 1 ERR_INTERNAL the host process was ended by SIGABRT while loading; ' +
-        'it last wrote: FATAL ERROR: JavaScript heap out of memory\n' +
-        'a thread ran out of JavaScript heap: NODE_OPTIONS=--max-old-space-size=8192',
+      'failure 1 ERR_INTERNAL the host process was killed by SIGABRT while loading; last ' +
+        'output: FATAL ERROR: JavaScript heap out of memory\na thread ran out of JavaScript ' +
+        'heap: NODE_OPTIONS=--max-old-space-size=8192',
       'exit 1',
     ],
   ],
@@ -462,9 +462,9 @@ const paths: readonly Path[] = [
     [ready, { ...gone(null, 'SIGKILL'), outOfMemory: true } as MonitorInput],
     [
       'sendJob',
-      'failure 2 ERR_LIMIT the host process was ended by SIGKILL while loading\n' +
-        'memory ran out: give the machine, or this container, more memory, or use less data; ' +
-        'perpetuum doctor shows what is free',
+      'failure 2 ERR_LIMIT the host process was killed by SIGKILL while loading\nout of ' +
+        'memory: give the machine, or this container, more memory, or use less data; ' +
+        'perpetuum doctor shows free memory',
       'exit 2',
     ],
   ],
@@ -473,8 +473,8 @@ const paths: readonly Path[] = [
     [ready, gone(null, 'SIGTRAP', '# Fatal process OOM in Failed to reserve memory')],
     [
       'sendJob',
-      'failure 2 ERR_LIMIT the host process was ended by SIGTRAP while loading; ' +
-        'it last wrote: # Fatal process OOM in Failed to reserve memory\n' +
+      'failure 2 ERR_LIMIT the host process was killed by SIGTRAP while loading; last ' +
+        'output: # Fatal process OOM in Failed to reserve memory\n' +
         addressSpaceRemedy,
       'exit 2',
     ],
@@ -483,8 +483,9 @@ const paths: readonly Path[] = [
     'the system refuses the first thread of the host',
     [gone(1, null, 'Error: EAGAIN')],
     [
-      'failure 2 ERR_LIMIT the host process exited with code 1 while starting; it last wrote: Error: EAGAIN\n' +
-        'the limit on processes and threads may have been reached: raise ulimit -u, or pids.max of the container, or use fewer --threads',
+      'failure 2 ERR_LIMIT the host process exited with code 1 while starting; last output: ' +
+        'Error: EAGAIN\nthe limit on processes and threads may have been reached: raise ' +
+        'ulimit -u, or pids.max of the container, or use fewer --threads',
       'exit 2',
     ],
   ],
@@ -492,8 +493,8 @@ const paths: readonly Path[] = [
     'the host exits before it is ready: its last words are in the message',
     [gone(7, null, 'one', 'two')],
     [
-      'failure 1 ERR_INTERNAL the host process exited with code 7 while starting; ' +
-        `it last wrote: one | two\n${report}`,
+      'failure 1 ERR_INTERNAL the host process exited with code 7 while starting; last ' +
+        `output: one | two\n${report}`,
       'exit 1',
     ],
   ],
@@ -502,8 +503,8 @@ const paths: readonly Path[] = [
     [ready, gone(0)],
     [
       'sendJob',
-      'failure 1 ERR_PROGRAM the host process exited with code 0 while loading\n' +
-        'a program must not call process.exit; it ends a run by returning',
+      'failure 1 ERR_PROGRAM the host process exited with code 0 while loading\na custom ' +
+        'algorithm must not call process.exit; return to end the run',
       'exit 1',
     ],
     { isCustomProgram: true },
@@ -520,7 +521,7 @@ const paths: readonly Path[] = [
       'sendJob',
       'kill',
       'startGrace',
-      'failure 1 ERR_TIMEOUT the host process has not answered for 3 s while loading; it was killed',
+      'failure 1 ERR_TIMEOUT the host process has not responded for 3 s while loading; it was killed',
       'exit 1',
     ],
   ],
@@ -530,8 +531,8 @@ const paths: readonly Path[] = [
     [
       'kill',
       'startGrace',
-      'failure 1 ERR_TIMEOUT the host process has not answered for 3 s while starting; it was killed' +
-        `\n${threadsRemedy}`,
+      'failure 1 ERR_TIMEOUT the host process has not responded for 3 s while starting; it ' +
+        `was killed\n${threadsRemedy}`,
       'exit 1',
     ],
   ],
@@ -551,7 +552,7 @@ test('monitor: a rank that reports no clocks is not said to be before its first'
     run([ready, loaded, gone(null, 'SIGKILL')], { follows }).join();
   assert.match(describeExit(false), 'while training, before its first progress');
   assert.match(describeExit(true), 'while training');
-  assert.not.match(describeExit(true), 'first clock');
+  assert.not.match(describeExit(true), 'first progress');
 });
 
 // Counts the machine's outputs, independent of its own state.

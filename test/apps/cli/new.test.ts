@@ -78,7 +78,7 @@ longTest('new --kernel: the kernel is compiled, checked and trained', () => {
   assert.is(perpetuum('new', 'fast', '--kernel').code, 0);
   const project = join(home, 'fast');
   const said = works(project, 'run', 'check');
-  assert.match(said, 'program.kernel.wasm is compiled');
+  assert.match(said, 'compiled program.kernel.wasm');
   assert.match(said, /objective +0\.[0-4]/);
   const source = readFileSync(join(project, 'program.kernel.ts'), 'utf8');
   writeFileSync(
@@ -104,7 +104,7 @@ test('new: writes nothing over what is there', () => {
   writeFileSync(join(home, 'mine/notes.txt'), 'mine');
   const { code, said } = perpetuum('new', 'mine');
   assert.is(code, 2);
-  assert.match(said, 'must be empty or not there yet, it has notes.txt');
+  assert.match(said, 'must be empty or new, but contains notes.txt');
   assert.equal(readdirSync(join(home, 'mine')), ['notes.txt']);
   const below = perpetuum('new', 'mine/notes.txt/more');
   assert.is(below.code, 2);

@@ -107,10 +107,10 @@ test('the demo replaces no model and no page of the user', async () => {
     const before = readFileSync(join(folder, 'model/model.json'), 'utf8');
     const kept = await perpetuum(['demo'], folder);
     assert.equal([kept.code, readFileSync(join(folder, 'model/model.json'), 'utf8')], [2, before]);
-    assert.match(kept.err, /model has a model of yours, .*\n {2}write perpetuum demo --out/);
+    assert.match(kept.err, /model already contains a model, .*\n {2}use perpetuum demo --out/);
     writeFileSync(join(folder, 'topics.html'), '<title>My letters</title>');
     const page = await perpetuum(['demo', '--out', 'other'], folder);
-    assert.match(page.err, /topics\.html here is a page of yours/);
+    assert.match(page.err, /topics\.html already exists here/);
     assert.equal(readdirSync(folder).sort(), ['model', 'topics.html']);
   });
 });

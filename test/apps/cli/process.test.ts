@@ -132,8 +132,8 @@ const ends: readonly (readonly [string, number, string])[] = [
   ['train mlr rejects', 1, 'perpetuum: ERR_INTERNAL nobody waits for this\n'],
   ['train mlr exit3', 1, 'perpetuum: ERR_INTERNAL the host process exited with code 3'],
   ['train mlr exit3', 1, 'something went wrong here\n  please report'],
-  ['train ./p.mjs exit3', 1, 'a program must not call process.exit'],
-  ['train mlr sigkill', 1, 'ERR_INTERNAL the host process was ended by SIGKILL'],
+  ['train ./p.mjs exit3', 1, 'a custom algorithm must not call process.exit'],
+  ['train mlr sigkill', 1, 'ERR_INTERNAL the host process was killed by SIGKILL'],
   [
     'train mlr endless --deadline 4',
     124,
@@ -164,7 +164,7 @@ for (const [line, exitCode, words] of some(ends, 5)) {
 longTest('a host that dies before it is ready', async () => {
   const { code, err } = await fake('train mlr good', { FAKE_HOST: 'dies' }).ended;
   assert.is(code, 1);
-  const words = 'exited with code 7 while starting; it last wrote: cannot load a library';
+  const words = 'exited with code 7 while starting; last output: cannot load a library';
   assert.ok(err.includes(words), err);
 });
 
@@ -248,7 +248,7 @@ test('predictions of several times the pieces that standard output may hold all 
 });
 
 test('usage errors: exit 2, on stderr; with --json on stdout, too', async () => {
-  const wrong = 'there is no model "mrl": did you mean mlr?';
+  const wrong = 'unknown model "mrl": did you mean mlr?';
   const { code, out, err } = await fake('train mrl a').ended;
   assert.is(code, 2);
   assert.is(out, '');

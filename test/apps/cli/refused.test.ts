@@ -10,35 +10,35 @@ const request = (line: string) => parseCommandLine(line === '' ? [] : line.split
 
 const explains = 'explains all options';
 const trainHelp = `perpetuum train mlr --help all ${explains}`;
-const customPathHint = 'a program of your own ends in .js, .mjs or .ts';
+const customPathHint = 'the path of a custom algorithm ends in .js, .mjs or .ts';
 const lists = 'perpetuum --help lists the commands';
-const finds = 'perpetuum train auto data.csv finds a model for a table';
+const finds = 'perpetuum train auto data.csv selects a model for a table';
 
 /** The line, the first line of the message, and the others. */
 const invalid: readonly (readonly [string, string, string])[] = [
-  ['', 'a command is missing', `perpetuum demo is a first run\n${lists}`],
-  ['tran mlr a', 'there is no command "tran": did you mean train?', lists],
-  ['xyzzy', 'there is no command "xyzzy"', lists],
-  ['data.csv', 'there is no command "data.csv"', `${finds}\n${lists}`],
+  ['', 'no command given', `try perpetuum demo\n${lists}`],
+  ['tran mlr a', 'unknown command "tran": did you mean train?', lists],
+  ['xyzzy', 'unknown command "xyzzy"', lists],
+  ['data.csv', 'unknown command "data.csv"', `${finds}\n${lists}`],
   [
     '--threads 2 train mlr a',
     'perpetuum has no option --threads',
-    'options of a command stand after it: perpetuum train MODEL DATA --threads 2',
+    'options follow the command: perpetuum train MODEL DATA --threads 2',
   ],
   ['train', 'perpetuum train needs MODEL and DATA', 'perpetuum models lists the models'],
   [
     'train mrl a',
-    'there is no model "mrl": did you mean mlr?',
+    'unknown model "mrl": did you mean mlr?',
     `perpetuum models lists the models\n${customPathHint}`,
   ],
   [
     'train softmax a',
-    'there is no model "softmax": did you mean mlr?',
+    'unknown model "softmax": did you mean mlr?',
     `perpetuum models lists the models\n${customPathHint}`,
   ],
   [
     'train data.csv',
-    'there is no model "data.csv"',
+    'unknown model "data.csv"',
     `${finds}\nperpetuum models lists the models\n${customPathHint}`,
   ],
   [
@@ -69,18 +69,18 @@ const invalid: readonly (readonly [string, string, string])[] = [
   [
     'train mlr a --weights w',
     'perpetuum train mlr has no --weights',
-    'the model takes all rows alike',
+    'the model weights all rows equally',
   ],
   [
     'train mlr a --ignore id',
     'perpetuum train mlr has no --ignore',
-    '--drop COLUMN leaves a column out',
+    '--drop COLUMN excludes a column',
   ],
   [
     'train mlr a --page p.html',
     'perpetuum train mlr has no --page',
-    'save the model with --out DIR: perpetuum explain DIR --page FILE draws what decides in it, and\n' +
-      'perpetuum evaluate DIR DATA --page FILE how good it is',
+    'save the model with --out DIR; then perpetuum explain DIR --page FILE plots feature ' +
+      'importance, and\nperpetuum evaluate DIR DATA --page FILE plots its scores',
   ],
   [
     'train mlr a -x',
@@ -90,24 +90,24 @@ const invalid: readonly (readonly [string, string, string])[] = [
   [
     'train ./p.mjs a --lambda 1',
     'perpetuum train ./p.mjs has no option --lambda',
-    "a program's own options are given as --set NAME=VALUE",
+    "pass a custom algorithm's options as --set NAME=VALUE",
   ],
   [
     'train mlr a --set x=1',
-    '--set is for programs of your own, got "x=1"',
+    '--set is for custom algorithms, got "x=1"',
     'perpetuum train mlr --help lists the options of mlr',
   ],
   ['train ./p.mjs a --set x', '--set must be NAME=VALUE, got "x"', 'for example --set lambda=0.1'],
-  ['train ./p.mjs a --set x=1 --set x=2', '--set x must be given once', 'leave one of them out'],
+  ['train ./p.mjs a --set x=1 --set x=2', '--set x must be given once', 'remove one of them'],
   [
     'train mlr a --test t --cross-validate 5',
-    'the model is evaluated on the rows of --test FILE alone',
-    'leave out --cross-validate, or the file',
+    'with --test FILE, the test set is exactly that file',
+    'remove --cross-validate or the file',
   ],
   [
     'train mlr a --test t --test 20% --threshold .2',
-    'the model is evaluated on the rows of --test FILE alone',
-    'leave out --test N%, or the file',
+    'with --test FILE, the test set is exactly that file',
+    'remove --test N% or the file',
   ],
   ['train mlr a --threads 0', '--threads must be an integer from 1 to 64, got "0"', trainHelp],
   ['train mlr a --threads 65', '--threads must be an integer from 1 to 64, got "65"', trainHelp],
@@ -124,12 +124,12 @@ const invalid: readonly (readonly [string, string, string])[] = [
   [
     'train mlr a --threads 2 --threads 3',
     '--threads must be given once, got 2 and 3',
-    'leave one of them out',
+    'remove one of them',
   ],
   [
     'train mlr a --intercept --no-intercept',
     '--intercept must be given once, got yes and no',
-    'leave one of them out',
+    'remove one of them',
   ],
   ['train mlr a --json=yes', '--json takes no value, got "yes"', 'write --json alone'],
   [
@@ -175,8 +175,8 @@ const invalid: readonly (readonly [string, string, string])[] = [
   ],
   [
     'train mlr a --checkpoint d --audit',
-    '--checkpoint does not go with --audit',
-    'leave out one of them',
+    '--checkpoint cannot be combined with --audit',
+    'remove one of them',
   ],
   [
     'train mlr a --delimiter 5',
@@ -198,7 +198,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
   [
     'predict',
     'perpetuum predict needs MODELDIR and DATA',
-    'MODELDIR is the folder that perpetuum train --out wrote',
+    'MODELDIR is a model saved by perpetuum train --out',
   ],
   [
     'predict m',
@@ -210,10 +210,10 @@ const invalid: readonly (readonly [string, string, string])[] = [
     'perpetuum predict has no option --probabilites: did you mean --probabilities?',
     'perpetuum predict --help all lists the options',
   ],
-  ['predict m a --yes', '--yes is for --page FILE', 'add it, or leave this out'],
+  ['predict m a --yes', '--yes needs --page FILE', 'add --page, or remove this option'],
   [
     'predict m a --as jsonl --raw',
-    '--raw is for --as csv: nothing else is changed for spreadsheets',
+    '--raw needs --as csv: other formats are not escaped for spreadsheets',
     'leave it out',
   ],
   [
@@ -224,7 +224,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
   [
     'topics',
     'perpetuum topics needs MODELDIR',
-    'MODELDIR is the folder that perpetuum train lda --out wrote',
+    'MODELDIR is a model saved by perpetuum train lda --out',
   ],
   ['models x', 'perpetuum models takes no arguments, got "x"', 'write perpetuum models'],
   [

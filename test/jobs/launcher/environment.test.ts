@@ -223,7 +223,7 @@ test('join: a secret that others may read is used with a warning', () =>
     assert.is(joinRun({ ...far, secret }, {}, 'me')?.warning, undefined);
     chmodSync(secret, 0o640);
     const warning = joinRun({ ...far, secret }, {}, 'me')?.warning;
-    assert.is(warning, `--secret ${secret} can be read by others: chmod 600 ${secret}`);
+    assert.is(warning, `--secret ${secret} is readable by other users: chmod 600 ${secret}`);
   }));
 
 test('join: what is no secret', () =>

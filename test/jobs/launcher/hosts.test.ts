@@ -133,7 +133,7 @@ const badFiles: readonly (readonly [string, string])[] = [
   ['a:', 'h:1:1: slots must be an integer from 1 to 9999, found "a:"'],
   ['a max_slots=x', 'h:1:3: slots must be an integer from 1 to 9999, found "max_slots=x"'],
   ['0 a 9999\nb slots=2', 'h:2:1: every line must be `id address port`, found "b"'],
-  ['b\n0 a 9999', 'h:2:1: the lines before this one have no id, found "0"'],
+  ['b\n0 a 9999', 'h:2:1: the earlier lines have no id, found "0"'],
   ['0 a 9999\n0 b 9999', 'h:2:1: every id must occur once, found "0" again'],
   ['0 a 99999', 'h:1:5: a port is a number from 1 to 65535, found "99999"'],
   ['0 $(x) 99', 'h:1:3: an address must follow the id, found "$(x)"'],
@@ -161,8 +161,8 @@ const badNodes: readonly (readonly [string, string])[] = [
   ['', 'a name is empty'],
   ['n1,,n2', 'a name is empty'],
   ['n[1-3', 'a bracket is not closed'],
-  ['n1-3]', 'a bracket closes that was not opened'],
-  ['n[[1]]', 'a bracket opens inside a bracket'],
+  ['n1-3]', 'a closing bracket is unmatched'],
+  ['n[[1]]', 'brackets are nested'],
   ['n[]', '"" is neither a number nor a range'],
   ['n[a-b]', '"a-b" is neither a number nor a range'],
   ['n[3-1]', 'the range 3-1 is empty'],
@@ -236,7 +236,7 @@ test('plan: where rank 0 is met', () => {
 
 test('plan: localhost is nobody to another machine', () => {
   const hosts = [{ name: 'localhost' }, { name: 'far' }];
-  const words = 'far cannot reach localhost: on each machine that name means the machine itself';
+  const words = 'far cannot reach localhost: that name is a loopback address on every machine';
   assert.is(
     refused(() => planHosts(hosts, 'me', free)),
     words,
@@ -272,7 +272,7 @@ test('plan: spare hosts wait, and share nothing with those that begin', () => {
   assert.is(without.rankZeroHost, 'b');
   assert.match(
     String(refused(() => planHosts(hosts, 'me', { ...free, spares: 4 }))),
-    /leaves no host to begin with: 4 are named/,
+    /leaves no active host: only 4 are listed/,
   );
 });
 

@@ -60,7 +60,7 @@ const ends: Readonly<Record<string, RankEnd>> = {
     code: 255,
     signal: null,
     outputTail: [],
-    fault: { code: 'ERR_CONFIG', message: 'b: it refuses our key' },
+    fault: { code: 'ERR_CONFIG', message: 'b: it rejected the SSH key' },
   },
 };
 
@@ -126,7 +126,7 @@ const stopsAfter = (by: string) => [
 ];
 const kills = ['kill 0', 'kill 1', 'kill 2', 'grace'];
 const unsaved = '; the model was not saved';
-const killer = 'was it the out-of-memory killer? perpetuum doctor shows memory';
+const killer = 'it may have been the out-of-memory killer; perpetuum doctor shows free memory';
 const report = 'please report this with the command line that led to it';
 
 type Path = readonly [
@@ -154,7 +154,7 @@ const paths: readonly Path[] = [
       ...running,
       ...stops,
       ...kills,
-      `failure 130 ERR_ABORTED stopped by SIGINT before the first clock since its start${unsaved}`,
+      `failure 130 ERR_ABORTED stopped by SIGINT before its first progress report${unsaved}`,
       'exit 130',
     ],
   ],
@@ -166,7 +166,7 @@ const paths: readonly Path[] = [
       'stop 1',
       'stop 2',
       'grace',
-      `failure 4 ERR_PEER_LOST rank 0 (a) is lost: its host process was ended by SIGKILL before the first clock since its start\n${killer}`,
+      `failure 4 ERR_PEER_LOST rank 0 (a) is lost: its host process was killed by SIGKILL before its first progress report\n${killer}`,
       'exit 4',
     ],
   ],
@@ -243,7 +243,7 @@ const paths: readonly Path[] = [
       'causeGrace',
       'stop 2',
       'grace',
-      'failure 4 ERR_PEER_LOST rank 1 (b) is lost: its host process was ended by SIGKILL ' +
+      'failure 4 ERR_PEER_LOST rank 1 (b) is lost: its host process was killed by SIGKILL ' +
         `while training, at clock 12\n${killer}`,
       'exit 4',
     ],
@@ -292,8 +292,8 @@ const paths: readonly Path[] = [
       'stop 0',
       'stop 1',
       'grace',
-      'failure 4 ERR_PEER_LOST rank 2 (c) is lost: its host process was ended by SIGKILL ' +
-        `before the first clock since its start\n${killer}`,
+      'failure 4 ERR_PEER_LOST rank 2 (c) is lost: its host process was killed by SIGKILL ' +
+        `before its first progress report\n${killer}`,
       'exit 4',
     ],
   ],
@@ -306,7 +306,7 @@ const paths: readonly Path[] = [
       'stop 0',
       'stop 2',
       'grace',
-      'failure 4 ERR_PEER_LOST rank 1 (b) is lost: its host process was ended by SIGKILL ' +
+      'failure 4 ERR_PEER_LOST rank 1 (b) is lost: its host process was killed by SIGKILL ' +
         `while training, at clock 12\n${killer}`,
       'exit 4',
     ],
@@ -320,7 +320,7 @@ const paths: readonly Path[] = [
       'stop 2',
       'grace',
       'failure 4 ERR_PEER_LOST rank 1 (b) is lost: its host process exited with code 1 ' +
-        `while loading; it last wrote: one | two\n${report}`,
+        `while loading; last output: one | two\n${report}`,
       'exit 4',
     ],
   ],
@@ -332,8 +332,8 @@ const paths: readonly Path[] = [
       'stop 0',
       'stop 2',
       'grace',
-      'failure 1 ERR_PROGRAM rank 1 (b) is lost: its host process exited with code 0 before the ' +
-        'first clock since its start\na program must not call process.exit; it ends a run by returning',
+      'failure 1 ERR_PROGRAM rank 1 (b) is lost: its host process exited with code 0 before ' +
+        'its first progress report\na custom algorithm must not call process.exit; return to end the run',
       'exit 1',
     ],
     { isCustomProgram: true },
@@ -360,7 +360,7 @@ const paths: readonly Path[] = [
       'stop 0',
       'stop 2',
       'grace',
-      'failure 2 ERR_CONFIG b: it refuses our key',
+      'failure 2 ERR_CONFIG b: it rejected the SSH key',
       'exit 2',
     ],
   ],
@@ -382,7 +382,7 @@ const paths: readonly Path[] = [
       ...starts,
       'job 0 0',
       ...stopsAfter('SIGTERM'),
-      `failure 143 ERR_ABORTED stopped by SIGTERM before the first clock since its start${unsaved}`,
+      `failure 143 ERR_ABORTED stopped by SIGTERM before its first progress report${unsaved}`,
       'exit 143',
     ],
   ],
@@ -395,7 +395,7 @@ const paths: readonly Path[] = [
       'kill 0',
       'kill 2',
       'grace',
-      `failure 130 ERR_ABORTED stopped by SIGINT before the first clock since its start${unsaved}`,
+      `failure 130 ERR_ABORTED stopped by SIGINT before its first progress report${unsaved}`,
       'exit 130',
     ],
   ],
@@ -406,7 +406,7 @@ const paths: readonly Path[] = [
       ...running,
       ...stopsAfter('SIGHUP'),
       ...kills,
-      `failure 129 ERR_ABORTED stopped by SIGHUP before the first clock since its start${unsaved}`,
+      `failure 129 ERR_ABORTED stopped by SIGHUP before its first progress report${unsaved}`,
       'exit 129',
     ],
   ],
@@ -434,8 +434,8 @@ const paths: readonly Path[] = [
       ...running,
       'show 0 progress',
       ...stopsAfter('deadline'),
-      `failure 124 ERR_DEADLINE --deadline 5 s passed while training, at clock 12${unsaved}\n` +
-        'allow more seconds or fewer --passes',
+      'failure 124 ERR_DEADLINE --deadline 5 s passed while training, at clock ' +
+        `12${unsaved}\nincrease --deadline, or decrease --passes`,
       'exit 124',
     ],
   ],
@@ -480,7 +480,7 @@ const paths: readonly Path[] = [
       'endGrace',
       'warn stopped by SIGTERM',
       ...stops,
-      `failure 143 ERR_ABORTED stopped by SIGTERM before the first clock since its start${unsaved}`,
+      `failure 143 ERR_ABORTED stopped by SIGTERM before its first progress report${unsaved}`,
       'exit 143',
     ],
   ],
@@ -519,8 +519,8 @@ const paths: readonly Path[] = [
       'grace 30000',
       'warn the deadline has passed',
       ...stops,
-      `failure 124 ERR_DEADLINE --deadline 5 s passed before the first clock since its start${unsaved}\n` +
-        'allow more seconds or fewer --passes',
+      'failure 124 ERR_DEADLINE --deadline 5 s passed before its first progress ' +
+        `report${unsaved}\nincrease --deadline, or decrease --passes`,
       'exit 124',
     ],
   ],
@@ -541,8 +541,8 @@ const paths: readonly Path[] = [
       ...running,
       'kill 1',
       ...stops,
-      'failure 4 ERR_PEER_LOST rank 1 (b) has not answered for 3 s, before the first clock since its start; ' +
-        'it was killed\nis its machine up and reachable?',
+      'failure 4 ERR_PEER_LOST rank 1 (b) has not responded for 3 s, before its first ' +
+        'progress report; it was killed\nis its machine up and reachable?',
       'exit 4',
     ],
   ],

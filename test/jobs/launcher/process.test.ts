@@ -91,12 +91,12 @@ const locally: readonly (readonly [string, number, string])[] = [
   [
     'sigkill 1',
     4,
-    'ERR_PEER_LOST rank 1 (localhost) is lost: its host process was ended by SIGKILL',
+    'ERR_PEER_LOST rank 1 (localhost) is lost: its host process was killed by SIGKILL',
   ],
   [
     'sigkill 0',
     4,
-    'ERR_PEER_LOST rank 0 (localhost) is lost: its host process was ended by SIGKILL',
+    'ERR_PEER_LOST rank 0 (localhost) is lost: its host process was killed by SIGKILL',
   ],
 ];
 for (const [line, exitCode, expected] of some(locally, 2)) {
@@ -115,7 +115,7 @@ test('train: what one process has no memory for, several train', async () => {
   const { code, out, err } = await run.ended;
   assert.is(code, 0, err);
   assert.is(out.match(/^mlr on 3 hosts × 2 threads/gm)?.length, 1, out);
-  words(err, 'mlr would need at least 9 GB of memory, and has 4 GB; 3 processes train it');
+  words(err, 'mlr would need at least 9 GB of memory, and has 4 GB; training with 3 processes');
   assert.not(err.includes('ERR_LIMIT'), err);
   await noOrphan(run, 4);
 });
@@ -124,10 +124,7 @@ test('train: processes that are too few for a training are followed by more', as
   const { code, out, err } = await startLaunch('train mlr growing --threads 1 --details').ended;
   assert.is(code, 0, err);
   assert.is(out.match(/^mlr on 4 hosts/gm)?.length, 1, out);
-  assert.equal(err.match(/\d processes train it/g), [
-    '2 processes train it',
-    '4 processes train it',
-  ]);
+  assert.equal(err.match(/with \d processes/g), ['with 2 processes', 'with 4 processes']);
   assert.not(err.includes('ERR_LIMIT'), err);
 });
 
@@ -262,7 +259,7 @@ const remotely: readonly (readonly [string, string, number, string])[] = [
     localSsh,
     'sigkill 1',
     4,
-    'ERR_PEER_LOST rank 1 (127.0.0.3) is lost: its host process was ended by',
+    'ERR_PEER_LOST rank 1 (127.0.0.3) is lost: its host process was killed by',
   ],
   [localSsh, 'relaykill 1', 4, 'ERR_PEER_LOST rank 1 (127.0.0.3) is lost: its connection ended'],
 ];
@@ -318,14 +315,14 @@ const unreached: readonly (readonly [string, number, string])[] = [
   [
     'echo "Host key verification failed." >&2; exit 255',
     2,
-    'ERR_CONFIG 127.0.0.3: its host key is not known',
+    'ERR_CONFIG 127.0.0.3: its host key is unknown',
   ],
   [
     'echo "me@127.0.0.3: Permission denied (publickey)." >&2; exit 255',
     2,
     'ssh 127.0.0.3 true must work without a password',
   ],
-  ['PATH=/nowhere; export PATH', 2, 'ERR_CONFIG 127.0.0.3: it has no Node.js'],
+  ['PATH=/nowhere; export PATH', 2, 'ERR_CONFIG 127.0.0.3: Node.js'],
   [
     `echo; echo 'perpetuum-host 1 {"node":"18.20.4","cores":2}'; exec sleep 60`,
     2,
@@ -334,7 +331,7 @@ const unreached: readonly (readonly [string, number, string])[] = [
   [
     `echo; echo 'perpetuum-host 1 {"node":"20.20.2","cores":2}'; echo And hello; exec sleep 60`,
     4,
-    'ERR_PEER_LOST 127.0.0.3: the answer is not from perpetuum',
+    'ERR_PEER_LOST 127.0.0.3: the response is not from perpetuum',
   ],
 ];
 for (const [what, exitCode, expected] of some(unreached, 2)) {
@@ -369,7 +366,7 @@ test('ssh: the command is not there', async () => {
   const { code, err } = await startLaunch(`launch --ssh no-such-ssh ${hosts} -- train mlr good`)
     .ended;
   assert.is(code, 2, err);
-  words(err, 'ERR_CONFIG the command "no-such-ssh" cannot be started: ', 'or give --ssh');
+  words(err, 'ERR_CONFIG the command "no-such-ssh" cannot be started: ', 'or set --ssh');
 });
 
 test('joining by variables: each is one host, and rank 0 speaks for all', () =>

@@ -101,29 +101,29 @@ const failures: readonly (readonly [string, string, string, string])[] = [
   [
     'Host key verification failed.',
     'ERR_CONFIG',
-    'its host key is not known',
-    "run ssh h once by hand and compare the key's fingerprint",
+    'its host key is unknown',
+    "run ssh h once manually and verify the key's fingerprint",
   ],
   [
     'root@h: Permission denied (publickey).',
     'ERR_CONFIG',
-    'it refuses our key: root@h: Permission denied',
+    'it rejected the SSH key: root@h: Permission denied',
     'ssh h true must work without a password: ssh-copy-id h',
   ],
   [
     'ssh: Could not resolve hostname h: Name or service not known',
     'ERR_CONFIG',
-    'its name is not known',
+    'its name cannot be resolved',
     'correct the name, or add it to ~/.ssh/config',
   ],
   [
     'bash: line 1: node: command not found',
     'ERR_CONFIG',
-    'it has no Node.js where ssh looks for commands',
+    'Node.js is not on its PATH for SSH commands',
     'ssh h node --version must print 20.19 or newer',
   ],
-  ['sh: 1: node: not found', 'ERR_CONFIG', 'it has no Node.js', 'ssh h node --version must'],
-  ['zsh:1: command not found: node', 'ERR_CONFIG', 'it has no Node.js', 'ssh h node --version'],
+  ['sh: 1: node: not found', 'ERR_CONFIG', 'Node.js', 'ssh h node --version must'],
+  ['zsh:1: command not found: node', 'ERR_CONFIG', 'Node.js', 'ssh h node --version'],
   [
     'ssh: connect to host h port 22: Connection refused',
     'ERR_PEER_LOST',
@@ -135,7 +135,7 @@ const failures: readonly (readonly [string, string, string, string])[] = [
   [
     '',
     'ERR_PEER_LOST',
-    'ssh ended with code 255 before a host process',
+    'ssh exited with code 255 before the host process',
     'try ssh h node --version',
   ],
 ];

@@ -37,7 +37,7 @@ test('meeting here: the others find what rank 0 has, and no file is left', () =>
     await zero.announce(4711);
     assert.equal(await found, { ...own, rankZero: { host: '127.0.0.1', port: 4711 } });
     // Another launch of the same machine at the same time.
-    assert.is(await failure(other.find()), 'ERR_PEER_LOST rank 0 of b did not come in 0.15 s');
+    assert.is(await failure(other.find()), 'ERR_PEER_LOST rank 0 of b did not join within 0.15 s');
     const folder = join(directory, `perpetuum-${userInfo().uid}`);
     if (process.platform !== 'win32') {
       const [file = ''] = readdirSync(folder);
@@ -161,7 +161,7 @@ test('meeting by PMI: a rank that does not come, and a launcher that is gone', (
   withLauncher(2, async (open) => {
     const late = { pmi: open(), rank: 1, size: 2, host: 'a', port: 0, timeoutMs: 150 };
     const alone = createPmiRendezvous(late);
-    const why = 'ERR_PEER_LOST not all 2 ranks of the launch came in 0.15 s';
+    const why = 'ERR_PEER_LOST not all 2 ranks joined within 0.15 s';
     assert.is(await failure(alone.find()), why);
     alone.close();
     const pmi = open();
@@ -169,7 +169,7 @@ test('meeting by PMI: a rank that does not come, and a launcher that is gone', (
     await pmi.end();
     assert.match(
       await failure(pmi.barrier()),
-      /^ERR_PEER_LOST the launcher does not let ranks meet/,
+      /^ERR_PEER_LOST rendezvous through the launcher failed/,
     );
   }));
 

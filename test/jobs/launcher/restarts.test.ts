@@ -15,7 +15,7 @@ const away: RankEnd = {
 };
 const unknown: RankEnd = {
   ...away,
-  fault: { code: 'ERR_CONFIG', message: 'b: its name is not known' },
+  fault: { code: 'ERR_CONFIG', message: 'b: its name cannot be resolved' },
 };
 const done: JobDone = { command: 'train', result: { model: 'mlr' } as TrainDone };
 

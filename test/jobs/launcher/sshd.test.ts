@@ -68,10 +68,10 @@ test('sshd: a host behind it does its job, and leaves nothing', async () => {
 
     const noKey = await launch(refused, 'train mlr alone').ended;
     assert.is(noKey.code, 2, noKey.err);
-    assert.match(noKey.err, /ERR_CONFIG (one|two): it refuses our key/);
+    assert.match(noKey.err, /ERR_CONFIG (one|two): it rejected the SSH key/);
     const noHost = await launch(unknown, 'train mlr alone').ended;
     assert.is(noHost.code, 2, noHost.err);
-    assert.match(noHost.err, /ERR_CONFIG (one|two): its host key is not known/);
+    assert.match(noHost.err, /ERR_CONFIG (one|two): its host key is unknown/);
     // Hosts that find each other need addresses.
     const addresses = '-H 127.0.0.2:1,127.0.0.3:1';
     const real = await launch(ssh, 'train mlr no-such-data', built('../dist/cli.js'), addresses)

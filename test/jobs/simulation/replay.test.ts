@@ -98,8 +98,8 @@ test('replay: real launches of two hosts, under every policy and way of sending'
       const again = await perpetuum(['replay', folder]);
       assert.is(again.code, 0, again.err);
       assert.match(again.out, /^mlr replayed, 2 hosts\n/);
-      assert.match(again.out, new RegExp(`${hash.slice(0, 12)}, equal to the recorded one`));
-      assert.match(again.out, /2 in recorded order, 4 that always end the same/);
+      assert.match(again.out, new RegExp(`${hash.slice(0, 12)}, matches the recording`));
+      assert.match(again.out, /2 in recorded order, 4 deterministic/);
     });
   }
 });
@@ -145,7 +145,7 @@ test('replay: a record that was changed is refused, or diverges where it was cha
       bin,
       bytes.map((byte, i) => (i === 100 ? byte ^ 1 : byte)),
     );
-    assert.match(await refusal(folder), /^ERR_DATA .*its check sum differs/);
+    assert.match(await refusal(folder), /^ERR_DATA .*checksum mismatch/);
     writeFileSync(bin, bytes);
 
     tamper(folder, (card, all) => {

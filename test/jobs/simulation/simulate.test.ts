@@ -181,7 +181,7 @@ longTest('simulate: the command prints a table, or a line of JSON for each polic
   assert.is(text.code, 0, text.err);
   assert.match(text.out, /^mlr on 2 simulated hosts × 1 thread, seed 1/);
   assert.match(text.out, /\n {2}bsp .*\n {2}essp s=2 /);
-  assert.match(text.out, /a push takes 1 ms, one really took [\d.e-]+ ms here/);
+  assert.match(text.out, /a push takes 1 ms, measured here: [\d.e-]+ ms/);
   assert.is(json.code, 0, json.err);
   assert.is(json.out.match(/^{"event":"policy",/gm)?.length, 2);
   assert.is(lastEvent(json)['event'], 'done');
@@ -194,11 +194,11 @@ test('simulate: wrong options are refused before anything is read', async () => 
     [['--latency', '1parsec', ...job], /--latency must be a time/],
     [['--straggler', 'transient:4clocks', ...job], /--straggler transient needs a length/],
     [['--push', '0ms', ...job], /--push must be a time from 1us on/],
-    [['--only', 'ezsp', ...job], /--only must be of bsp/],
+    [['--only', 'ezsp', ...job], /--only must list policies from bsp/],
     [['--hosts', '1', ...job], /--hosts must be an integer from 2 to 64/],
     [[...job, '--out', 'model'], /saves no model/],
     [[...job, '--log', 'runs/a'], /--log is for real runs/],
-    [['--hosts', '2'], /needs a train line behind --/],
+    [['--hosts', '2'], /needs a train command after --/],
   ];
   for (const [args, rule] of wrong) {
     const { code, err } = await perpetuum(['simulate', ...args]);

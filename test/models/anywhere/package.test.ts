@@ -69,7 +69,7 @@ function refused(body: () => unknown): string {
 test('a file that is no model, or is cut off, is ERR_CHECKPOINT', () => {
   const [card, weights] = [readCard('logistic'), readWeights('logistic')];
   const wrong: readonly (readonly [unknown, unknown, RegExp])[] = [
-    [undefined, weights, /^ERR_CHECKPOINT the card must be what model.json/],
+    [undefined, weights, /^ERR_CHECKPOINT the card must be the parsed model\.json/],
     [{}, weights, /^ERR_CHECKPOINT the card must be/],
     [JSON.stringify(card), weights, /^ERR_CHECKPOINT the card must be/],
     [card, undefined, /^ERR_CHECKPOINT the weights: header longer than file/],
@@ -77,9 +77,21 @@ test('a file that is no model, or is cut off, is ERR_CHECKPOINT', () => {
     [card, new TextEncoder().encode('<!doctype html>'), /^ERR_CHECKPOINT the weights: /],
     [card, weights.subarray(0, 40), /^ERR_CHECKPOINT the weights: header longer than file/],
     [card, weights.subarray(0, -4), /^ERR_CHECKPOINT the weights: tensor "\w+" must/],
-    [card, readWeights('random-forest'), /^ERR_CHECKPOINT the card and the weights are not of one/],
-    [readCard('random-forest'), weights, /^ERR_CHECKPOINT the card and the weights are not of one/],
-    [readCard('dnn'), weights, /^ERR_CHECKPOINT the card and the weights are not of one/],
+    [
+      card,
+      readWeights('random-forest'),
+      /^ERR_CHECKPOINT model\.json and the weights are from different models/,
+    ],
+    [
+      readCard('random-forest'),
+      weights,
+      /^ERR_CHECKPOINT model\.json and the weights are from different models/,
+    ],
+    [
+      readCard('dnn'),
+      weights,
+      /^ERR_CHECKPOINT model\.json and the weights are from different models/,
+    ],
   ];
   for (const [given, bytes, words] of wrong) {
     assert.match(
@@ -100,7 +112,7 @@ test('a model of a program of your own, and one with layers of your own, need th
   const layers = { ...net, facts: { ...net.facts, layers: '4, own swish', kernels: 'data:,' } };
   assert.match(
     refused(() => openAny(layers, readWeights('dnn'))),
-    /^ERR_CONFIG layers of your own/,
+    /^ERR_CONFIG custom layers only run in batches/,
   );
 });
 

@@ -199,9 +199,9 @@ test('page: a model that has rows of its training data is written only with --ye
     join(folder, 'near.html'),
   ]);
   assert.is(code, 2);
-  assert.match(err, /has rows of its training data in it/);
+  assert.match(err, /contains training rows/);
   await answerTo('$ perpetuum predict near --page near.html --yes');
-  assert.match(readFileSync('near.html', 'utf8'), 'This file holds rows of the data');
+  assert.match(readFileSync('near.html', 'utf8'), 'This file contains rows of the training set');
 });
 
 test('page: it names nothing of this computer', async () => {

@@ -88,7 +88,7 @@ test('not negative, if that is asked for', async () => {
     () => 'nothing',
     (error: Error) => error.message,
   );
-  assert.match(refused, /all numbers must be from 0 on/);
+  assert.match(refused, /all values must be non-negative/);
 });
 
 test.run();

@@ -103,11 +103,8 @@ test('pairs of files: the objective is that of the formula', async () => {
       () => 'nothing',
       (error: Error) => error.message,
     );
-  assert.match(
-    await refused(options),
-    /far:2:1: a line must have the numbers of two rows, 0 to 399/,
-  );
-  assert.match(await refused({ similar: near }), /go together/);
+  assert.match(await refused(options), /far:2:1: a line must have two row indices, 0 to 399/);
+  assert.match(await refused({ similar: near }), /must be used together/);
 });
 
 test('pairs between classes are drawn soon where nearly all rows are of one class', () =>

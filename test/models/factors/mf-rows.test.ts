@@ -281,7 +281,7 @@ test('mf: options that exclude each other are ERR_CONFIG, and say what to do', a
     for (const [options, words] of [
       [{ 'non-negative': true }, /--non-negative needs --solver als or ccd, got --solver sgd/],
       [{ implicit: true, solver: 'ccd' }, /--implicit needs --solver als, got --solver ccd/],
-      [{ implicit: true, solver: 'als' }, /every rating must be a count, at least 0, got -1/],
+      [{ implicit: true, solver: 'als' }, /every rating must be a non-negative count, got -1/],
       [{ solver: 'als', subspace: 6 }, /--subspace must be 0 or a multiple of 4, got 6/],
     ] as const) {
       try {

@@ -174,7 +174,7 @@ test('saved, loaded; its parts by their columns; negative numbers are refused', 
     () => 'nothing',
     (error: Error) => error.message,
   );
-  assert.match(refused, /all numbers must be from 0 on/);
+  assert.match(refused, /all values must be non-negative/);
 });
 
 test('topics says that the words of a part are in order of weight, to those who ask for another', async () => {

@@ -190,7 +190,7 @@ test('Mf: texts, large integers and small ones are the same users and items', as
 });
 
 const wrong: readonly (readonly [unknown, RegExp])[] = [
-  [{ user: null, item: 1, rating: 1 }, /users\[0\] must be a text or an integer >= 0, got null/],
+  [{ user: null, item: 1, rating: 1 }, /users\[0\] must be a string or an integer >= 0, got null/],
   [{ user: '', item: 1, rating: 1 }, /users\[0\] must be .* got ""/],
   [{ user: 'a', item: 1.5, rating: 1 }, /items\[0\] must be .* got 1.5/],
   [{ user: 'a', item: 1, rating: null }, /ratings\[0\] must be a finite number, got null/],

@@ -107,14 +107,17 @@ test('predict --inverse reads what predict has written', async () => {
       X,
       2e-3,
     );
-    assert.match((await run('explain m')).out, /component +share +in all +most of/);
+    assert.match((await run('explain m')).out, /component +share +cumulative +top loadings/);
     const wrong = await run('train pca x.csv --components 100%');
     assert.match(
       wrong.err,
       /--components must be an integer .* or a share such as 95%, got "100%"/,
     );
     await run('train kmeans x.csv --clusters 2 --out k');
-    assert.match((await run('predict k z.csv --inverse')).err, /--inverse is for models that turn/);
+    assert.match(
+      (await run('predict k z.csv --inverse')).err,
+      /--inverse is for models that encode/,
+    );
   });
 });
 

@@ -239,14 +239,14 @@ test('lightgbm: columns are explained by weights, numbers of rows, or neither', 
 test('lightgbm: other files are refused with the reason', async () => {
   const { model, json = '' } = cases['numbers']!;
   const wrong: readonly (readonly [string, RegExp])[] = [
-    [model.slice(0, 900), /ERR_DATA .*model that LightGBM has written: .*end of trees/],
+    [model.slice(0, 900), /ERR_DATA .*model file: .*end of trees/],
     [model.replace(/^leaf_value=.*$/m, ''), /ERR_DATA .*tree 0: it has no leaf_value/],
     [model.replace('is_linear=0', 'is_linear=1'), /ERR_DATA .*its leaves are linear models/],
     [model.replace('left_child=', 'left_child=0 '), /ERR_DATA .*left_child must have 4 numbers/],
     [model.replace(/objective=.*/, 'objective=other'), /ERR_CONFIG .*must be one of .*other/],
     [
       model.replace(/^objective=.*\n/m, '').replace('tree_per_iteration=1', 'tree_per_iteration=3'),
-      /ERR_CONFIG .*predicts 3 numbers of a row: train a model for each/,
+      /ERR_CONFIG .*has 3 outputs per row: train one model per output/,
     ],
     [json.replaceAll('"leaf_value"', '"value"'), /ERR_DATA .*neither split nor value/],
   ];

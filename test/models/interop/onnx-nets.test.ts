@@ -158,7 +158,7 @@ test('safetensors: only networks', async () => {
     () => 'converted',
     (error: Error) => error.message,
   );
-  assert.match(message, /must hold a model of dnn or cnn .* got kmeans/);
+  assert.match(message, /must contain a dnn or cnn model .* got kmeans/);
 });
 
 test.run();

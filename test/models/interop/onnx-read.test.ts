@@ -369,7 +369,10 @@ test('onnx read: unsupported operators are named, with advice', async () => {
     );
   const model = { inputs: { table: 2 }, outputs: classified(3) };
   const texts = write({ ...model, nodes: [['TfIdfVectorizer', 'table', 'label shares']] });
-  assert.match(await captureError(texts), /operator TfIdfVectorizer \(of "label"\).*\ntrain here/s);
+  assert.match(
+    await captureError(texts),
+    /operator TfIdfVectorizer \(of "label"\).*\ntrain with perpetuum/s,
+  );
   const apart: Node = [
     'LinearClassifier',
     'table',
@@ -382,9 +385,12 @@ test('onnx read: unsupported operators are named, with advice', async () => {
     },
   ];
   const whole = write({ ...model, nodes: [apart] });
-  assert.match(await captureError(whole), /a model of its own for each class.*multinomial/);
+  assert.match(await captureError(whole), /a one-vs-rest model.*multinomial/);
   for (let end = 1; end < whole.length; end += 7) {
-    assert.match(await captureError(whole.subarray(0, end)), /must be a model in ONNX|its |it /);
+    assert.match(
+      await captureError(whole.subarray(0, end)),
+      /must be an ONNX model, an XGBoost JSON model, or a LightGBM text or JSON model|its |it /,
+    );
   }
 });
 

@@ -221,7 +221,7 @@ test('onnx of tables: models that ONNX cannot express are refused', async () => 
   const components = await new Pca({ ...few, components: 1 }).fit(numbers);
   assert.match(
     await captureError(components, 'pca'),
-    /ONNX files are for networks, linear models, .* got pca/,
+    /ONNX export supports neural networks, linear models, .* got pca/,
   );
   const texts = people.map((_, i) => ({
     note: `word${i % 7} and word${i % 5} come ${i} times, says letter number ${i}`,
@@ -230,7 +230,7 @@ test('onnx of tables: models that ONNX cannot express are refused', async () => 
   const words = await new Logistic({ ...few, table: { text: ['note'] } }).fit(texts, leaves);
   assert.match(
     await captureError(words, 'words'),
-    /"note" has texts, whose words ONNX cannot count/,
+    /"note" is free text, which ONNX cannot tokenize/,
   );
 });
 

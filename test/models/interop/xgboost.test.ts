@@ -219,7 +219,7 @@ test('xgboost: dropped trees count by their weight, forests as a whole, and turn
   const info = [0, 0, 1, 1];
   assert.equal(predictScores({ trees, info, parallel: 2, classes: 2 }, 0), [11, 1100]);
   assert.throws(() => predictScores({ trees, info: [0, 0, 0, 1], classes: 2 }, 0), /as many trees/);
-  assert.throws(() => predictScores({ trees, targets: 2 }, 0), /several numbers of a row/);
+  assert.throws(() => predictScores({ trees, targets: 2 }, 0), /several outputs/);
 });
 
 test('xgboost: categories have the texts that later versions write', async () => {
@@ -248,8 +248,11 @@ test('xgboost: other files are refused with the reason', async () => {
     learner: Record<string, unknown>;
   };
   const wrong: readonly (readonly [string, RegExp])[] = [
-    ['{', /ERR_DATA .*must be a model that XGBoost has written as JSON/],
-    ['\x80\x04pickle', /ERR_DATA .*must be a model in ONNX.*from_scikit_learn.py/],
+    ['{', /ERR_DATA .*must be an XGBoost JSON model/],
+    [
+      '\x80\x04pickle',
+      /ERR_DATA .*must be an ONNX model, an XGBoost JSON model, or a LightGBM text or JSON model.*from_scikit_learn.py/,
+    ],
     ['{"a":1}', /ERR_DATA .*it has no "learner"/],
     [
       JSON.stringify({ learner: { ...learner, gradient_booster: { name: 'gblinear' } } }),

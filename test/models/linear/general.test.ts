@@ -168,7 +168,7 @@ const refusals = [
   [{ loss: 'poisson' }, 'ERR_DATA', 'row 3 has -1'],
   [{ loss: 'gamma' }, 'ERR_DATA', 'row 1 has 0'],
   [{ loss: 'squared', exposure: 'years' }, 'ERR_CONFIG', 'exposure needs'],
-  [{ loss: 'huber', folds: 3, lambda: 1 }, 'ERR_CONFIG', 'lambda is one value'],
+  [{ loss: 'huber', folds: 3, lambda: 1 }, 'ERR_CONFIG', 'lambda sets a single value'],
 ] as const;
 for (const [options, code, words] of refusals) {
   test(`elastic-net: ${JSON.stringify(options)} is refused (${words})`, async () => {

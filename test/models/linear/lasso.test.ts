@@ -100,7 +100,7 @@ test('lasso: a warning tells that units alone have left columns out, and what he
       (await fit(host, { ...data, values: rows }, { standardize })).warnings.join();
     assert.match(
       await collectWarnings(apart, false),
-      /^\d+ of 12 columns are left out, and columns with small.*--standardize/,
+      /^\d+ of 12 coefficients are zero, and small-scale features.*--standardize/,
     );
     assert.is(await collectWarnings(apart, true), '');
     assert.is(await collectWarnings(values, false), '');
@@ -248,10 +248,7 @@ test('lasso: a path whose best λ is its last is extended, and says so', async (
     lambdas.slice(1).forEach((lambda, i) => close(lambda / lambdas[i]!, step, 1e-9, 'a step'));
     assert.is(facts.lambda, lambdas[7], 'without noise less penalty is always better');
     assert.is(outcome.converged, true);
-    assert.match(
-      warnings.join(),
-      /the smallest that was tried: --path-ratio 0.001 tries smaller ones/,
-    );
+    assert.match(warnings.join(), /the smallest on the path: extend it with --path-ratio 0.001/);
     const masks = foldMasks(host, 90, 3);
     for (const { lambda, error } of facts.path) {
       const want = mean(foldErrors({ ...data, y: exact }, masks, lambda));
@@ -402,7 +399,7 @@ test('lasso: degenerate data has its answer', async () => {
     const single = await fit(host, one, {});
     close(single.intercept, base.y[0]!, 1e-9, 'one row');
     assert.is(single.facts.nonzeros, 0);
-    assert.match(single.warnings.join(), 'no column varies');
+    assert.match(single.warnings.join(), 'all features are constant');
     const flat = await fit(host, { ...base, y: base.y.map(() => 4) }, {});
     close(flat.intercept, 4, 1e-9, 'equal labels');
     assert.is(flat.facts.nonzeros, 0);

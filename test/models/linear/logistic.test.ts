@@ -189,8 +189,8 @@ test('logistic: λ in two ways, or a share of what is not there, are refused', a
     );
     const base = { 'l1-ratio': 1, intercept: true, 'positive-weight': 1, 'class-weight': 'none' };
     for (const [options, words] of [
-      [{ lambda: 1e-3, path: 4 }, /leave one out/],
-      [{ lambda: 1e-3, 'lambda-ratio': 0.1 }, /leave one out/],
+      [{ lambda: 1e-3, path: 4 }, /remove one of them/],
+      [{ lambda: 1e-3, 'lambda-ratio': 0.1 }, /remove one of them/],
       [{ 'lambda-ratio': 0.1, 'l1-ratio': 0 }, /no λmax/],
     ] as const) {
       const request = createTrainRequest('logistic', data, { ...base, ...options });

@@ -495,9 +495,12 @@ test('numbers to predict are no classes: mlr warns and logistic refuses, both na
         passes: 1,
         onEvent: (event) => event.kind === 'warning' && warnings.push(event.text),
       });
-      assert.match(warnings.join(), /labels are 60 numbers.*lasso and elastic-net predict numbers/);
+      assert.match(
+        warnings.join(),
+        /labels are 60 numbers.*for regression, use lasso or elastic-net/,
+      );
       const { message } = await failure(trainOn('logistic', { data }));
-      assert.match(message, /has 60 different values[^]*: lasso and elastic-net predict numbers/);
+      assert.match(message, /has 60 distinct values[^]*: for regression, use lasso or elastic-net/);
     },
   );
 });

@@ -225,7 +225,8 @@ for (const threads of [[2], [1, 2]]) {
       ),
     );
     assert.is((failed as SystemError).code, 'ERR_SCHEDULE');
-    const words = /ha(?:s|ve) (\d+) and (\d+) in flight at once: their columns correlate by (\S+),/;
+    const words =
+      /ha(?:s|ve) (\d+) and (\d+) in flight at once: their columns have correlation (\S+),/;
     const found = words.exec((failed as SystemError).message);
     const [, j, k, said] = found?.map(Number) ?? [];
     const own = correlations[j ?? -1]?.[k ?? -1] ?? NaN;
@@ -261,7 +262,7 @@ longTest('phases: a path ends at each λ where a run of its own does', async () 
     }
     const ended = await solve({ path: 5, 'path-ratio': 0.001 }, 1);
     assert.is(ended.converged, false, 'one λ is enough');
-    await rejects(solve({ folds: 3 }), 'ERR_CONFIG', /no cross-validation/);
+    await rejects(solve({ folds: 3 }), 'ERR_CONFIG', /does not support cross-validation/);
     host.arena.release(mark);
   });
 });

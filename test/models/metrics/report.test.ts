@@ -52,7 +52,7 @@ test('report: intervals hold the rows whose number lies in them', () => {
   const ends = { percent: 50, low: [0, 2, 3, 9], high: [1, 4, 3.5, 10] };
   const report = evaluateNumbers([1, 5, 3.2, NaN], [0.5, 3, 3.2, 9.5], { ends });
   assert.equal(report?.interval, { percent: 50, inside: 2, meanWidth: 3.5 / 3 });
-  const said = 'Intervals for 50% hold 2 of 3 rows (66.7%), 1.17 wide on average.';
+  const said = '50% prediction intervals: coverage 66.7%, mean width 1.17.';
   assert.is(report && describeCoverage(report), said);
 });
 
@@ -283,7 +283,7 @@ test('operating point: no threshold would have cost less', () => {
   const other = chooseThreshold(ofTwo, { label: 'no', threshold: 0.9 });
   assert.equal(other, { label: 'no', threshold: 0.9 });
   const many = { ...ofTwo, classes: ['a', 'b', 'c'] };
-  assert.throws(() => chooseThreshold(many, { threshold: 0.2 }), /between two classes/);
+  assert.throws(() => chooseThreshold(many, { threshold: 0.2 }), /are for binary classification/);
 });
 
 test.run();

@@ -120,12 +120,9 @@ test('splits: impossible splits are refused', () => {
     () => createCrossValidationSplits(one, { folds: 3, seed: 1 }),
     /from 2 to 1, the number of groups/,
   );
-  assert.throws(
-    () => createHoldoutSplit(one, { share: 0.1, seed: 1 }),
-    /two groups or more .*, got 1/,
-  );
+  assert.throws(() => createHoldoutSplit(one, { share: 0.1, seed: 1 }), /two groups.*, got 1/);
   const same = { rows: 9, times: new Float32Array(9) };
-  assert.throws(() => createHoldoutSplit(same, { share: 0.2, seed: 1 }), /enough different times/);
+  assert.throws(() => createHoldoutSplit(same, { share: 0.2, seed: 1 }), /enough distinct times/);
 });
 
 test.run();

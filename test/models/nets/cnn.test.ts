@@ -127,7 +127,7 @@ test('cnn: refuses images of another size', async () => {
     () => 'trained',
     (error: Error) => error.message,
   );
-  assert.match(message, /as many numbers as the data has columns, 64, as in 28x28x1; got "9x8"/);
+  assert.match(message, /as many values as the data has columns, 64, as in 28x28x1; got "9x8"/);
 });
 
 test.run();

@@ -226,7 +226,7 @@ test('dnn: refuses what cannot be learned, and says what can', async () => {
   assert.match(await refused({ layers: '64,x' }), /a layer is a number of units, or .*; got "x"/);
   assert.match(
     await refused({ layers: 'conv 8' }),
-    /numbers of units, .*; cnn looks at images; got/,
+    /must be layer sizes, .*; use cnn for images; got/,
   );
   assert.match(await refused({ loss: 'huber' }), /--loss huber is for numbers, got --task class/);
   assert.match(await refused({}, put('1,a\n2,a\n')), /at least 2 classes.*only "a"/);

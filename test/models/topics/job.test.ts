@@ -200,7 +200,7 @@ test('topics: scores are those of the saved counts', async () => {
   assert.match(readFileSync(page, 'utf8'), /<title>Again/);
   assert.match(one.details[0]!.documents[0]!.document, /^document \d+$/);
   for (const [more, said] of [
-    [{ ask: { ...ask, topic: topics } }, /--topic is a number from 0 to 5, got 6/],
+    [{ ask: { ...ask, topic: topics } }, /--topic must be from 0 to 5, got 6/],
     [{ data: [holdoutFile] }, /the 300 documents that the model was trained on, got 60/],
   ] as const) {
     try {
@@ -230,7 +230,7 @@ test('topics: coherence of each topic and of all is that of an evaluation', asyn
   assert.is(coherence, evaluated.metrics['coherence']);
   assert.match(
     formatResult(done, job),
-    /share +coherence +words[^]*mean coherence \(NPMI\): 0\.\d/,
+    /share +coherence +words[^]*Mean coherence \(NPMI\): 0\.\d/,
   );
   const without = await topicsJob({ ...job, data: [] }, hooks).catch(
     (error: Error) => error.message,
@@ -270,7 +270,7 @@ test('topics: names and dates of the documents, as text and as JSON', async () =
   const text = formatResult(await topicsJob(alone, hooks), alone);
   assert.match(text, /^topic 1, \d+\.?\d*% of all tokens\n +word +weight +lift +relevance\n/);
   assert.match(text, /\nnearest topics \(distance\): \d \(0\.\d+\), /);
-  assert.match(text, /\nmost typical documents .*\n +\d+\.?\d*% {2}speech \d+\n/);
+  assert.match(text, /\nmost representative documents .*\n +\d+\.?\d*% {2}speech \d+\n/);
 });
 
 test('a page shows how documents begin; one of a training that is tried has all of them', async () => {
@@ -307,7 +307,7 @@ test('a page shows how documents begin; one of a training that is tried has all 
   const base = { command: 'topics', modelDirectory: out, threads: 1, input, ask } as const;
   const again = { ...base, data: [texts], page: { file: page, title: 'Again' } };
   const text = formatResult(await topicsJob(again, hooks), again);
-  assert.match(text, `in a browser; it shows how ${shown()} of the texts begin\n`);
+  assert.match(text, `in a browser; it contains excerpts of ${shown()} documents\n`);
   const without = { ...again, data: [] };
   assert.match(formatResult(await topicsJob(without, hooks), without), /in a browser\n$/);
 });

@@ -165,13 +165,9 @@ const refused = [
   [
     { loss: 'poisson' },
     { count: -2 },
-    /ERR_DATA loss: 'poisson' learns from numbers from 0 on; row 3 has -2/,
+    /ERR_DATA loss: 'poisson' needs non-negative targets; row 3 has -2/,
   ],
-  [
-    { loss: 'gamma' },
-    { count: 0 },
-    /ERR_DATA loss: 'gamma' learns from numbers above 0; row 1 has 0/,
-  ],
+  [{ loss: 'gamma' }, { count: 0 }, /ERR_DATA loss: 'gamma' needs positive targets; row 1 has 0/],
   [
     { loss: 'poisson', exposure: 'time' },
     { time: 0 },
@@ -181,7 +177,7 @@ const refused = [
   [
     { loss: 'huber', quantile: 0.3 },
     {},
-    /ERR_CONFIG quantile and loss: 'huber' exclude each other/,
+    /ERR_CONFIG quantile and loss: 'huber' are mutually exclusive/,
   ],
 ] as const;
 

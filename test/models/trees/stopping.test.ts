@@ -91,8 +91,8 @@ test('boosting: a validation needs labels that are known, and no second share', 
     );
     assert.match(`${thrown!.code} ${thrown!.message}`, expected);
   };
-  await fails({ validation: wrong }, /ERR_DATA --validation: no row has a label/);
-  await fails({ validation: data, 'held-out': 0.2 }, /ERR_CONFIG .* exclude each other/);
+  await fails({ validation: wrong }, /ERR_DATA --validation: none of its labels occur in/);
+  await fails({ validation: data, 'held-out': 0.2 }, /ERR_CONFIG .* are mutually exclusive/);
   await fails({ 'stop-by': 'rmse' }, /ERR_CONFIG --stop-by must be one of loss, accuracy/);
 });
 

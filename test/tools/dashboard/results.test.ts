@@ -23,7 +23,7 @@ test('run page: the size is that of the training set, whatever is said before an
     'data: trains on train, tests on test',
     'train.csv: 2,000 rows × 4 columns\ntrain.csv: predicts "y"',
     'test.csv: 500 rows × 4 columns',
-    'the best: boosting',
+    'selected: boosting',
   ].map((text): LogLine => ({ at: 0, rank: 0, kind: 'facts', text }));
   assert.is(Run.of([createBeginLine(plan), ...notes]).trainingSize, '2,000 rows × 4 columns');
 });

@@ -38,7 +38,7 @@ longTest('rerun: the same model, or why not; diff: what was asked for, and what 
     assert.is(again.code, 0, again.err);
     const { job } = JSON.parse(readFileSync(join(b, 'run.json'), 'utf8')) as { job: TrainJob };
     assert.equal([job.out, job.outElse], [undefined, undefined], 'places of the first run');
-    assert.match(again.err, /the same model as in .*a: [0-9a-f]{12}\n$/);
+    assert.match(again.err, /the model is identical to .*a: [0-9a-f]{12}\n$/);
     const same = await runDiff(a, b);
     assert.equal(same('model')?.[0], same('model')?.[1]);
     assert.is(same('data'), undefined);

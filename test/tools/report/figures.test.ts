@@ -182,7 +182,7 @@ test('report: a run that fails leaves its figure without data, with the reason',
 test('report: wrong arguments are refused before anything runs', async () => {
   for (const [args, rule] of [
     [['page.html'], /takes no arguments, got "page\.html"\n.*--out page\.html/],
-    [['--only', 'time,speed'], /--only takes names of figures, got "speed"\n.*kills/],
+    [['--only', 'time,speed'], /--only takes figure names, got "speed"\n.*kills/],
     [['--data', 'numbers.txt'], /--data must end in \.csv or \.json, got "numbers\.txt"/],
   ] as const) {
     const { code, err } = await perpetuum(['report', ...args]);

@@ -5,13 +5,13 @@ import { usageError } from './values.ts';
 
 export const convert = defineCommand({
   name: 'convert',
-  summary: 'exports models to other programs, or imports theirs',
+  summary: 'exports and imports models (ONNX, XGBoost, LightGBM)',
   usage: ['convert MODELDIR FILE', 'convert FILE MODELDIR'],
   about: [
-    'The extension selects the format: .onnx for ONNX Runtime and most other programs, .json for ' +
-      'XGBoost (trees), .safetensors for PyTorch (neural networks).',
-    'Trees of XGBoost (JSON) and LightGBM (text or JSON) can be imported, and ONNX of linear models, trees ' +
-      'and k-means, as skl2onnx writes them for scikit-learn.',
+    'The file extension selects the format: .onnx for ONNX Runtime and most other tools, ' +
+      '.json for XGBoost (tree models), .safetensors for PyTorch (neural networks).',
+    'Imports XGBoost (JSON) and LightGBM (text or JSON) models, and scikit-learn linear ' +
+      'models, trees and k-means exported to ONNX with skl2onnx.',
   ],
   examples: ['convert model model.onnx', 'convert churn.onnx model'],
   options: { deadline, json },

@@ -5,53 +5,56 @@ type Meaning = { readonly when: string; readonly remedy: string };
 
 export const errorMeanings: Readonly<Record<ErrorCode, Meaning>> = {
   ERR_INTERNAL: {
-    when: 'a bug of ours, or the host process died',
-    remedy: 'report it with the command line; after SIGKILL look at the memory',
+    when: 'an internal error, or the host process died',
+    remedy: 'report it with the command line; after SIGKILL, check memory usage',
   },
   ERR_PROGRAM: {
-    when: 'your program threw, ended its thread, or asked for a row, table, buffer or kernel that is not there',
-    remedy: 'mend the line of your file that the message names; --verbose shows the stack',
+    when: 'a custom algorithm threw, exited its thread, or accessed a missing row, table, buffer or kernel',
+    remedy: 'fix the line named in the message; --verbose shows the stack trace',
   },
   ERR_TIMEOUT: {
-    when: 'a push did not return in time, or the host process froze',
-    remedy: 'cut the work into more clocks, or raise --push-timeout',
+    when: 'a push timed out, or the host process hung',
+    remedy: 'split the work into more clocks, or increase --push-timeout',
   },
   ERR_LIMIT: {
-    when: 'a limit was reached, or memory or a disk is full, as the message says',
-    remedy: 'use less data, a smaller rank, fewer threads; make room',
+    when: 'a limit was exceeded, or memory or disk is full',
+    remedy: 'use less data, a lower rank or fewer threads; free up space',
   },
   ERR_CONFIG: {
-    when: 'an option or argument breaks a rule',
+    when: 'an option or argument is invalid',
     remedy: 'correct the named option',
   },
   ERR_DATA: {
-    when: 'the input breaks a rule: file:line:column, the rule, the text found',
+    when: 'invalid input data; the message gives file:line:column, the rule and the text found',
     remedy: 'correct the file',
   },
   ERR_PEER_LOST: {
-    when: 'another host ended, fell silent or cannot be reached: rank, host, clock',
-    remedy: 'look at that host: memory, network, sshd',
+    when:
+      'another host exited, stopped responding or is unreachable; the message gives rank, ' +
+      'host and clock',
+    remedy: "check that host's memory, network and sshd",
   },
   ERR_NOT_FINITE: {
-    when: 'training diverged: table, row and clock',
-    remedy: 'a smaller --learning-rate, a larger --lambda',
+    when: 'training diverged; the message gives table, row and clock',
+    remedy: 'decrease --learning-rate, or increase --lambda',
   },
   ERR_STALENESS: {
-    when: '--audit saw a read that broke its bound: a bug of ours',
+    when: '--audit found a read that exceeded its staleness bound: an internal error',
     remedy: 'report it',
   },
   ERR_SCHEDULE: {
-    when: '--audit saw two variables or blocks in flight at once that conflict',
+    when: '--audit found two conflicting variables or blocks being updated concurrently',
     remedy:
-      'filter such pairs out of your schedule, or lower its threshold; if it is ours, report it',
+      'filter such pairs out of your schedule, or lower its threshold; for a built-in ' +
+      'model, report it',
   },
   ERR_CHECKPOINT: {
-    when: 'a saved model, or every state of --checkpoint, is missing, damaged or of another version',
-    remedy: 'train and save it again; --fresh',
+    when: 'a saved model or checkpoint is missing, corrupt or from another version',
+    remedy: 'retrain and save the model; --fresh discards checkpoints',
   },
   ERR_DEADLINE: {
-    when: '--deadline passed before there was a result',
-    remedy: 'allow more seconds or fewer passes',
+    when: '--deadline expired before there was a result',
+    remedy: 'increase --deadline, or decrease --passes',
   },
   ERR_ABORTED: {
     when: 'stopped by a signal, or by the AbortSignal of a call',

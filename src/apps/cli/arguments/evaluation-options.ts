@@ -6,38 +6,32 @@ import { text, texts, type Flags, type OptionValues } from './option.ts';
 import { optionalGroup, matchPercent, usageError } from './values.ts';
 
 export const evaluationOptions = {
-  test: texts(
-    'FILE|N%',
-    'evaluate on these rows: a file, or a share of the data that is held back',
-  ),
-  group: text(
-    'COLUMN',
-    'column that names what rows belong to, such as a patient: they stay together when data is split',
-  ),
+  test: texts('FILE|N%', 'test set: a file, or a percentage of the data to hold out'),
+  group: text('COLUMN', 'group column, such as a patient ID: splits keep each group on one side'),
   crossValidate: integer('evaluate by K-fold cross-validation', {
-    defaultText: 'a fifth of the rows is held back',
+    defaultText: '20% is held out',
     min: 2,
     max: 100,
     placeholder: 'K',
   }),
-  time: text(
-    'COLUMN',
-    'column with the time of each row: the model is evaluated on the latest rows',
+  time: text('COLUMN', 'time column: the latest rows become the test set'),
+  threshold: number(
+    'binary classification: probability threshold for predicting the positive class',
+    {
+      defaultText: '0.5',
+      min: 0,
+      max: 1,
+    },
   ),
-  threshold: number('two classes: probability from which --positive is predicted', {
-    defaultText: '0.5',
-    min: 0,
-    max: 1,
-  }),
   cost: text(
     'fn=X,fp=X',
-    'two classes: costs of a missed case and of a false alarm, which choose --threshold',
+    'binary classification: costs of a false negative and a false positive, used to tune --threshold',
     { defaultText: 'fn=1,fp=1' },
   ),
   positive: text(
     'LABEL',
-    'the class of interest: predictions, scores and explanations show its probability',
-    { defaultText: 'the one that means yes, else the rarer one' },
+    'positive class: the one that probabilities, precision, recall and explanations refer to',
+    { defaultText: 'the yes-like class, else the minority class' },
   ),
 };
 
@@ -68,21 +62,18 @@ function parseHoldoutSplit({
   const [share] = shares;
   if (shares.length > 1 || (share !== undefined && folds !== undefined)) {
     throw usageError(
-      'rows can be held back in only one way',
-      'give one --test N%, or --cross-validate K',
+      'only one way of splitting the data can be used',
+      'use either --test N% or --cross-validate K',
     );
   }
   if (share !== undefined && !(Number(share) > 0 && Number(share) < 100)) {
-    throw usageError(
-      `--test must be less than all rows, got "${share}%"`,
-      'for example --test 20%',
-    );
+    throw usageError(`--test must be below 100%, got "${share}%"`, 'for example --test 20%');
   }
   const isSplit = share !== undefined || folds !== undefined;
   if (isSplit && cost === undefined && test.length > shares.length) {
     const option = folds === undefined ? '--test N%' : '--cross-validate';
-    const rule = 'the model is evaluated on the rows of --test FILE alone';
-    throw usageError(rule, `leave out ${option}, or the file`);
+    const rule = 'with --test FILE, the test set is exactly that file';
+    throw usageError(rule, `remove ${option} or the file`);
   }
   if (!isSplit && cost === undefined) return undefined;
   return {
@@ -102,7 +93,7 @@ export function parseEvaluation(
 ): Pick<TrainJob, 'test' | 'apart' | 'heldBack' | 'wish'> {
   const { test, group, time, threshold, cost, positive: label } = options;
   if (threshold !== undefined && cost !== undefined) {
-    throw usageError('--cost chooses the threshold', 'leave --threshold or --cost out');
+    throw usageError('--cost chooses the threshold', 'use either --threshold or --cost');
   }
   const costs = cost === undefined ? undefined : parseCosts(cost);
   const wantsReport =

@@ -14,32 +14,32 @@ import { deadline } from './train-options.ts';
 import { usageError } from './values.ts';
 
 const options = {
-  row: integer('a row of FILE, from 1: what each of its cells adds to its prediction', { min: 1 }),
-  class: text('LABEL', 'the class whose score is explained', {
-    defaultText: 'the last of two, else that of --row',
+  row: integer('show the SHAP values of this row of FILE, numbered from 1', { min: 1 }),
+  class: text('LABEL', 'the class to explain', {
+    defaultText: 'the second of two classes, else the prediction for --row',
   }),
-  show: integer('columns, the most important first; when given, also those that hardly matter', {
+  show: integer('number of features to show, most important first; includes negligible ones', {
     default: 20,
     min: 1,
     max: 100_000,
   }),
-  rows: text('FILE', "trees and linear models: write each cell's contribution, as CSV"),
-  page: text('FILE', 'write it as a page for a browser'),
+  rows: text('FILE', 'tree and linear models: write the SHAP values of every row as CSV'),
+  page: text('FILE', 'write an HTML report'),
   title: {
-    ...text('TEXT', 'heading of the page', { defaultText: 'what is predicted' }),
-    default: 'What the trees look at',
+    ...text('TEXT', 'title of the HTML report', { defaultText: 'the target' }),
+    default: 'Feature importance',
   },
   deadline,
-  json: flag('a line of JSON for each column'),
+  json: flag('one JSON line per feature'),
 };
 
 export const explain = defineCommand({
   name: 'explain',
-  summary: 'shows what decides in a saved model',
+  summary: 'shows feature importance and SHAP values',
   usage: ['explain MODELDIR [FILE…] [options]'],
   about: [
-    'MODELDIR is the folder that perpetuum train --out wrote. FILE is optional for linear models, trees ' +
-      'and clusters. If FILE has labels, it shows how much worse the model is without each column.',
+    'MODELDIR is a model saved by perpetuum train --out. FILE is optional for linear, tree ' +
+      'and clustering models. If FILE has labels, permutation importance is computed on it.',
   ],
   everyday: ['row', 'rows', 'class', 'show', 'page', 'title', 'json'],
   examples: [

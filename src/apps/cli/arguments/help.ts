@@ -82,14 +82,15 @@ function describeOption(option: CommandOption, showRange: boolean): Definition {
 }
 
 const dataText =
-  'FILE is one or more files, compressed or not: tables (CSV, Excel, Parquet, JSON), libsvm, Matrix ' +
-  'Market, ratings, idx (images, then labels), or a folder of images with a subfolder for each class. ' +
-  'Texts are a folder of files, a file of lines, a column of a table, or counts of words (libsvm, ' +
-  'lda-c, UCI bag of words, Matrix Market). The format is detected; --format overrides it.';
+  'FILE is one or more files, optionally compressed: tables (CSV, Excel, Parquet, JSON), ' +
+  'libsvm, Matrix Market, ratings, idx (images, then labels), or an image folder with one ' +
+  'subfolder per class. Text is a folder of files, one document per line, a table column, ' +
+  'or word counts (libsvm, lda-c, UCI bag of words, Matrix Market). The format is detected; ' +
+  '--format overrides it.';
 
 const widthMin = 60;
 const allOptions = 'All options: ';
-const common: OptionGroup = { title: 'Options of all commands', options: commonOptions };
+const common: OptionGroup = { title: 'Global options', options: commonOptions };
 
 /** A section of a help page: a title, and a list below it. */
 type Section = {
@@ -140,9 +141,9 @@ function formatExamples(examples: readonly string[], width: number): string {
 }
 
 const purposes = {
-  column: 'Fill in a column of a table',
-  patterns: 'Find what is alike in a table',
-  media: 'Ratings, texts, images',
+  column: 'Classification and regression',
+  patterns: 'Clustering and dimensionality reduction',
+  media: 'Recommendation, text and images',
 } as const;
 
 /** Models grouped by purpose. */
@@ -155,32 +156,32 @@ function modelSections(models: readonly ModelInfo[]): readonly Section[] {
 
 const workflows: readonly Section[] = [
   {
-    title: 'From a file to predictions',
+    title: 'Training and prediction',
     list: [
-      ['inspect FILE', 'how will it be read?'],
-      ['train MODEL FILE', 'learn from it; the model auto tries several'],
-      ['evaluate MODELDIR FILE', 'how good is it on other rows?'],
-      ['explain MODELDIR', 'what decides?'],
-      ['predict MODELDIR FILE', 'apply it to new rows'],
+      ['inspect FILE', 'preview column types and preprocessing'],
+      ['train MODEL FILE', 'train a model; auto selects one for you'],
+      ['evaluate MODELDIR FILE', 'score a model on a test set'],
+      ['explain MODELDIR', 'feature importance and SHAP values'],
+      ['predict MODELDIR FILE', 'predict new rows'],
     ],
   },
   {
-    title: 'Ratings and texts',
+    title: 'Recommendation and topic models',
     list: [
-      ['recommend MODELDIR', 'what would a user like?'],
-      ['topics MODELDIR', 'what are the texts about?'],
+      ['recommend MODELDIR', 'top items for a user'],
+      ['topics MODELDIR', 'top words of each topic'],
     ],
   },
   {
     title: 'Also',
     list: [
-      ['models, doctor, demo', 'choose a model, check this machine, try it'],
-      ['status, why', 'see what runs here, and what it waits for'],
-      ['view, diff, rerun', 'look at runs, compare them, repeat them'],
-      ['launch', 'train on several hosts'],
-      ['new, kernel, profile', 'write an algorithm of your own, make it fast'],
-      ['convert', 'take models to other programs, or from them'],
-      ['report, simulate, replay', 'research: what the papers claim, tried here'],
+      ['models, doctor, demo', 'list models, check this machine, run a demo'],
+      ['status, why', 'list runs, and show their bottlenecks'],
+      ['view, diff, rerun', 'inspect, compare and reproduce logged runs'],
+      ['launch', 'distributed training on several hosts'],
+      ['new, kernel, profile', 'write, compile and profile a custom algorithm'],
+      ['convert', 'export and import models'],
+      ['report, simulate, replay', "research: reproduce the papers' results"],
     ],
   },
 ];
@@ -208,22 +209,22 @@ function formatOverview({ models, all }: HelpTopic, width: number): string {
     formatSections([{ title: 'Exit codes', list: exitCodes }], width),
   ];
   return [
-    'perpetuum: machine learning for tables, ratings and texts\n',
+    'perpetuum: multicore and distributed machine learning\n',
     formatUsage(['COMMAND …'], width),
     ...(all ? everything : [formatSections(workflows, width)]),
     formatExamples(['train auto customers.csv --label churned --out churn'], width),
-    `\n${wrapText('perpetuum COMMAND --help says more, --help all everything.', width)}\n`,
+    `\n${wrapText('More: perpetuum COMMAND --help, or --help all for every option.', width)}\n`,
   ].join('');
 }
 
 function formatTrainHelp({ models, all }: HelpTopic, width: number): string {
   const programNote = all
-    ? 'MODEL may be a program of your own: a .js or .mjs module that exports `program`, with options of its ' +
-      'own as --set NAME=VALUE.'
-    : 'MODEL may be a program of your own: perpetuum new FOLDER begins one.';
+    ? 'MODEL can be a custom algorithm: a .js or .mjs module that exports `program`. Pass its ' +
+      'options as --set NAME=VALUE.'
+    : 'MODEL can be a custom algorithm: perpetuum new FOLDER creates one.';
   const more = 'More: perpetuum train MODEL --help, perpetuum train --help all';
   return [
-    'perpetuum train: learns from a file\n',
+    'perpetuum train: trains a model\n',
     formatUsage(['train MODEL FILE… [options]'], width),
     formatSections(
       [...modelSections(models), { list: all ? [] : describeOptions(train.everyday) }],
@@ -289,7 +290,7 @@ function formatModelHelp(model: ModelInfo, all: boolean, width: number): string 
     formatUsage([`train ${name} FILE… [options]`], width),
     all && formula !== undefined ? formatFormula(formula, width) : '',
     all
-      ? formatGroups([{ title: 'The model', options }, ...others, common], width)
+      ? formatGroups([{ title: 'Hyperparameters', options }, ...others, common], width)
       : formatSections(
           lists.map((names) => ({ list: describeOptions(names, available) })),
           width,
@@ -328,6 +329,6 @@ export function formatHelp(topic: HelpTopic, columns: number): string {
 
 export function formatModelList(models: readonly ModelInfo[], columns: number): string {
   const width = Math.min(Math.max(columns, widthMin), widthMax);
-  const more = 'perpetuum train MODEL --help says how.';
+  const more = 'Details: perpetuum train MODEL --help';
   return `${formatSections(modelSections(models), width).trimStart()}\n${more}\n`;
 }

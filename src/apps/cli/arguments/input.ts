@@ -11,58 +11,55 @@ import type { Flags, OptionGroup } from './option.ts';
 import { optionalGroup, usageError } from './values.ts';
 
 export const fileOptions = {
-  format: dataDependent(choice('format of the data', formats), 'detected'),
-  delimiter: text('CHAR', 'what separates columns: one character, or tab', {
+  format: dataDependent(choice('input format', formats), 'detected'),
+  delimiter: text('CHAR', 'column delimiter: one character, or tab', {
     defaultText: 'detected',
   }),
-  header: toggle('the first line has names', 'detected'),
-  encoding: text('NAME', 'encoding of the text, as windows-1252, shift_jis, utf-16le', {
+  header: toggle('the first line is a header', 'detected'),
+  encoding: text('NAME', 'text encoding, such as windows-1252, shift_jis or utf-16le', {
     defaultText: 'detected',
   }),
-  sheet: text('NAME', 'sheet of a workbook, by name or number', { defaultText: 'the first' }),
+  sheet: text('NAME', 'worksheet to read, by name or number', { defaultText: 'the first' }),
 };
 
-const label = text('COLUMN', 'column to predict, by name or number; several with commas', {
+const label = text('COLUMN', 'target column, by name or number; separate several with commas', {
   defaultText: 'the last',
 });
 
 /** Options that override which columns of a table are used, and their detected types. */
 const columnOptions = {
-  drop: texts('A,B', 'columns to leave out'),
-  columns: texts('A,B', 'the only columns to learn from'),
-  categorical: texts('A,B', 'columns to treat as categories, even if they hold numbers'),
-  numeric: texts('A,B', 'columns to treat as numbers, even if they look like identifiers'),
-  text: texts('A,B', 'columns of free text, whose words become features'),
+  drop: texts('A,B', 'columns to exclude'),
+  columns: texts('A,B', 'use only these columns as features'),
+  categorical: texts('A,B', 'columns to treat as categorical, even if numeric'),
+  numeric: texts('A,B', 'columns to treat as numeric, even if they look like identifiers'),
+  text: texts('A,B', 'free-text columns, encoded as bags of words'),
   tfIdf: toggle(
-    'weight the words of these texts by how rare they are',
-    'no; mlr, logistic: if a trial is better',
+    'apply TF-IDF weighting to text columns',
+    'no; mlr, logistic: if it validates better',
   ),
   missing: dataDependent(
     choice(
-      'missing numbers: fill in the mean; also mark them in a new column; drop their rows; or stop',
+      'missing numeric values: impute the mean; also add an indicator column; drop the row; or fail',
       ['mean', 'category', 'drop', 'error'],
     ),
     'mean',
   ),
-  missingValues: texts('A,B', 'values that mean missing, such as 99,-999'),
+  missingValues: texts('A,B', 'values to treat as missing, such as 99,-999'),
   decimal: dataDependent(choice('decimal separator', [',', '.']), 'detected'),
   dayFirst: toggle('read 04/03/2001 as 4 March', 'detected'),
   timeZone: text('ZONE', 'zone of weekdays and hours: Europe/Berlin, +05:30, UTC or as-written', {
     defaultText: "that of the column's offsets, else UTC",
   }),
-  joinCase: toggle(
-    'treat labels that differ only in capitals, such as yes and Yes, as one class',
-    'no',
-  ),
+  joinCase: toggle('merge labels that differ only in case, such as yes and Yes', 'no'),
 };
 
-const imageSize = text('WxH', 'scale all images to this size', {
-  defaultText: 'theirs, or 64 where they differ or are large',
+const imageSize = text('WxH', 'resize all images to this size', {
+  defaultText: 'the original size, or 64 if sizes differ or are large',
 });
 
 const ratingColumn = (name: string, at: number) =>
-  text('COLUMN', `column of the ${name}s, by name or number`, {
-    defaultText: `by its name, else ${at}`,
+  text('COLUMN', `${name} column, by name or number`, {
+    defaultText: `detected by name, else ${at}`,
   });
 
 /** Names of the columns of ratings, for models that train on them. */
@@ -72,44 +69,46 @@ const ratingOptions = {
   rating: ratingColumn('rating', 2),
 };
 
-const phrases = flag(
-  'join words that belong together, as in united-states; with --text: also count pairs of words',
-);
+const phrases = flag('merge collocations, such as united-states; with --text: add word bigrams');
 
 /** Options for reading documents, for models that train on them. */
 const corpusOptions = {
-  textColumn: text('COLUMN', 'column of the texts in a table, by name or number', {
+  textColumn: text('COLUMN', 'text column of a table, by name or number', {
     defaultText: 'text',
   }),
-  dateColumn: text('COLUMN', 'column with the date of each text: year, YYYY-MM or YYYY-MM-DD', {
-    defaultText: 'date or year, if there is one',
+  dateColumn: text('COLUMN', 'date column of the documents: year, YYYY-MM or YYYY-MM-DD', {
+    defaultText: 'date or year, if present',
   }),
-  nameColumn: text('COLUMN', 'column with the title of each text', {
-    defaultText: 'name or title, if there is one',
+  nameColumn: text('COLUMN', 'title column of the documents', {
+    defaultText: 'name or title, if present',
   }),
   documents: dataDependent(
-    choice('what counts as one text', ['files', 'lines']),
+    choice('what counts as one document', ['files', 'lines']),
     'files of a folder, lines of a file',
   ),
-  stopWords: text('WHICH', 'words to leave out: a language, as german, none, or a file of them', {
-    defaultText: "the list for the texts' language; none for word counts",
+  stopWords: text('WHICH', 'stop words: a language such as german, none, or a file', {
+    defaultText: 'the list for the detected language; none for word counts',
   }),
   phrases,
-  minDf: integer('keep words found in at least this many texts', { defaultText: '2', min: 1 }),
-  maxDf: number('keep words found in at most this share of the texts', {
+  minDf: integer('minimum document frequency of a word', { defaultText: '2', min: 1 }),
+  maxDf: number('maximum document frequency of a word, as a fraction', {
     defaultText: '1',
     above: 0,
     max: 1,
   }),
-  minLength: integer('keep words of at least this many letters', { defaultText: '2', min: 1 }),
-  vocabulary: text('FILE', 'the words to use, one a line; for word counts, their names', {
-    defaultText: "the texts' own",
-  }),
+  minLength: integer('minimum word length', { defaultText: '2', min: 1 }),
+  vocabulary: text(
+    'FILE',
+    'vocabulary file, one word per line; for word counts, it names the columns',
+    {
+      defaultText: 'built from the documents',
+    },
+  ),
 };
 
 export const inputGroups: readonly OptionGroup[] = [
   { title: 'Files', options: toOptionList(fileOptions) },
-  { title: 'Columns of tables', options: toOptionList({ label, ...columnOptions }) },
+  { title: 'Table columns', options: toOptionList({ label, ...columnOptions }) },
   { title: 'Images', options: toOptionList({ imageSize }) },
   { title: 'Ratings', options: toOptionList(ratingOptions) },
   { title: 'Texts', options: toOptionList(corpusOptions) },
@@ -180,7 +179,7 @@ export function splitModelArgument(
   { by = 'train', needs = 'MODELDIR' } = {},
 ) {
   if (modelDirectory !== undefined) return { modelDirectory, data };
-  const next = `MODELDIR is the folder that perpetuum ${by} --out wrote`;
+  const next = `MODELDIR is a model saved by perpetuum ${by} --out`;
   throw usageError(`${context} needs ${needs}`, next);
 }
 
@@ -202,7 +201,10 @@ export function resolveResources(
   const baseBytes = estimateOverheadBytes(threads);
   const memory = parseByteSize('--memory', text) - baseBytes;
   if (memory > 0) return { threads, memory };
-  const takes = threads === 1 ? 'one thread takes' : `${threads} threads take`;
+  const takes = threads === 1 ? 'one thread needs' : `${threads} threads need`;
   const min = `${Math.ceil(baseBytes / 2 ** 20)}M`;
-  throw usageError(`--memory ${text} is less than ${takes} without data`, `give more than ${min}`);
+  throw usageError(
+    `--memory ${text} is less than ${takes} before any data is loaded`,
+    `use more than ${min}`,
+  );
 }

@@ -6,11 +6,11 @@ import { deadline, json, threads } from './train-options.ts';
 
 export const inspect = defineCommand({
   name: 'inspect',
-  summary: 'shows how a file is read, before training',
+  summary: 'previews how a file will be parsed',
   usage: ['inspect FILE… [options]'],
   about: [
-    'Says what each column of a table has and how it is read, and what could be read otherwise, ' +
-      'with the option that decides. train takes the same options.',
+    "Shows each column's type, statistics and preprocessing, and flags ambiguous columns " +
+      'with the option that resolves them. train accepts the same options.',
   ],
   everyday: [
     'label',
@@ -25,7 +25,7 @@ export const inspect = defineCommand({
     'json',
   ],
   examples: ['inspect customers.csv', 'inspect customers.csv --label churned --categorical zip'],
-  options: { details: flag('also what becomes of each column'), json, threads, deadline },
+  options: { details: flag('also show how each column is encoded'), json, threads, deadline },
   groups: inputGroups,
   read: ({ words, given, context }) =>
     createJobRequest(given, {

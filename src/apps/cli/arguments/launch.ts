@@ -12,31 +12,31 @@ import { usageError } from './values.ts';
 const example = 'for example perpetuum launch --local 2 -- train mlr data.csv';
 
 const options = {
-  local: integer('so many hosts, all on this machine', { min: 1, max: limits.workersMax }),
-  host: text('a:2,b:2', 'hosts, and worker threads of each, without :N one per core', {
+  local: integer('run this many hosts on this machine', { min: 1, max: limits.workersMax }),
+  host: text('a:2,b:2', 'hosts and their worker threads; without :N, one per core', {
     short: 'H',
   }),
-  hosts: text('FILE', 'file of hosts, one a line (below)'),
-  kubernetes: integer('print a JobSet of so many pods, for kubectl apply -f -', {
+  hosts: text('FILE', 'host file, one host per line (see below)'),
+  kubernetes: integer('print a JobSet with this many pods, for kubectl apply -f -', {
     min: 1,
     max: limits.hostsMax,
   }),
-  image: text('NAME', 'with --kubernetes: the image of the pods', { defaultText: 'perpetuum' }),
-  claim: text('NAME', 'with --kubernetes: the volume claim that is /data in the pods', {
+  image: text('NAME', 'with --kubernetes: container image', { defaultText: 'perpetuum' }),
+  claim: text('NAME', 'with --kubernetes: persistent volume claim to mount at /data', {
     defaultText: 'data',
   }),
-  plainJob: flag('with --kubernetes: an Indexed Job, where the cluster has no JobSets'),
-  port: integer('port of rank 0', { defaultText: 'a free one', min: 1, max: 65535 }),
+  plainJob: flag('with --kubernetes: use an Indexed Job, for clusters without JobSet'),
+  port: integer('port of rank 0', { defaultText: 'any free port', min: 1, max: 65535 }),
   secret: text('FILE', "file with the hosts' shared secret: 16 bytes or more", {
-    defaultText: 'made for each run',
+    defaultText: 'generated for each run',
   }),
-  insecure: flag('plain connections between hosts, on a network that is yours alone'),
-  maxRestarts: integer('after a lost host all begin again, from the last checkpoint', {
+  insecure: flag('unencrypted connections between hosts, for a private network'),
+  maxRestarts: integer('maximum number of restarts from the last checkpoint after a host is lost', {
     defaultText: `${limits.restartsDefault} with --checkpoint or --spares, else 0`,
     min: 0,
     max: 1000,
   }),
-  spares: integer('keep the last N hosts of -H or --hosts to replace lost ones', {
+  spares: integer('keep the last N hosts of -H or --hosts as spares for lost ones', {
     defaultText: 'none',
     min: 0,
     max: limits.hostsMax - 1,
@@ -44,7 +44,7 @@ const options = {
   joinTimeout,
   ...watchOptions,
   ssh: text('COMMAND', 'the ssh command, with its options', { defaultText: 'ssh' }),
-  dryRun: flag('print the plan and start nothing'),
+  dryRun: flag('print the launch plan without starting anything'),
 };
 
 function parseHostSource(values: OptionValues<typeof options>): Launch['hosts'] {
@@ -70,19 +70,19 @@ function parseHostSource(values: OptionValues<typeof options>): Launch['hosts'] 
 
 export const launch = defineWrapperCommand({
   name: 'launch',
-  summary: 'trains on several hosts',
+  summary: 'runs distributed training on several hosts',
   usage: ['launch HOSTS [options] -- train MODEL …'],
   about: [
     'HOSTS is --local N, -H a:2,b:2 or --hosts FILE; --kubernetes N prints a manifest.',
-    'Starts one host process per host, on this machine or by ssh, with the job behind `--`. Code goes ' +
-      'over the connection: a host needs Node.js and an ssh login without a password, nothing else. ' +
-      'Data is read by each host at the path given, and a program of your own, too. Rank 0 is the ' +
-      'first host: it prints the result and saves the model. What hosts say begins with [rank host]. ' +
-      'Ctrl-C stops all, a second one kills them.',
+    'Starts one process per host, locally or over SSH, and runs the command after `--`. ' +
+      "Perpetuum's code is sent over the connection, so a host needs only Node.js and " +
+      'passwordless SSH. Data and custom algorithms must be at the same path on each host. ' +
+      'The first host is rank 0: it prints the result and saves the model. Host output is ' +
+      'prefixed with [rank host]. Ctrl-C stops all hosts; a second Ctrl-C kills them.',
   ],
   notes: [
-    'FILE has one host a line: `name slots=N`, N worker threads, without slots one per core; or `id ' +
-      'address port`, as Bösen has it. `user@name` is a name, too; # begins a comment.',
+    'FILE lists one host per line, as `name slots=N` (N worker threads; default: one per ' +
+      "core) or in Bösen's format, `id address port`. A name can be `user@name`; # starts a comment.",
   ],
   examples: [
     'launch --local 2 -- train mlr a9a.gz --out model',
@@ -92,12 +92,12 @@ export const launch = defineWrapperCommand({
   options,
   verb: 'launches',
   example,
-  otherwise: `${example}; other commands work on one machine, without launch`,
+  otherwise: `${example}; other commands run on one machine, without launch`,
   read({ options: values, given }, train, line) {
     const { port, secret, insecure, ssh = 'ssh', dryRun, maxRestarts, spares } = values;
     const hosts = parseHostSource(values);
     if (spares !== undefined && hosts.kind !== 'list' && hosts.kind !== 'file') {
-      throw usageError('--spares needs hosts with names', 'give -H a,b,c or --hosts FILE');
+      throw usageError('--spares needs named hosts', 'give -H a,b,c or --hosts FILE');
     }
     const joinTimeoutMs = secondsToMs(given['join-timeout']) ?? train.join?.joinTimeoutMs;
     const watch = { ...train.watch, ...parseWatchOptions(given).watch };

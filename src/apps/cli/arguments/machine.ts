@@ -21,7 +21,7 @@ export const doctor = defineCommand({
   name: 'doctor',
   summary: 'checks this machine',
   usage: ['doctor'],
-  about: ['Ends with exit code 1 when perpetuum cannot run here.'],
+  about: ['Exits with code 1 if perpetuum cannot run on this machine.'],
   options: {},
   read(parsed) {
     requireNoArguments(parsed);
@@ -36,9 +36,9 @@ const { threads, passes, seed, deadline, json } = trainOptions;
 
 export const demo = defineCommand({
   name: 'demo',
-  summary: 'trains on the data that comes with the package',
+  summary: 'trains on the bundled example data',
   usage: ['demo [options]'],
-  about: ['Finds the topics of the State of the Union addresses of two centuries.'],
+  about: ['Trains a topic model on two centuries of State of the Union addresses.'],
   options: {
     out: text('DIR', 'folder to save the model in', { defaultText: './model' }),
     threads,

@@ -30,7 +30,7 @@ export function parseProgramOptions(
       );
     }
     if (Object.hasOwn(options, name)) {
-      throw usageError(`--set ${name} must be given once`, 'leave one of them out');
+      throw usageError(`--set ${name} must be given once`, 'remove one of them');
     }
     const number = text.trim() === '' ? NaN : Number(text);
     const boolean = text === 'true' || text === 'false';

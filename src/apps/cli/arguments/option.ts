@@ -93,15 +93,15 @@ export const texts = (placeholder: string, help: string) => ({
 });
 
 export const commonOptions = toOptionList({
-  quiet: flag('no progress; only warnings, errors and the result'),
-  verbose: flag('stacks of errors'),
-  noColor: flag('no colours (also: the environment variable NO_COLOR)'),
-  help: flag('this text', { short: 'h' }),
-  version: flag('the version'),
+  quiet: flag('hide progress; print only warnings, errors and the result'),
+  verbose: flag('show stack traces, and clocks in the progress line'),
+  noColor: flag('disable colors (or set NO_COLOR)'),
+  help: flag('show this help', { short: 'h' }),
+  version: flag('show the version'),
 });
 
 /** Options that do not exist but that users try, and the advice to give instead. */
 export const unsupportedOptions: Readonly<Record<string, string>> = {
-  slurm: 'under srun, perpetuum train joins by itself',
+  slurm: 'under srun, perpetuum train joins the other ranks automatically',
   kubernetes: 'perpetuum launch --kubernetes N -- train … prints a manifest',
 };

@@ -13,16 +13,16 @@ const overview = 'perpetuum --help lists the commands';
 function splitCommand(argv: readonly string[]): { command: Command; args: readonly string[] } {
   const index = argv.findIndex((argument) => !isOption(argument));
   const before = index < 0 ? argv : argv.slice(0, index);
-  const unknownHint = 'options of a command stand after it: perpetuum train MODEL DATA --threads 2';
+  const unknownHint = 'options follow the command: perpetuum train MODEL DATA --threads 2';
   readArguments(before, { options: commonOptions, context: 'perpetuum', unknownHint });
   const word = argv[index];
   if (word === undefined) {
-    throw usageError('a command is missing', `perpetuum demo is a first run\n${overview}`);
+    throw usageError('no command given', `try perpetuum demo\n${overview}`);
   }
   const command = commands.find(({ name }) => name === word);
   if (command) return { command, args: [...before, ...argv.slice(index + 1)] };
   throw usageError(
-    `there is no command "${word}"${didYouMean(word, commandNames)}`,
+    `unknown command "${word}"${didYouMean(word, commandNames)}`,
     `${suggestForFile(word)}${overview}`,
   );
 }

@@ -51,12 +51,12 @@ function createPageRequest(
     given,
   } = parsed;
   if (modelDirectory === undefined || rows.length > 0) {
-    const rule = `${context} --page takes a MODELDIR and no rows`;
-    throw usageError(rule, 'the page asks for a table when it is open');
+    const rule = `${context} --page takes a MODELDIR but no data`;
+    throw usageError(rule, 'the page asks for a table when it is opened');
   }
   const used = new Set(['page', 'title', 'yes', 'json', ...commonOptions.map(({ name }) => name)]);
   const ignored = Object.keys(given).filter((name) => !used.has(name));
-  const warning = `--page ignores ${formatFlagList(ignored)}: the page predicts when it is open`;
+  const warning = `--page ignores ${formatFlagList(ignored)}: predictions are made in the browser`;
   return createWriteRequest(
     { given, ...(ignored.length > 0 && { warning }) },
     { modelDirectory, ...pageOptions },
@@ -66,12 +66,12 @@ function createPageRequest(
 
 export const predict = defineCommand({
   name: 'predict',
-  summary: 'applies a saved model to new rows',
+  summary: 'predicts new rows with a saved model',
   usage: ['predict MODELDIR FILE… [options]', 'predict MODELDIR --page FILE'],
   about: [
-    'MODELDIR is the folder that perpetuum train --out wrote. Shows ten rows on a terminal, and prints ' +
-      'one prediction a line elsewhere; --as csv and --as jsonl have the names of the rows, too.',
-    '--page writes a file for a browser that predicts tables by itself, without a network.',
+    'MODELDIR is a model saved by perpetuum train --out. On a terminal, shows a preview of ' +
+      'ten rows; otherwise prints one prediction per line. --as csv and --as jsonl include row IDs.',
+    '--page writes a standalone prediction page: an HTML file that works offline.',
   ],
   everyday: ['out', 'as', 'probabilities', 'page', 'json'],
   examples: [
@@ -79,26 +79,26 @@ export const predict = defineCommand({
     'predict churn --page churn.html',
   ],
   options: {
-    out: text('FILE', 'file to write, one prediction a line', { defaultText: 'stdout' }),
-    probabilities: flag('probability of every class instead of the class'),
+    out: text('FILE', 'output file, one prediction per line', { defaultText: 'stdout' }),
+    probabilities: flag('output class probabilities instead of labels'),
     as: dataDependent(
-      choice(
-        'a table with a header, or an object a line: names of rows, prediction, probabilities',
-        ['csv', 'jsonl'],
-      ),
-      'one prediction a line',
+      choice('CSV with a header, or JSON Lines, with row IDs, predictions and probabilities', [
+        'csv',
+        'jsonl',
+      ]),
+      'one prediction per line',
     ),
     raw: flag(
-      "with --as csv: no apostrophe before a cell that a spreadsheet would compute, such as '=1+1'",
+      "with --as csv: do not escape cells that a spreadsheet would run as formulas, such as '=1+1'",
     ),
     inverse: flag('pca, nmf, sparse-coding, autoencoders: reconstruct rows from the codes in FILE'),
-    page: text('FILE', 'write a page that predicts by itself, to hand over; takes no FILE of rows'),
-    title: text('TEXT', 'with --page: its heading'),
-    yes: flag('with --page: even if it will have rows of the training data in it'),
+    page: text('FILE', 'write a standalone prediction page; takes no data FILE'),
+    title: text('TEXT', 'with --page: page title'),
+    yes: flag('with --page: confirm that the page may contain training rows'),
     threads,
     memory,
     deadline,
-    json: flag('errors as JSON, too'),
+    json: flag('also report errors as JSON'),
   },
   groups: inputGroups,
   read(parsed) {
@@ -107,11 +107,11 @@ export const predict = defineCommand({
       return createPageRequest(parsed, { file: page, title, isConfirmed: yes });
     const pageOption = title !== undefined ? '--title' : yes ? '--yes' : undefined;
     if (pageOption !== undefined)
-      throw usageError(`${pageOption} is for --page FILE`, 'add it, or leave this out');
+      throw usageError(`${pageOption} needs --page FILE`, 'add --page, or remove this option');
     const rows = parseModelInput(parsed);
     if (raw && as !== 'csv') {
-      const rule = '--raw is for --as csv: nothing else is changed for spreadsheets';
-      throw usageError(rule, 'leave it out');
+      const rule = '--raw needs --as csv: other formats are not escaped for spreadsheets';
+      throw usageError(rule, 'remove it');
     }
     const outputOptions = { out, probabilities, as, raw, inverse };
     const ignored = inverse
@@ -127,21 +127,21 @@ export const predict = defineCommand({
 
 export const evaluate = defineCommand({
   name: 'evaluate',
-  summary: 'says how good a saved model is on rows with labels',
+  summary: 'scores a saved model on a test set',
   usage: ['evaluate MODELDIR FILE… [options]'],
   about: [
-    'MODELDIR is the folder that perpetuum train --out wrote. FILE has the labels, too: the model ' +
-      'is compared with them, and with a plain guess.',
+    'MODELDIR is a model saved by perpetuum train --out. FILE must contain the target ' +
+      'column. Scores are reported next to a constant baseline.',
   ],
   everyday: ['page', 'json'],
   examples: ['evaluate churn later.csv', 'evaluate churn later.csv --page churn.html'],
   options: {
-    page: text('FILE', 'write it as a page with curves, for a browser'),
+    page: text('FILE', 'write an HTML report with ROC, precision-recall and calibration curves'),
     excludeKnown: texts(
       'DATA',
-      'mf: ratings it was trained on; says how well it recommends others',
+      'mf: the training ratings; adds ranking metrics on the other items',
     ),
-    top: { ...top, help: 'mf: items recommended to each user, with --exclude-known' },
+    top: { ...top, help: 'mf: k of the top-k ranking metrics, with --exclude-known' },
     json,
     threads,
     memory,
@@ -152,7 +152,7 @@ export const evaluate = defineCommand({
     const { page: file, excludeKnown: seen, top: topK } = parsed.options;
     const rows = parseModelInput(parsed);
     if (parsed.given['top'] !== undefined && seen.length === 0) {
-      const next = 'name the ratings that the model was trained on';
+      const next = 'pass the ratings that the model was trained on';
       throw usageError('--top needs --exclude-known DATA', next);
     }
     return createJobRequest(parsed.given, {

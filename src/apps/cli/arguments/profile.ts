@@ -16,15 +16,18 @@ import {
 } from './values.ts';
 
 const options = {
-  out: text('DIR', 'of a training: folder for the page and the files that show its stacks', {
+  out: text('DIR', 'training: output folder for the flame graph and profile files', {
     defaultText: './profile',
   }),
-  list: flag('kernels: name all, and time none'),
-  json: flag('results as JSON, one object a line'),
-  watch: flag('kernel: again whenever the file is saved'),
-  against: text('FILE|COMMIT', 'kernel: only compare its speed with this file or commit'),
-  failAbove: text('PERCENT', 'kernel: exit code 1 if it is slower by more, such as 5%'),
-  set: texts('ARGUMENT=VALUE', 'kernel: what an argument is, such as rows=1000 or x=f32[rows]'),
+  list: flag('kernels: list them without timing'),
+  json: flag('print results as JSON Lines'),
+  watch: flag('kernel: rerun whenever the file is saved'),
+  against: text('FILE|COMMIT', 'kernel: compare its speed with this file or commit'),
+  failAbove: text(
+    'PERCENT',
+    'kernel: exit with code 1 if it is slower by more than this, such as 5%',
+  ),
+  set: texts('ARGUMENT=VALUE', 'kernel: set an argument, such as rows=1000 or x=f32[rows]'),
 };
 
 type ProfileValues = OptionValues<typeof options>;
@@ -83,7 +86,7 @@ function parseUserKernel(
     );
   }
   if (against !== undefined && watch) {
-    throw usageError('--watch and --against exclude each other', 'leave one out');
+    throw usageError('--watch and --against are mutually exclusive', 'remove one of them');
   }
   return { file, names, annotations: new Map(notes), watch, against, failAbove: share, json };
 }
@@ -98,7 +101,7 @@ function findTrainCommand(args: readonly string[], grammar: Grammar): number {
 
 export const profile: Command = {
   name: 'profile',
-  summary: 'shows where the time goes, and how fast kernels are',
+  summary: 'profiles a training run or WebAssembly kernels',
   usage: [
     'profile [options] -- train MODEL …',
     'profile [options] -- launch HOSTS -- train MODEL …',
@@ -106,15 +109,15 @@ export const profile: Command = {
     'profile kernel FILE [NAME…] [--watch]',
   ],
   about: [
-    'A training is carried out as usual. At its end a table says what each thread did, and how near its ' +
-      'kernels were to what this machine can do; DIR/index.html has the stacks of all threads, and ' +
-      'other viewers open the files beside it.',
-    'profile kernels times those of the library one by one, on data from the size of a cache to that of ' +
-      'memory: against the same kernel without vectors, and against what this machine can do. NAME is ' +
-      'a name or a part of some, such as f32; without any they are all timed, a line each.',
-    'profile kernel times a kernel of your own, shows the time share of each line, and suggests how to ' +
-      'make it faster. FILE is its source, or a .wasm of another compiler. The data comes from the names of its arguments, and from notes that say more ' +
-      '(docs/kernels/profiling.md).',
+    'Training runs as usual, then prints where each thread spent its time and how close the ' +
+      "kernels came to this machine's roofline. DIR/index.html has a flame graph of all " +
+      'threads; the files next to it open in other profile viewers.',
+    'profile kernels benchmarks the built-in kernels at cache-sized to memory-sized inputs, ' +
+      'against their scalar versions and the roofline. NAME is a kernel name or a substring, ' +
+      'such as f32; without one, all kernels are timed, one line each.',
+    'profile kernel benchmarks a custom kernel, shows per-line timings and suggests ' +
+      'optimizations. FILE is its source, or a .wasm file from another compiler. Input data ' +
+      'is generated from the argument names and annotations (docs/kernels/profiling.md).',
   ],
   examples: [
     'profile -- train mlr a9a.gz',
@@ -152,7 +155,7 @@ export const profile: Command = {
       );
     }
     if (subcommand !== 'kernels') {
-      const rule = `${context} needs -- and a train line, or kernels, or kernel`;
+      const rule = `${context} needs -- followed by a train command, or kernels, or kernel`;
       throw usageError(`${rule}, got "${subcommand ?? ''}"`, example);
     }
     const { list, json } = values;

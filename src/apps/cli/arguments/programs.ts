@@ -5,17 +5,17 @@ import { usageError } from './values.ts';
 
 export const newProgram = defineCommand({
   name: 'new',
-  summary: 'begins a program of your own',
+  summary: 'creates a project for a custom algorithm',
   usage: ['new FOLDER [--kernel] [--typescript]'],
   about: [
-    'Writes a project into FOLDER, which must be empty or not there yet: a program in JavaScript, a ' +
-      'small data file, a test, and scripts that train, check and profile it. It runs as it is: npm ' +
-      'install && npm run train in FOLDER.',
+    'Creates a project in FOLDER, which must be empty or new: a JavaScript program, a small ' +
+      'data file, a test, and scripts to train, check and profile it. To run it: npm install ' +
+      '&& npm run train in FOLDER.',
   ],
   examples: ['new my-program'],
   options: {
-    kernel: flag('with a kernel in AssemblyScript, and what compiles it'),
-    typescript: flag('in TypeScript, with what checks its types'),
+    kernel: flag('include an AssemblyScript kernel and its compiler'),
+    typescript: flag('use TypeScript, with type checking'),
   },
   read(parsed) {
     const folder = requireOneArgument(
@@ -33,12 +33,13 @@ export const newProgram = defineCommand({
 
 export const kernel = defineCommand({
   name: 'kernel',
-  summary: 'compiles the kernels of a program',
+  summary: 'compiles the kernels of a custom algorithm',
   usage: ['kernel build FILE.ts…'],
   about: [
     'Compiles AssemblyScript to FILE.wasm, which the program exports as `kernels`, and to ' +
-      'FILE.debug.wasm, whose assertions trap: train --check takes it. Refuses a kernel with state (a heap or ' +
-      'mutable globals), because threads share one memory. Needs the package assemblyscript in the project.',
+      'FILE.debug.wasm, which has assertions enabled and is used by train --check. Kernels ' +
+      'with state (a heap or mutable globals) are rejected, because threads share one memory. ' +
+      'Requires the assemblyscript package in the project.',
   ],
   examples: ['kernel build program.kernel.ts'],
   options: {},

@@ -8,7 +8,7 @@ import { deadline, memory, threads } from './train-options.ts';
 import { usageError } from './values.ts';
 
 /** Number of items that are recommended to a user. */
-export const top = integer('items of each user', {
+export const top = integer('number of items per user', {
   default: 10,
   min: 1,
   max: limits.recommendedMax,
@@ -19,14 +19,13 @@ const { format, delimiter, header } = fileOptions;
 
 export const recommend = defineCommand({
   name: 'recommend',
-  summary: 'says what users would like best, by a saved model of ratings',
+  summary: 'recommends items with a matrix factorization model',
   usage: ['recommend MODELDIR --user ID [options]', 'recommend MODELDIR --item ID [options]'],
   about: [
-    'MODELDIR is the folder that perpetuum train mf --out wrote. Prints the items with the highest ' +
-      'predictions, best first; for a user whom the training data does not have, the items that ' +
-      'most like: a mean rating counts for less where few have rated. An ID that begins with a dash ' +
-      'is written --user=-ID. --ratings has what somebody new thinks of some items; --item shows ' +
-      'items that are like one.',
+    'MODELDIR is a model saved by perpetuum train mf --out. Prints the items with the ' +
+      'highest predicted scores. Unknown users get the top-rated items, with mean ratings ' +
+      'shrunk for rarely rated items. Write an ID that starts with a dash as --user=-ID. ' +
+      '--ratings folds in the ratings of new users; --item lists similar items.',
   ],
   everyday: ['user', 'item', 'ratings', 'top', 'exclude-known', 'min-ratings', 'out', 'json'],
   examples: [
@@ -35,20 +34,20 @@ export const recommend = defineCommand({
     'recommend model --user newcomer --ratings newcomer.csv',
   ],
   options: {
-    user: texts('ID', 'who is to like the items; may be repeated'),
-    item: texts('ID', 'in place of --user: items that are like this one; may be repeated'),
-    ratings: texts('DATA', 'ratings by these users, who may be new; may be repeated'),
+    user: texts('ID', 'user to recommend items to; repeatable'),
+    item: texts('ID', 'instead of --user: list items similar to this one; repeatable'),
+    ratings: texts('DATA', 'ratings by these users, who can be new; repeatable'),
     top,
-    excludeKnown: texts('DATA', 'leave out what users rated in this file; may be repeated'),
-    minRatings: integer('leave out items that fewer users rated in the training data', {
+    excludeKnown: texts('DATA', 'exclude items that the user rated in this file; repeatable'),
+    minRatings: integer('exclude items with fewer ratings in the training set', {
       default: 1,
       min: 1,
     }),
-    out: text('FILE', 'file to write', { defaultText: 'stdout' }),
+    out: text('FILE', 'output file', { defaultText: 'stdout' }),
     threads,
     memory,
     deadline,
-    json: flag('a line of JSON for each item'),
+    json: flag('one JSON line per item'),
     format,
     delimiter,
     header,
@@ -61,13 +60,16 @@ export const recommend = defineCommand({
       throw usageError(`${context} takes one MODELDIR, got "${extra}"`, example);
     const { ratings, excludeKnown, minRatings: leastRatings, out, json, top: topK } = options;
     const [users, items] = [options.user, options.item].map((ids) => [...new Set(ids)]);
-    const other = `${context} MODELDIR --item ID shows items that are like one`;
+    const other = `${context} MODELDIR --item ID lists similar items`;
     if (users!.length === 0 && items!.length === 0) {
       throw usageError(`${context} needs a user or an item`, `${example}; ${other}`);
     }
     const userArguments = [...users!, ...ratings, ...excludeKnown];
     if (items!.length > 0 && userArguments.length > 0) {
-      throw usageError('--item stands without --user, --ratings and --exclude-known', other);
+      throw usageError(
+        '--item cannot be combined with --user, --ratings or --exclude-known',
+        other,
+      );
     }
     // `parseInputOptions` would take --user and --item for column names, as in `train`, so they are removed.
     const { user: _, item: __, ...inputFlags } = given;

@@ -29,26 +29,26 @@ function parseFigureNames(only: string | undefined): readonly FigureName[] {
     const name = figureNames.find((known) => known === word.trim());
     if (name !== undefined) return name;
     throw usageError(
-      `--only takes names of figures, got "${word}"`,
-      `there are ${figureNames.join(', ')}`,
+      `--only takes figure names, got "${word}"`,
+      `available figures: ${figureNames.join(', ')}`,
     );
   });
 }
 
 export const report = defineCommand({
   name: 'report',
-  summary: 'measures here what the papers claim, and draws it',
+  summary: "reproduces the papers' results on this machine",
   usage: ['report [options]'],
   about: [
-    'Trains on the data that comes with the package, on this machine and on simulated hosts, and writes ' +
-      'a page of figures. Each says what was found, also where that is not what is claimed, and has its ' +
-      'command. Use an idle machine: some figures are of real time.',
+    'Trains on the bundled data, on this machine and on simulated hosts, and writes an HTML ' +
+      'report. Each figure gives its command and its result, whether or not that matches the ' +
+      'paper. Use an idle machine: some figures measure wall time.',
   ],
   options: {
-    out: text('FILE', 'the page', { defaultText: 'report.html' }),
-    quick: flag('fewer seeds and shorter runs: two minutes, where all takes up to ten'),
-    only: text('NAME,…', `some of the figures: ${figureNames.join(', ')}`),
-    data: text('FILE', 'the numbers that are drawn, .csv or .json'),
+    out: text('FILE', 'output HTML file', { defaultText: 'report.html' }),
+    quick: flag('fewer seeds and shorter runs: two minutes instead of up to ten'),
+    only: text('NAME,…', `only these figures: ${figureNames.join(', ')}`),
+    data: text('FILE', 'also write the plotted data, as .csv or .json'),
     deadline: { ...deadline, defaultText: String(limits.reportMs / 1000) },
   },
   read(parsed) {

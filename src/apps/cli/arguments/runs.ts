@@ -12,7 +12,7 @@ import type { OutputFlags } from './request.ts';
 import { deadline, json, log, out, port } from './train-options.ts';
 import { usageError } from './values.ts';
 
-const runText = 'RUN is a folder that perpetuum train --log RUN wrote.';
+const runText = 'RUN is a log folder written by perpetuum train --log RUN.';
 
 export type ViewRequest = {
   readonly directories: readonly string[];
@@ -33,14 +33,14 @@ export type RerunRequest = {
 
 export const status = defineCommand({
   name: 'status',
-  summary: 'lists the runs of this machine',
+  summary: 'lists the training runs on this machine',
   usage: ['status [options]'],
   about: [
-    'Lists your trainings on this machine: those that go on, and the last ones that have ended. Runs of ' +
-      'less than a second are left out.',
+    'Lists your active and recently finished training runs on this machine. Runs shorter ' +
+      'than a second are omitted.',
   ],
   examples: ['status', 'status --json'],
-  options: { json: flag('the runs as one line of JSON') },
+  options: { json: flag('print the runs as one JSON line') },
   read(parsed) {
     requireNoArguments(parsed);
     return createStandaloneRequest(
@@ -52,14 +52,14 @@ export const status = defineCommand({
 
 export const why = defineCommand({
   name: 'why',
-  summary: 'says what a run waits for',
+  summary: "shows a run's bottleneck",
   usage: ['why [RUN] [options]'],
   about: [
-    'RUN is a number that perpetuum status shows; without it, the latest run. Says how the run goes, what ' +
-      'holds it back, and who waits for whom: now, or when it ended.',
+    'RUN is a number from perpetuum status; the default is the latest run. Shows its ' +
+      'progress, its bottleneck and which workers wait for which, either now or at its end.',
   ],
   examples: ['why', 'why 4711'],
-  options: { json: flag('the run as one line of JSON') },
+  options: { json: flag('print the run as one JSON line') },
   read({ words, options, context }) {
     const [run] = words;
     if (words.length > 1) {
@@ -75,22 +75,22 @@ export const why = defineCommand({
 
 export const view = defineCommand({
   name: 'view',
-  summary: 'shows finished runs on a page',
+  summary: 'opens the dashboard for finished runs',
   usage: ['view RUN… [options]'],
   about: [
-    `${runText} Several are compared on one axis. The page is there for a browser on this machine ` +
-      'until Ctrl-C, or with --out in a file.',
+    `${runText} Several runs are plotted together. The dashboard is served locally until ` +
+      'Ctrl-C, or written to a file with --out.',
   ],
   examples: [
     'train mlr a9a.gz --solver sgd --log runs/a',
     'view runs/a',
     'view runs/* --out compared.html',
   ],
-  options: { out: text('FILE', 'write the page, instead of showing it'), port },
+  options: { out: text('FILE', 'write the dashboard to an HTML file instead of serving it'), port },
   read({ words: directories, options, given, context }) {
     if (directories.length === 0) {
-      const next = 'RUN is a folder that perpetuum train --log wrote';
-      throw usageError(`${context} needs one RUN or more`, next);
+      const next = 'RUN is a log folder written by perpetuum train --log';
+      throw usageError(`${context} needs at least one RUN`, next);
     }
     const request: ViewRequest = { directories, ...options, quiet: given['quiet'] === true };
     return createStandaloneRequest(
@@ -102,18 +102,17 @@ export const view = defineCommand({
 
 export const diff = defineCommand({
   name: 'diff',
-  summary: 'shows what differs between two runs',
+  summary: 'compares two runs',
   usage: ['diff RUN RUN [options]'],
   about: [
-    `${runText} First comes what the runs were asked for, as far as it differs: options, data, ` +
-      'versions, machines. Then what they came to, and how long each took to the objective that both ' +
-      'have reached.',
+    `${runText} Lists the differences in configuration (options, data, versions, machines), ` +
+      "then the results and each run's time to the objective that both reached.",
   ],
   examples: ['diff runs/a runs/b'],
-  options: { json: flag('the differences as one line of JSON') },
+  options: { json: flag('print the differences as one JSON line') },
   read({ words: directories, options, context }) {
     if (directories.length !== 2) {
-      const next = 'name two folders that perpetuum train --log wrote; perpetuum view takes more';
+      const next = 'pass two log folders from perpetuum train --log; perpetuum view compares more';
       throw usageError(`${context} needs two runs, got ${directories.length}`, next);
     }
     return createStandaloneRequest(
@@ -125,11 +124,11 @@ export const diff = defineCommand({
 
 export const rerun = defineCommand({
   name: 'rerun',
-  summary: 'repeats a training from its log',
+  summary: 'reproduces a training run from its log',
   usage: ['rerun RUN [options]'],
   about: [
-    `${runText} Says what has changed since, data or version, and in the end whether the model is ` +
-      'the same. Nothing of the first run is replaced.',
+    `${runText} Reports changes in the data or version, and whether the new model is ` +
+      'identical. The original run is left untouched.',
   ],
   examples: ['rerun runs/a'],
   options: { out, deadline, json, log },
@@ -137,7 +136,7 @@ export const rerun = defineCommand({
     const directory = requireOneArgument(
       parsed,
       'run',
-      'name the folder that perpetuum train --log wrote',
+      'pass a log folder written by perpetuum train --log',
     );
     const { out: folder, log: logDirectory, deadline: seconds } = parsed.options;
     const request: RerunRequest = {

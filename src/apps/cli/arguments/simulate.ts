@@ -29,7 +29,7 @@ function parsePolicy(word: string): Policy {
   const count = staleness === undefined ? undefined : Number(staleness);
   const isValid = rest.length === 0 && staleness !== '' && /^\d*$/.test(staleness ?? '');
   if (consistency !== undefined && isValid) return createPolicy(consistency, count);
-  const rule = `--only must be of ${names.join(', ')}, each with or without :STALENESS`;
+  const rule = `--only must list policies from ${names.join(', ')}, each with an optional :STALENESS`;
   throw usageError(`${rule}, got "${word}"`, 'for example --only bsp,essp:4');
 }
 
@@ -42,16 +42,16 @@ function parsePolicies(list: string): readonly Policy[] {
 
 const networkOptions = {
   straggler: text('HOW', '3x: the last host is 3 times slower; or transient, frozen (below)'),
-  latency: text('TIME', 'one way, between any two hosts', { defaultText: '0ms' }),
-  jitter: text('TIME', 'added to it: anything from 0 to this', { defaultText: '0ms' }),
-  bandwidth: text('RATE', 'what a host can send or receive', { defaultText: 'no limit' }),
-  loss: text('SHARE', 'segments that TCP has to send again', { defaultText: '0%' }),
+  latency: text('TIME', 'one-way latency between hosts', { defaultText: '0ms' }),
+  jitter: text('TIME', 'maximum random delay added to the latency', { defaultText: '0ms' }),
+  bandwidth: text('RATE', 'send and receive bandwidth of each host', { defaultText: 'no limit' }),
+  loss: text('SHARE', 'fraction of TCP segments that are retransmitted', { defaultText: '0%' }),
 };
 
 /** @throws ERR_CONFIG for options that only real runs have */
 function checkSimulated({ job: { out }, watch }: TrainingRequest): void {
   if (out !== undefined) {
-    throw usageError(`perpetuum simulate saves no model, got --out ${out}`, 'leave --out out');
+    throw usageError(`perpetuum simulate saves no model, got --out ${out}`, 'remove --out');
   }
   const { log, dashboard } = watch ?? {};
   const watched = dashboard === undefined ? log && '--log' : '--dashboard';
@@ -63,28 +63,27 @@ function checkSimulated({ job: { out }, watch }: TrainingRequest): void {
 
 export const simulate = defineWrapperCommand({
   name: 'simulate',
-  summary: 'predicts the time on 1 to 64 hosts; compares policies',
+  summary: 'predicts scaling to 64 hosts; compares consistency policies',
   usage: ['simulate [options] -- train MODEL …'],
   about: [
-    'Predicts whether more hosts will help: times the real training on 1, 2 and 8 simulated hosts, ' +
-      'for about 30 s each at most, and extrapolates to 64. The network is the loopback of this ' +
-      `machine, unless --bandwidth and --latency describe a slower one. ${policyOptions.map((name) => `--${name}`).join(', ')} ` +
-      'leave the prediction out.',
-    'It also trains once for each policy, bsp first, in one process and one thread: the real program on the ' +
-      'real data, but the time of pushes and of the network is virtual. Every policy has the same ' +
-      'partitions, the same order of rows, and stragglers at the same times.',
-    'Columns: when the global model (the rows of all hosts, not the older copy of a worker) was as ' +
-      'good as 1.001 times the last one of bsp; when training ended, and with which objective; clocks ' +
-      'that reads lagged on average; the share of time that workers waited. The same seeds give the ' +
-      'same trace.',
-    'A program with a schedule (mf, lasso, logistic, mlr by default) is simulated once: policies do ' +
-      'not change it, and neither do stragglers or losses but for its time.',
+    'Predicts whether more hosts will help: times the real training on 1, 2 and 8 simulated ' +
+      'hosts, for at most about 30 s each, and extrapolates to 64. The network is this ' +
+      "machine's loopback, unless --bandwidth and --latency describe a slower one. " +
+      `${policyOptions.map((name) => `--${name}`).join(', ')} skip the prediction.`,
+    'It also trains once per consistency policy, starting with bsp, in a single thread. The ' +
+      'algorithm and the data are real; push and network times are virtual. All policies get ' +
+      'the same partitions, row order and straggler timing.',
+    "Columns: time until the global model (not a worker's stale copy) reached 1.001 times " +
+      'the final bsp objective; total time and final objective; mean staleness of reads, in ' +
+      'clocks; fraction of time that workers waited. The same seeds give the same trace.',
+    'A scheduled algorithm (mf, lasso, logistic, mlr by default) is simulated once: ' +
+      'policies do not affect it, and stragglers and packet loss only affect its time.',
   ],
   notes: [
-    'HOW may be transient:4clocks:50%: the workers of one host at a time, drawn at random, pause ' +
-      'for about 4 clocks, so that some host is paused half of the time. With frozen ' +
-      'instead of transient, the whole host pauses: it receives and answers nothing.',
-    'TIME is a number with us, ms or s, RATE one with kbit, mbit, gbit, kB, MB or GB, SHARE one with %.',
+    'HOW can be transient:4clocks:50%: the workers of one random host at a time pause for ' +
+      'about 4 clocks, so that some host is paused half of the time. With frozen instead of ' +
+      'transient, the whole host pauses and stops responding.',
+    'Units: us, ms or s for TIME; kbit, mbit, gbit, kB, MB or GB for RATE; % for SHARE.',
   ],
   examples: [
     'simulate --predict --bandwidth 1gbit --latency 200us -- train logistic a9a.gz',
@@ -93,24 +92,24 @@ export const simulate = defineWrapperCommand({
   ],
   options: {
     hosts: integer('simulated hosts', { default: 4, min: 2, max: limits.workersMax }),
-    threads: integer('worker threads of each', { default: 1, min: 1, max: limits.workersMax }),
+    threads: integer('worker threads per host', { default: 1, min: 1, max: limits.workersMax }),
     predict: flag('only predict the times; do not compare policies'),
     ...networkOptions,
-    push: text('TIME', 'virtual time of the push of one partition', { defaultText: '5ms' }),
-    simSeed: integer('seed of delays, losses and stragglers', {
+    push: text('TIME', "virtual duration of one partition's push", { defaultText: '5ms' }),
+    simSeed: integer('seed for delays, packet loss and stragglers', {
       default: 1,
       min: 0,
       max: 2 ** 32 - 1,
     }),
-    only: text('LIST', 'policies, such as essp:4,ssp:1,auto,async; and bsp, to compare with', {
+    only: text('LIST', 'policies to compare with bsp, such as essp:4,ssp:1,auto,async', {
       defaultText: 'bsp, ssp of 1, 2, 4 and 8, essp of 1 and 4, auto',
     }),
-    objective: number('objective of the global model that is to be reached', {
+    objective: number('target objective of the global model', {
       above: 0,
-      defaultText: "1.001 × that of bsp's model",
+      defaultText: '1.001 × the final bsp objective',
     }),
     deadline,
-    json: flag('one line of JSON for each policy, and one for all'),
+    json: flag('one JSON line per policy, then a summary line'),
   },
   verb: 'simulates',
   example,
@@ -120,7 +119,7 @@ export const simulate = defineWrapperCommand({
     const [outer, inner] = [given['threads'], train.threads];
     if (outer !== undefined && inner !== undefined && outer !== inner) {
       const rule = `--threads must be given once, got ${options.threads} and ${inner}`;
-      throw usageError(rule, 'leave out the one behind --');
+      throw usageError(rule, 'remove the one after --');
     }
     const threads = inner ?? options.threads;
     const network = pickExplicit(networkOptions, given);
@@ -128,8 +127,8 @@ export const simulate = defineWrapperCommand({
     parsePushMs(push);
     const policyOption = policyOptions.find((name) => given[name] !== undefined);
     if (options.predict && policyOption !== undefined) {
-      const rule = `--${policyOption} is for the comparison of policies, which --predict leaves out`;
-      throw usageError(rule, 'give one of the two');
+      const rule = `--${policyOption} applies to the policy comparison, which --predict skips`;
+      throw usageError(rule, 'use only one of them');
     }
     const policies = options.predict ? [] : parsePolicies(only);
     const { deadlineMs = train.deadlineMs, ...request } = createJobRequest(given, {
@@ -150,18 +149,18 @@ export const simulate = defineWrapperCommand({
 
 export const replay = defineCommand({
   name: 'replay',
-  summary: 'repeats a recorded run, bit for bit',
+  summary: 'replays a recorded run bit-identically',
   usage: ['replay DIR [options]'],
   about: [
-    'DIR is what perpetuum train --record DIR wrote: a folder host-R for each host, all of them here. ' +
-      'The run is repeated in one process and one thread, each thread and each packet in its recorded ' +
-      'turn; the exit code is 1 when it ends with another model, or where it diverged first. Needs the ' +
-      'same version, the same data, and kernels of the same kind.',
+    'DIR is a recording from perpetuum train --record DIR, with the host-R folders of all ' +
+      'hosts. The run is replayed in a single thread, with threads and packets in their ' +
+      'recorded order. Exits with code 1, and reports the first divergence, if the model ' +
+      'differs. Requires the same version, data and kernel variant.',
   ],
   examples: ['launch --local 2 -- train mlr a9a.gz --solver sgd --record run1', 'replay run1'],
   options: { deadline, json },
   read(parsed) {
-    const next = 'DIR is the folder that perpetuum train --record wrote';
+    const next = 'DIR is a recording written by perpetuum train --record';
     const directory = requireOneArgument(parsed, 'DIR', next);
     return { ...createJobRequest(parsed.given, { command: 'replay', directory }), threads: 1 };
   },

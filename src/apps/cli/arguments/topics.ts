@@ -16,8 +16,8 @@ export const topics = defineCommand({
   summary: 'shows the topics of a saved model',
   usage: ['topics MODELDIR [FILE…] [options]'],
   about: [
-    'MODELDIR is the folder that perpetuum train lda (or medlda) --out wrote. FILE is what it was ' +
-      'trained on, again: only there are the names and dates of documents.',
+    'MODELDIR is a model saved by perpetuum train lda (or medlda) --out. FILE is the ' +
+      'training corpus, which is needed for document titles and dates.',
   ],
   everyday: ['by', 'words', 'show', 'topic', 'page', 'title', 'json'],
   examples: [
@@ -26,21 +26,21 @@ export const topics = defineCommand({
     'topics model speeches.csv --page topics.html',
   ],
   options: {
-    coherence: flag('how often the words of each topic are in the same documents; needs DATA'),
+    coherence: flag('compute topic coherence (NPMI); needs DATA'),
     by: choice(
-      'which words of a topic come first; weight: the most frequent; lift: the most typical; relevance: between the two',
+      'word ranking; weight: most frequent; lift: most distinctive; relevance: a mix of both',
       ['relevance', 'weight', 'lift'],
     ),
-    words: integer('words of each topic', { default: 12, min: 1, max: 1000 }),
-    show: integer('topics, the largest first', { default: 20, min: 1, max: 100_000 }),
-    topic: integer('one topic: words with their scores, nearest topics, typical documents', {
+    words: integer('number of words per topic', { default: 12, min: 1, max: 1000 }),
+    show: integer('number of topics, largest first', { default: 20, min: 1, max: 100_000 }),
+    topic: integer('details of one topic: word scores, nearest topics, representative documents', {
       min: 0,
       defaultText: 'all',
     }),
-    page: text('FILE', 'write a page that shows the topics in a browser'),
-    title: { ...text('TEXT', 'heading of the page'), default: 'Topics' },
+    page: text('FILE', 'write an interactive HTML topic browser'),
+    title: { ...text('TEXT', 'page title'), default: 'Topics' },
     deadline,
-    json: flag('a line of JSON for each topic shown: words, nearest topics, typical documents'),
+    json: flag('one JSON line per topic: words, nearest topics, representative documents'),
   },
   groups: inputGroups,
   read({ words, options, given, context }) {

@@ -16,55 +16,48 @@ const seconds = { above: 0, max: 2_000_000, placeholder: 'SECONDS' };
 
 export const deadline = number('stop after this time, with exit code 124', seconds);
 
-export const json = flag('results as JSON, one object a line');
+export const json = flag('print results as JSON Lines');
 
-export const port = integer('port of the page', { defaultText: 'a free one', min: 1, max: 65535 });
+export const port = integer('dashboard port', { defaultText: 'any free port', min: 1, max: 65535 });
 
-export const memory = text(
-  'SIZE',
-  'memory limit, such as 8G: rows that do not fit are read from disk',
-  { defaultText: "most of the machine's" },
-);
+export const memory = text('SIZE', 'memory limit, such as 8G; larger data is trained out of core', {
+  defaultText: "most of the machine's memory",
+});
 
-const profile = text('[=DIR]', 'show where the time went: a table, and stacks in files in DIR', {
+const profile = text('[=DIR]', 'profile the run: print a summary, and write flame graphs to DIR', {
   alone: 'profile',
-  defaultText: 'not measured; alone: ./profile',
+  defaultText: 'off; without DIR: ./profile',
 });
 
 /** Options for watching a run outside the terminal: dashboard and profile. */
 export const watchOptions = {
   dashboard: {
-    ...integer('show the run on a page, for a browser on this machine', {
+    ...integer('show live progress in a browser on this machine', {
       min: 1,
       max: 65535,
       placeholder: '[PORT]',
     }),
     alone: 0,
   },
-  tokenFile: text(
-    'FILE',
-    'with --dashboard: file that keeps the page at the same address from run to run',
-    { defaultText: 'a new address for each run' },
-  ),
+  tokenFile: text('FILE', 'with --dashboard: token file that keeps the URL stable across runs', {
+    defaultText: 'a new URL for each run',
+  }),
   profile,
 };
 
-export const log = text('DIR', 'new folder for the log of the run, to view or repeat it later');
+export const log = text('DIR', 'new folder for the run log, for view, diff and rerun');
 
 export const out = text('DIR', 'folder to save the model in', { defaultText: 'not saved' });
 
 const savingOptions = {
   out,
-  outElse: text('DIR', 'folder for the model if --out cannot be written'),
-  warmStart: text(
-    'MODELDIR',
-    'start from this saved model, such as that of a run that ended early',
-  ),
+  outElse: text('DIR', 'fallback folder for the model if --out cannot be written'),
+  warmStart: text('MODELDIR', 'continue training from this saved model'),
   checkpoint: text(
     'DIR',
-    'folder for the state of the run: after an interruption the same command resumes it',
+    'checkpoint folder: after an interruption, the same command resumes from it',
   ),
-  every: text('TIME', 'with --checkpoint: how often, such as 30s or 1h', { defaultText: '5m' }),
+  every: text('TIME', 'with --checkpoint: interval, such as 30s or 1h', { defaultText: '5m' }),
   fresh: flag('with --checkpoint: start over instead of resuming'),
 };
 
@@ -76,20 +69,20 @@ const outputOptions = {
   json,
   ...watchOptions,
   log,
-  record: text('DIR', 'folder for what perpetuum replay needs, host-R for each host'),
+  record: text('DIR', 'record the run in this folder, for perpetuum replay'),
 };
 
 const resourceOptions = {
   threads,
-  partitions: integer('partitions of the data', { min: 1, defaultText: "the model's" }),
+  partitions: integer('number of data partitions', { min: 1, defaultText: 'depends on the model' }),
   memory,
-  spill: text('DIR', 'keep documents and rows in files in this folder instead of memory'),
+  spill: text('DIR', 'keep documents and rows on disk in this folder instead of in memory'),
 };
 
 const programOptions = {
-  set: texts('NAME=VALUE', 'option of the program; may be repeated'),
-  check: flag('stop if a kernel writes outside its own memory, and say where; slower'),
-  pushTimeout: number('treat a push that takes longer as an endless loop', {
+  set: texts('NAME=VALUE', 'option of a custom algorithm; repeatable'),
+  check: flag('check the memory writes of kernels, and report the first one out of bounds; slower'),
+  pushTimeout: number('treat a push that takes longer as an infinite loop', {
     ...seconds,
     default: limits.pushTimeoutMs / 1000,
   }),
@@ -98,20 +91,21 @@ const programOptions = {
 export const consistencyOptions = {
   consistency,
   staleness,
-  audit: flag('check reads against their staleness bound, schedules against their conflicts'),
+  audit: flag('verify staleness bounds, and check schedules for conflicts'),
 };
 
 const networkOptions = {
-  linkRate: number('megabits per second that each link between hosts may use', {
+  linkRate: number('bandwidth limit of each link between hosts, in Mbit/s', {
     defaultText: 'no limit',
     above: 0,
     placeholder: 'MBIT',
   }),
   sendEarly: flag('send deltas and values before their clock ends when links are idle'),
-  sendOrder: choice(
-    'with --send-early: rows to send first, by relative change, at random or in order',
-    ['magnitude', 'random', 'first'],
-  ),
+  sendOrder: choice('with --send-early: row priority, by relative change, random or in order', [
+    'magnitude',
+    'random',
+    'first',
+  ]),
   deltaEncoding: choice('precision of deltas on the network; rounding errors are sent later', [
     'full',
     'f16',
@@ -129,18 +123,18 @@ const joinOptions = {
   hostRank: integer('rank of this host, from 0', {
     min: 0,
     placeholder: 'R',
-    defaultText: "the launcher's",
+    defaultText: 'set by the launcher',
   }),
-  worldSize: integer('hosts of the run', {
+  worldSize: integer('number of hosts', {
     min: 1,
     max: limits.hostsMax,
-    defaultText: "the launcher's",
+    defaultText: 'set by the launcher',
   }),
-  master: text('HOST:PORT', 'where rank 0 listens for the others', {
-    defaultText: "the launcher's",
+  master: text('HOST:PORT', 'address where rank 0 listens', {
+    defaultText: 'set by the launcher',
   }),
-  secret: text('FILE', 'file with the secret that all hosts of the run share, 16 bytes or more', {
-    defaultText: 'none; needed off loopback',
+  secret: text('FILE', "file with the hosts' shared secret: 16 bytes or more", {
+    defaultText: 'none; required except on loopback',
   }),
   insecure: flag('unencrypted connections to other hosts, for a private network'),
   joinTimeout,
@@ -159,20 +153,20 @@ export const trainOptions = {
 };
 
 export const trainGroups: readonly OptionGroup[] = [
-  { title: 'How good it is', options: toOptionList(evaluationOptions) },
-  { title: 'Saving, and going on', options: toOptionList(savingOptions) },
-  { title: 'When it ends', options: toOptionList(stoppingOptions) },
-  { title: 'What it tells', options: toOptionList(outputOptions) },
+  { title: 'Evaluation', options: toOptionList(evaluationOptions) },
+  { title: 'Saving and resuming', options: toOptionList(savingOptions) },
+  { title: 'Stopping', options: toOptionList(stoppingOptions) },
+  { title: 'Output and monitoring', options: toOptionList(outputOptions) },
   { title: 'Threads and memory', options: toOptionList(resourceOptions) },
-  { title: 'Programs of your own', options: toOptionList(programOptions) },
+  { title: 'Custom algorithms', options: toOptionList(programOptions) },
   { title: 'Consistency', options: toOptionList(consistencyOptions) },
-  { title: 'Between hosts', options: toOptionList(networkOptions) },
+  { title: 'Distributed training', options: toOptionList(networkOptions) },
   {
     title: 'Joining other hosts',
     options: toOptionList(joinOptions),
     note:
-      'Under torchrun, mpirun (Open MPI, MPICH) and srun, every process of perpetuum train becomes ' +
-      'one host of the run; with the options above, under anything else. Rank 0 prints the result ' +
-      'and saves the model.',
+      'Under torchrun, mpirun (Open MPI, MPICH) and srun, each perpetuum train process ' +
+      'automatically becomes one host of the run. With other launchers, use the options ' +
+      'above. Rank 0 prints the result and saves the model.',
   },
 ];

@@ -32,18 +32,18 @@ import {
 } from './values.ts';
 
 const pageHint =
-  'save the model with --out DIR: perpetuum explain DIR --page FILE draws what decides in it, and\n' +
-  'perpetuum evaluate DIR DATA --page FILE how good it is';
+  'save the model with --out DIR; then perpetuum explain DIR --page FILE plots feature ' +
+  'importance, and\nperpetuum evaluate DIR DATA --page FILE plots its scores';
 
-const dropHint = '--drop COLUMN leaves a column out';
+const dropHint = '--drop COLUMN excludes a column';
 
 /** Reasons why some models have no --weights. */
 const noWeightsReasons: Readonly<Record<string, string>> = {
-  cnn: 'images have no columns for weights; --class-weight balanced makes classes count the same',
-  dml: 'pairs of rows are compared; --similar and --dissimilar name those that count',
-  corpus: 'documents have no columns for weights; those that are to count more can be repeated',
-  ratings: 'a rating has a user, an item and a value alone',
-  samples: 'the model takes all rows alike',
+  cnn: 'images have no weight column; --class-weight balanced weights all classes equally',
+  dml: 'the model trains on pairs of rows; choose them with --similar and --dissimilar',
+  corpus: 'documents have no weight column; repeat a document to give it more weight',
+  ratings: 'a rating consists only of a user, an item and a value',
+  samples: 'the model weights all rows equally',
 };
 
 /** Remedies for options that only other commands or programs have. */
@@ -57,7 +57,7 @@ const listUnsupportedOptions = ({ name, input = 'samples' }: ModelInfo) => ({
 /** Advice for a user who types the name of a file where a command or a model belongs; '' for other names. */
 export function suggestForFile(name: string): string {
   const isFile = /[\\/]|\.[a-z]\w{1,6}$/i.test(name);
-  return isFile ? `perpetuum train auto ${quoteForShell(name)} finds a model for a table\n` : '';
+  return isFile ? `perpetuum train auto ${quoteForShell(name)} selects a model for a table\n` : '';
 }
 
 const groups = [...inputGroups, ...trainGroups];
@@ -113,9 +113,9 @@ function findModel(name: string, models: readonly ModelInfo[]): ModelInfo {
   if (model) return model;
   const names = models.map((candidate) => candidate.name);
   const alias = foreignModelNames.get(name.toLowerCase()) ?? name;
-  const programHint = 'a program of your own ends in .js, .mjs or .ts';
+  const programHint = 'the path of a custom algorithm ends in .js, .mjs or .ts';
   const next = `${suggestForFile(name)}perpetuum models lists the models\n${programHint}`;
-  throw usageError(`there is no model "${name}"${didYouMean(alias, names)}`, next);
+  throw usageError(`unknown model "${name}"${didYouMean(alias, names)}`, next);
 }
 
 type TrainOptions = OptionValues<typeof trainOptions>;
@@ -142,7 +142,7 @@ function checkSaving(options: TrainOptions, model: string): void {
   const other = (['record', 'spill', 'audit'] as const).find((name) => options[name]);
   const conflict = model === 'auto' ? model : other && `--${other}`;
   if (conflict === undefined) return;
-  throw usageError(`--checkpoint does not go with ${conflict}`, `leave out one of them`);
+  throw usageError(`--checkpoint cannot be combined with ${conflict}`, 'remove one of them');
 }
 
 /** Reads the options for log, dashboard and profile. `launch` has some of them, too. */
@@ -255,12 +255,12 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
     options: listTrainOptions(model),
     context,
     ...(model && { missing: listUnsupportedOptions(model) }),
-    ...(!model && { unknownHint: "a program's own options are given as --set NAME=VALUE" }),
+    ...(!model && { unknownHint: "pass a custom algorithm's options as --set NAME=VALUE" }),
   });
   const options = resolveValues(trainOptions, given);
   const [setting] = options.set;
   if (!isCustom && setting !== undefined) {
-    const rule = `--set is for programs of your own, got "${setting}"`;
+    const rule = `--set is for custom algorithms, got "${setting}"`;
     throw usageError(rule, `${context} --help lists the options of ${name}`);
   }
   const data = checkData(words.slice(1), context);

@@ -173,7 +173,7 @@ export function readArguments(args: readonly string[], grammar: Grammar) {
     const before = texts.get(name);
     if (before !== undefined && before !== text) {
       const problem = `--${name} must be given once, got ${before} and ${text}`;
-      throw usageError(problem, 'leave one of them out');
+      throw usageError(problem, 'remove one of them');
     }
     texts.set(name, text);
     flags[name] = value;

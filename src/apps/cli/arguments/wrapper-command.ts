@@ -24,12 +24,12 @@ function checkTrainLine({ join }: TrainingRequest, wrapper: string): void {
     join?.master !== undefined && '--master',
   ].find((name) => name !== false);
   if (reserved !== undefined) {
-    throw usageError(`${reserved} is given by ${wrapper} itself`, `leave out ${reserved}`);
+    throw usageError(`${reserved} is set by ${wrapper} itself`, `remove ${reserved}`);
   }
   const misplaced =
     join?.secret !== undefined ? '--secret' : join?.insecure ? '--insecure' : undefined;
   if (misplaced !== undefined) {
-    throw usageError(`${misplaced} is an option of ${wrapper}`, `write it before --`);
+    throw usageError(`${misplaced} is an option of ${wrapper}`, 'put it before --');
   }
 }
 
@@ -66,7 +66,7 @@ export const defineWrapperCommand = <O extends Options>({
       throw usageError(`${context} takes no arguments before --, got "${extra}"`, example);
     }
     const [first] = rest;
-    if (first === undefined) throw usageError(`${context} needs a train line behind --`, example);
+    if (first === undefined) throw usageError(`${context} needs a train command after --`, example);
     if (first !== 'train') throw usageError(`${context} ${verb} train, got "${first}"`, otherwise);
     const parsed = parse(rest);
     if (parsed.kind !== 'job' || parsed.job.command !== 'train') return parsed;

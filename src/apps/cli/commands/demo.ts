@@ -23,8 +23,8 @@ function findExample(folder: string, name: string): string {
   // This file lies in build/dist or build/test, two levels below the package in both cases.
   const url = new URL(`../../${folder}/${name}`, import.meta.url);
   if (existsSync(url)) return toShortPath(url);
-  const what = `${fileURLToPath(url)}: an example of the package is missing`;
-  throw new SystemError('ERR_DATA', `${what}\ninstall perpetuum again, or train on data of yours`);
+  const what = `${fileURLToPath(url)}: a bundled example is missing`;
+  throw new SystemError('ERR_DATA', `${what}\nreinstall perpetuum, or train on your own data`);
 }
 
 export const findExampleData = (name: string): string => findExample('examples/data', name);
@@ -51,13 +51,13 @@ function isDemoCard(text: string): boolean {
 function checkDemoOutput(out: string): void {
   const card = tryReadText(join(out, 'model.json'));
   if (card !== undefined && !isDemoCard(card)) {
-    const rule = `${out} has a model of yours, which the demo does not replace`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nwrite perpetuum demo --out another-folder`);
+    const rule = `${out} already contains a model, which the demo will not overwrite`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nuse perpetuum demo --out another-folder`);
   }
   const old = tryReadText(page);
   if (old !== undefined && !old.includes(`<title>${title}</title>`)) {
-    const rule = `${page} here is a page of yours, which the demo does not replace`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nstart the demo in another folder`);
+    const rule = `${page} already exists here, and the demo will not overwrite it`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nrun the demo in another folder`);
   }
 }
 

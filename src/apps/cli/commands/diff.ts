@@ -27,11 +27,11 @@ const toCells = ({ name, values }: ComparisonRow) => [
 function formatDiff(directories: readonly string[], runs: readonly [LoggedRun, LoggedRun]): string {
   // Hide `typed`, the names of the given options. Only --json shows it, for compatibility with released versions.
   const settings = diffSettings(runs).filter(({ name }) => name !== 'typed');
-  const same = 'They were asked for the same, on the same data, by the same version and machine.\n';
+  const same = 'Both runs have the same options, data, version and machine.\n';
   const rows = [
     ['', ...directories],
-    ...(settings.length > 0 ? [['asked for', '', ''], ...settings.map(toCells)] : []),
-    ['came to', '', ''],
+    ...(settings.length > 0 ? [['settings', '', ''], ...settings.map(toCells)] : []),
+    ['results', '', ''],
     ...compareResults(runs).map(toCells),
   ];
   const shown = rows.map((row) => row.map(printable));

@@ -114,12 +114,13 @@ function checkRelaxed(): Check {
     return { ...variant, found: variant.found === 'relaxed' ? 'yes' : variant.found };
   }
   const advice =
-    'a newer Node.js, and the package from npm, have fused multiply-add; unset PERPETUUM_KERNELS if it is set';
+    'fused multiply-add needs a newer Node.js and the npm package; unset PERPETUUM_KERNELS ' +
+    'if it is set';
   return { state: 'advice', what, found: `no: ${variant.found} kernels`, advice };
 }
 
 function checkKernels(): Check {
-  return runProbe('kernels', 'build or install perpetuum again', () => {
+  return runProbe('kernels', 'rebuild or reinstall perpetuum', () => {
     compileKernels('release');
     return 'compiled';
   });
@@ -143,14 +144,14 @@ const hugePagesPath = '/sys/kernel/mm/transparent_hugepage/enabled';
 export function checkHugePages(setting: string | undefined): Check {
   const what = 'huge pages';
   const chosen = /\[(\w+)\]/.exec(setting ?? '')?.[1];
-  if (chosen === undefined) return { state: 'ok', what, found: 'not a setting of this system' };
+  if (chosen === undefined) return { state: 'ok', what, found: 'not available on this system' };
   if (chosen === 'always') return { state: 'ok', what, found: 'always' };
   const advice = `large sparse models run up to 3 times faster with: echo always > ${hugePagesPath}`;
   return { state: 'advice', what, found: chosen, advice };
 }
 
 function checkDisk(): Check {
-  return runProbe('free disk', 'start in a folder that exists and can be read', () => {
+  return runProbe('free disk', 'run in a folder that exists and is readable', () => {
     const { bavail, bsize } = statfsSync(process.cwd());
     const found = `${formatBytes(bavail * bsize)} in this folder`;
     return bavail * bsize < freeDiskBytes ? `${found}: models may not fit` : found;
@@ -179,7 +180,7 @@ async function runTrialTraining({ models, startHost, streams }: Environment): Pr
   const line = ['train', 'mlr', findExampleData('digits.csv.gz'), '--passes', '5'];
   const request = parseCommandLine(line, models);
   let summary: string | undefined;
-  let fault: Fault = toFault('the host process ended without a result');
+  let fault: Fault = toFault('the host process exited without a result');
   const silent = () => undefined;
   const renderer: Renderer = {
     show: silent,

@@ -10,7 +10,10 @@ const modifiedMs = (path: string) => statSync(path, { throwIfNoEntry: false })?.
 /** Compiles FILE.ts to FILE.wasm and FILE.debug.wasm, if they are out of date. @throws ERR_CONFIG */
 async function build(source: string): Promise<string | undefined> {
   if (!existsSync(source)) {
-    throw new SystemError('ERR_CONFIG', `${source} is not there\nname the source of a kernel`);
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${source} does not exist\npass the source file of a kernel`,
+    );
   }
   const cwd = dirname(resolve(source));
   const outputs = {
@@ -44,7 +47,7 @@ export async function buildUserKernels({
   const written: string[] = [];
   for (const source of sources) {
     const output = await build(source);
-    if (output !== undefined) written.push(`${output} is compiled\n`);
+    if (output !== undefined) written.push(`compiled ${output}\n`);
   }
   return written.join('');
 }

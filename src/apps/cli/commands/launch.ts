@@ -31,7 +31,7 @@ function readHosts(path: string): string {
     return readFileSync(path, 'utf8');
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    const next = 'it should have one host a line: name slots=N';
+    const next = 'expected one host per line: name slots=N';
     throw new SystemError('ERR_CONFIG', `--hosts ${path} cannot be read: ${reason}\n${next}`);
   }
 }
@@ -79,7 +79,7 @@ async function printManifests(
   const pods = { ...hosts, ...resources, hosts: hosts.size, name, line, secret: sharedSecret };
   if (hosts.size > 1 && (join?.joinTimeoutMs ?? Infinity) <= backoffMaxMs) {
     const risk = `Kubernetes waits up to ${backoffMaxMs / 1000} s before it replaces a pod`;
-    const text = `${risk}: with this --join-timeout the others may give up before`;
+    const text = `${risk}: with this --join-timeout, the other hosts may time out first`;
     new Renderer(createScreen(environment, view.noColor), view).show({ kind: 'warning', text });
   }
   environment.streams.out.write(formatYaml(createManifests(pods)));
@@ -168,7 +168,7 @@ export async function relaunchSharded(
   const { job, threads, deadlineMs, ...request } = original;
   const { hosts: size = 1, message } = fault;
   const [reason] = message.split('\n');
-  renderer.show({ kind: 'facts', text: `${reason}; ${size} processes train it` });
+  renderer.show({ kind: 'facts', text: `${reason}; training with ${size} processes` });
   const divide = (total: number | undefined) => total && Math.max(1, Math.floor(total / size));
   const train = {
     ...request,

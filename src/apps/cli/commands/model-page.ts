@@ -23,7 +23,7 @@ function read(path: string): Buffer {
   try {
     return readFileSync(path);
   } catch (cause) {
-    const next = 'MODELDIR is the folder that perpetuum train --out wrote';
+    const next = 'MODELDIR is a model saved by perpetuum train --out';
     throw new SystemError('ERR_CHECKPOINT', `${path} cannot be read: ${next}`, { cause });
   }
 }
@@ -35,15 +35,15 @@ function readModel(directory: string): { readonly card: ModelCard; readonly weig
   const weights = read(file);
   if (createHash('sha256').update(weights).digest('hex') === card.modelHash)
     return { card, weights };
-  const rule = `${file} is not the one that ${cardName} was written for`;
+  const rule = `${file} does not match ${cardName}`;
   throw new SystemError('ERR_CHECKPOINT', `${rule}: train and save the model again`);
 }
 
 /** @throws ERR_CONFIG unless the model was trained on a table with column names */
 function checkColumns(card: ModelCard, directory: string): void {
   if (canHavePage(card)) return;
-  const rule = `--page: ${directory} was trained on columns without names, which a page cannot find in a table`;
-  throwConfigError(`${rule}\ntrain it on a file that begins with a line of names`);
+  const rule = `--page: ${directory} was trained on unnamed columns, which the page cannot match to a table`;
+  throwConfigError(`${rule}\ntrain it on a file with a header`);
 }
 
 /** Writes the page; returns a line for the terminal. @throws ERR_CONFIG, ERR_CHECKPOINT, ERR_LIMIT */
@@ -53,11 +53,11 @@ export async function writeModelPage(request: ModelPageRequest): Promise<string>
   requireSingleTarget(card.facts, '--page');
   checkColumns(card, modelDirectory);
   if (containsTrainingRows(card) && !isConfirmed) {
-    const rule = `--page: a model of ${card.model} has rows of its training data in it, and so would the page`;
-    throw new SystemError('ERR_CONFIG', `${rule}; --yes writes it all the same`);
+    const rule = `--page: a ${card.model} model contains training rows, and so would the page`;
+    throw new SystemError('ERR_CONFIG', `${rule}; add --yes to write it anyway`);
   }
   // Checked here: otherwise only the readers of the page would learn that its model cannot be opened.
   openAny(card, weights);
   await writeFileAtomic(file, `--page ${file}`, [renderModelPage(card, weights, request.title)]);
-  return formatPageHint(file, ', or send it to somebody');
+  return formatPageHint(file, ', or share the file');
 }

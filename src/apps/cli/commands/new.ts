@@ -78,13 +78,13 @@ function checkEmptyFolder(path: string): void {
   try {
     entries = readdirSync(path);
   } catch (cause) {
-    throw new SystemError('ERR_CONFIG', `${path} is a file\nname a folder that is not there yet`, {
+    throw new SystemError('ERR_CONFIG', `${path} is a file\npass a new folder`, {
       cause,
     });
   }
   if (entries.length === 0) return;
-  const rule = `${path} must be empty or not there yet, it has ${entries.slice(0, 3).join(', ')}`;
-  throw new SystemError('ERR_CONFIG', `${rule}\nname another folder`);
+  const rule = `${path} must be empty or new, but contains ${entries.slice(0, 3).join(', ')}`;
+  throw new SystemError('ERR_CONFIG', `${rule}\nchoose another folder`);
 }
 
 function writeFiles(
@@ -127,7 +127,7 @@ export function writeProject(request: ProjectOptions): string {
     throw toWriteError(folder, cause);
   }
   return [
-    `${folder} has a program that trains. What to do next:`,
+    `Created a custom algorithm in ${folder}. Next steps:`,
     `  cd ${quoteForShell(folder)}`,
     '  npm install',
     `  npm run train      then change ${typescript ? 'program.ts' : 'program.js'} and data.csv`,

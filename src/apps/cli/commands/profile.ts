@@ -71,7 +71,7 @@ export async function profileKernel(
 ): Promise<number> {
   const { file, against } = request;
   if (!existsSync(file)) {
-    throw new SystemError('ERR_CONFIG', `${file} is not there\nname the source of a kernel`);
+    throw new SystemError('ERR_CONFIG', `${file} does not exist\npass the source file of a kernel`);
   }
   if (against !== undefined) return compareKernel({ ...request, against }, environment.streams);
   await profileVersions(request, environment);
@@ -110,7 +110,7 @@ async function profileVersions(
       streams.err.write(formatFailure(toFault(thrown), { verbose: false, color: screen.color }));
     }
     if (!watch) return;
-    streams.err.write(`\nwaiting until ${file} is saved; Ctrl-C ends\n`);
+    streams.err.write(`\nwatching ${file} for changes; press Ctrl-C to quit\n`);
     await waitForSave(paths, lastModifiedMs);
   }
 }

@@ -125,9 +125,9 @@ export async function runReport(request: ReportRequest, environment: Environment
     await writeFileAtomic(data, `--data ${data}`, [formatReportData(shown, data)]);
   environment.streams.out.write(formatResult(shown, request));
   if (stop.signal.aborted) {
-    const rule = `the time for the report was up after ${deadlineMs / 1000} s`;
+    const rule = `the report timed out after ${deadlineMs / 1000} s`;
     const other = quick ? '' : ', or use --quick';
-    throw new SystemError('ERR_DEADLINE', `${rule}\ngive it more with --deadline${other}`);
+    throw new SystemError('ERR_DEADLINE', `${rule}\nincrease --deadline${other}`);
   }
   return shown.some(({ drawn }) => drawn instanceof Error) ? 1 : 0;
 }

@@ -30,8 +30,8 @@ async function listChanges({ version, files }: RunCard): Promise<readonly string
   const measured = await fingerprintFiles(paths, new AbortController().signal);
   const changed = files.flatMap(({ path, sha256 }, i) => {
     const current = measured[i]?.sha256 ?? null;
-    if (sha256 === null) return [`${path} was read from a pipe, or changed meanwhile`];
-    return current === null || current === sha256 ? [] : [`${path} has changed since`];
+    if (sha256 === null) return [`${path} was read from a pipe, or changed during the run`];
+    return current === null || current === sha256 ? [] : [`${path} has changed since the run`];
   });
   return [
     ...changed,
@@ -84,12 +84,13 @@ function explainDifference(
   changes: readonly string[],
 ): string {
   if (changes.length > 0) return changes.join('; ');
-  if (first.hosts !== second.hosts) return `it had ${first.hosts} hosts, this one ${second.hosts}`;
-  if (first.stoppedEarly ?? second.stoppedEarly) return 'one of them was ended early';
+  if (first.hosts !== second.hosts)
+    return `it ran on ${first.hosts} hosts, this run on ${second.hosts}`;
+  if (first.stoppedEarly ?? second.stoppedEarly) return 'one of the runs was stopped early';
   if (second.consistency !== 'bsp' && second.threads * second.hosts > 1) {
-    return `with --consistency ${second.consistency} updates arrive in another order every time`;
+    return `with --consistency ${second.consistency}, the order of updates is nondeterministic`;
   }
-  return 'the same job must give the same model: please report this with the folder';
+  return 'identical jobs should give identical models: please report this, and attach the log folder';
 }
 
 /** @throws ERR_DATA if there is no log of a run */
@@ -114,8 +115,8 @@ async function prepareRerun(options: RerunRequest): Promise<Rerun> {
       if (first === undefined) return { text: `${directory} has no result to compare with` };
       const same = second.modelHash === first.modelHash;
       const text = same
-        ? `the same model as in ${directory}: ${hash}`
-        : `another model than in ${directory}, ${hash} for ${first.modelHash.slice(0, 12)}: ` +
+        ? `the model is identical to ${directory}: ${hash}`
+        : `the model differs from ${directory}, ${hash} instead of ${first.modelHash.slice(0, 12)}: ` +
           explainDifference(first, second, changes);
       return { same, text };
     },

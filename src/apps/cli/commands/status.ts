@@ -34,7 +34,8 @@ function toCells(record: RunRecord, all: readonly RunRecord[]): readonly string[
 }
 
 function formatRuns(records: readonly RunRecord[]): string {
-  if (records.length === 0) return 'No run of yours lasted a second on this machine.\n';
+  if (records.length === 0)
+    return 'No runs on this machine; runs shorter than a second are not listed.\n';
   const rows = [headers, ...records.map((record) => toCells(record, records))].map((row) =>
     row.map(printable),
   );
@@ -63,8 +64,8 @@ function findRun(records: readonly RunRecord[], requested: string | undefined): 
   const record = requested === undefined ? records[0] : records.find(isNamed);
   if (record !== undefined) return record;
   const rule =
-    requested === undefined ? 'there is no run here' : `there is no run ${requested} here`;
-  throw new SystemError('ERR_CONFIG', `${rule}\nperpetuum status lists them by their numbers`);
+    requested === undefined ? 'no runs on this machine' : `no run ${requested} on this machine`;
+  throw new SystemError('ERR_CONFIG', `${rule}\nperpetuum status lists the run numbers`);
 }
 
 /** `run`: the run's name, or undefined for the latest run. */

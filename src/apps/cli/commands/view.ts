@@ -52,7 +52,7 @@ export async function runView(
   const site = await startLoopbackServer(port, new Map([['', sendPage]]));
   const end = waitForStop();
   streams.out.write(`${site.address}\n`);
-  streams.err.write('open this address in a browser; Ctrl-C ends it\n');
+  streams.err.write('open this URL in a browser; press Ctrl-C to quit\n');
   await end;
   site.close();
   return 0;

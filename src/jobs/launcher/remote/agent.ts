@@ -33,7 +33,7 @@ function startHost(
 ): ChildProcess {
   const directory = [cwd, attempt(homedir)].find((path) => path && existsSync(path)) ?? tmpdir();
   if (directory !== cwd) {
-    const text = `there is no folder ${cwd} here: relative paths begin at ${directory}`;
+    const text = `the folder ${cwd} does not exist here: relative paths are resolved against ${directory}`;
     send({ kind: 'note', text });
   }
   const host = fork(join(folder, 'build/dist', entry), [folder], {

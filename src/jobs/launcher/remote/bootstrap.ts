@@ -80,7 +80,7 @@ export function packCode(hostEntry: URL): Buffer {
     return Buffer.concat([u32(block.length), block]);
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    const rule = `the package cannot be read: ${reason}\ninstall perpetuum again, or npm run build`;
+    const rule = `the package cannot be read: ${reason}\nreinstall perpetuum, or run npm run build`;
     throw new SystemError('ERR_CONFIG', rule, { cause });
   }
 }

@@ -118,8 +118,8 @@ class RemoteRank implements RankProcess {
       if (greeting) this.#greet(greeting);
     } catch (thrown) {
       const reason = thrown instanceof Error ? thrown.message : String(thrown);
-      const next = 'does its login shell print something? it must be silent without a terminal';
-      const message = `${this.#options.host}: the answer is not from perpetuum: ${reason}\n${next}`;
+      const next = 'does its login shell print something? non-interactive logins must be silent';
+      const message = `${this.#options.host}: the response is not from perpetuum: ${reason}\n${next}`;
       this.#refuse({ code: 'ERR_PEER_LOST', message });
     }
   }

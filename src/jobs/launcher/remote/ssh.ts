@@ -52,25 +52,25 @@ const diagnoses: readonly Diagnosis[] = [
   {
     pattern: /host key verification failed|host identification has changed/i,
     code: 'ERR_CONFIG',
-    what: 'its host key is not known, or is not the one that is known',
-    next: "run ssh HOST once by hand and compare the key's fingerprint",
+    what: 'its host key is unknown or has changed',
+    next: "run ssh HOST once manually and verify the key's fingerprint",
   },
   {
     pattern: /permission denied|too many authentication/i,
     code: 'ERR_CONFIG',
-    what: 'it refuses our key',
+    what: 'it rejected the SSH key',
     next: 'ssh HOST true must work without a password: ssh-copy-id HOST',
   },
   {
     pattern: /could not resolve hostname|name or service not known/i,
     code: 'ERR_CONFIG',
-    what: 'its name is not known',
+    what: 'its name cannot be resolved',
     next: 'correct the name, or add it to ~/.ssh/config',
   },
   {
     pattern: /node: (command )?not found|not found: node|node.*no such file/i,
     code: 'ERR_CONFIG',
-    what: 'it has no Node.js where ssh looks for commands',
+    what: 'Node.js is not on its PATH for SSH commands',
     next: 'ssh HOST node --version must print 20.19 or newer',
   },
   {
@@ -91,12 +91,12 @@ export function sshFault(host: string, code: number | null, outputTail: readonly
     const message = `${host}: ${what}${detail}\n${next.replaceAll('HOST', host)}`;
     return { code: diagnosis.code, message };
   }
-  const what = `${host}: ssh ended with code ${code} before a host process was there${detail}`;
+  const what = `${host}: ssh exited with code ${code} before the host process started${detail}`;
   return { code: 'ERR_PEER_LOST', message: `${what}\ntry ssh ${host} node --version` };
 }
 
 /** The fault for an ssh command that cannot be started at all. */
 export function noSshFault(command: string, reason: string): Fault {
   const message = `the command "${command}" cannot be started: ${reason}`;
-  return { code: 'ERR_CONFIG', message: `${message}\ninstall OpenSSH's client, or give --ssh` };
+  return { code: 'ERR_CONFIG', message: `${message}\ninstall the OpenSSH client, or set --ssh` };
 }

@@ -209,6 +209,7 @@ export function warnIfScalesDiffer(
   const columnName = (column: number) => data.columnNames[column] ?? `column ${column + data.base}`;
   const size = Number(ratio.toPrecision(1));
   warn(
-    `${columnName(largest)} varies ${size} times as much as ${columnName(smallest)}, and counts so: ${remedy}`,
+    `${columnName(largest)} has ${size} times the scale of ${columnName(smallest)}, and ` +
+      `dominates it: ${remedy}`,
   );
 }

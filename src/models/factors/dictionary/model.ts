@@ -34,23 +34,24 @@ import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
 const defaultLimits = { passes: 50, tolerance: 1e-3 };
 
 const options = {
-  atoms: integer('number of vectors that rows are composed of', {
+  atoms: integer('number of dictionary atoms', {
     default: 100,
     min: 1,
     max: 1000,
   }),
-  lambda: number('penalty λ on the codes: larger values leave fewer nonzero', {
+  lambda: number('L1 regularization strength λ of the codes: larger values give sparser codes', {
     default: 1,
     min: 0,
     max: 1e9,
   }),
-  nonNegative: flag('atoms and codes are not negative', false),
-  batchSize: integer('rows in a mini-batch; 0: all rows', { default: 0, min: 0, max: 1e9 }),
+  nonNegative: flag('constrain atoms and codes to be non-negative', false),
+  batchSize: integer('mini-batch size; 0: full batch', { default: 0, min: 0, max: 1e9 }),
   transform: choice(
-    'how new rows get their codes; lasso: as in training; omp: orthogonal matching pursuit; threshold: products with the atoms, less λ',
+    'encoding of new rows; lasso: as in training; omp: orthogonal matching pursuit; ' +
+      'threshold: dot products with the atoms, thresholded at λ',
     ['lasso', 'omp', 'threshold'],
   ),
-  nonzeros: integer('with --transform omp: maximum number of nonzero codes of a row', {
+  nonzeros: integer('with --transform omp: maximum number of nonzero coefficients per row', {
     min: 1,
     max: 1000,
     defaultText: 'a tenth of the atoms',
@@ -98,7 +99,7 @@ async function trainRows(session: Session, request: Request): Promise<FitResult>
   if (from !== undefined) checkShape(from, 'atoms', atoms);
   if (data.storage === 'f32') {
     const { deviations } = await computeMeanAndStdDev(session, data);
-    const remedy = 'atoms describe those that vary most; bring all to one scale in the data';
+    const remedy = 'the atoms will mostly fit the largest features; rescale them in the data';
     warnIfScalesDiffer(session, data, { deviations, remedy });
   }
   const nonzeros = Math.min(atoms, modelOptions.nonzeros ?? Math.ceil(atoms / 10));
@@ -139,11 +140,11 @@ const computeMetrics = (
 
 export const sparseCoding = defineModel({
   name: 'sparse-coding',
-  needsOrigin: 'sparse-coding adds up its atoms from zero',
-  summary: 'rows as sums of a few atoms out of many (dictionary learning)',
+  needsOrigin: 'sparse-coding has no intercept',
+  summary: 'sparse coding (dictionary learning)',
   formula: [
     'Σ_i w_i (½ ‖x_i − Dᵀ c_i‖² + λ Σ |c_i|)',
-    '‖d_t‖ ≤ 1 for each atom; with --non-negative C, D ≥ 0; w_i: weight of the row',
+    '‖d_t‖ ≤ 1 for each atom; with --non-negative C, D ≥ 0; w_i: sample weight',
   ].join('\n'),
   purpose: 'patterns',
   everyday: ['atoms', 'lambda', 'nonNegative', 'weights'],

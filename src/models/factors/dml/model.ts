@@ -41,31 +41,31 @@ import { lockStepUnusedOptions } from '../../core/unused.ts';
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
 const options = {
-  rank: integer('number of dimensions of the result', {
+  rank: integer('output dimension', {
     min: 1,
     max: 1000,
-    defaultText: '100, or one for each column',
+    defaultText: '100, or the number of features',
   }),
-  lambda: number('weight λ of the pairs that should be far apart', {
+  lambda: number('weight λ of the dissimilar pairs', {
     default: 1,
     above: 0,
     max: 1e9,
   }),
-  margin: number('squared distance c that counts as far apart', { default: 1, above: 0, max: 1e9 }),
-  pairs: integer(
-    'number of pairs of close rows drawn within classes, and as many between classes',
-    {
-      default: 20_000,
-      min: 1,
-      max: 1_000_000,
-    },
-  ),
-  similar: text(
-    'pairs of rows that are alike, in place of those drawn: two row numbers a line, from 0',
-    { placeholder: 'FILE' },
-  ),
-  dissimilar: text('pairs of rows that are not alike', { placeholder: 'FILE' }),
-  standardize: standardizeFlag('scale numbers to the same spread, so that units do not matter'),
+  margin: number('margin c: minimum squared distance of dissimilar pairs', {
+    default: 1,
+    above: 0,
+    max: 1e9,
+  }),
+  pairs: integer('number of nearby pairs sampled within classes, and as many between classes', {
+    default: 20_000,
+    min: 1,
+    max: 1_000_000,
+  }),
+  similar: text('file of similar pairs, instead of sampling: two row indices per line, from 0', {
+    placeholder: 'FILE',
+  }),
+  dissimilar: text('file of dissimilar pairs', { placeholder: 'FILE' }),
+  standardize: standardizeFlag('standardize numeric features to unit variance'),
 };
 
 const defaultRank = 100;
@@ -241,10 +241,10 @@ async function findBestBlend(
 
 export const dml = defineModel({
   name: 'dml',
-  summary: 'a distance that keeps classes apart (metric learning)',
+  summary: 'distance metric learning',
   formula: [
     '(1/|S|) Σ_S ‖L s (x − y)‖² + λ (1/|D|) Σ_D max(0, c − ‖L s (x − y)‖²)',
-    'S: pairs of similar rows, D: of others; s = 1, or 1/deviation of numbers with --standardize',
+    'S: similar pairs, D: dissimilar pairs; s = 1, or 1/std of numeric features with --standardize',
   ].join('\n'),
   purpose: 'patterns',
   everyday: ['rank', 'similar', 'dissimilar', 'standardize'],
@@ -269,7 +269,7 @@ export const dml = defineModel({
     if (from !== undefined) checkShape(from, 'rank', rank);
     const { similar, dissimilar, lambda, margin, pairs: count } = modelOptions;
     if ((similar === undefined) !== (dissimilar === undefined)) {
-      throwConfigError('--similar and --dissimilar go together, got one of them');
+      throwConfigError('--similar and --dissimilar must be used together');
     }
     const pairs =
       similar === undefined

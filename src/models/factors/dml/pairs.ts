@@ -47,7 +47,7 @@ export function drawPairs(
   const groups = groupRowsByLabel(session, data);
   const multiRowGroups = groups.filter((group) => group.length > 1);
   if (groups.length < 2 || multiRowGroups.length === 0) {
-    const rule = 'dml learns from rows of the same and of different classes';
+    const rule = 'dml needs pairs of rows from the same class and from different classes';
     throw new SystemError('ERR_DATA', `${rule}: the labels have ${groups.length} with rows`);
   }
   const prng = createPrng(seed, 31);
@@ -86,13 +86,13 @@ function parsePairs(path: string, text: string, rows: number): number[] {
     const numbers = pair.map(Number);
     const isValid = numbers.every((row) => Number.isInteger(row) && row >= 0 && row < rows);
     if (pair.length !== 2 || !isValid) {
-      const rule = `a line must have the numbers of two rows, 0 to ${rows - 1}`;
+      const rule = `a line must have two row indices, 0 to ${rows - 1}`;
       throw new SystemError('ERR_DATA', `${path}:${i + 1}:1: ${rule}, got "${line.slice(0, 80)}"`);
     }
     indices.push(...numbers);
   });
   if (indices.length > 0) return indices;
-  throw new SystemError('ERR_DATA', `${path}:1:1: there must be a pair of rows, got none`);
+  throw new SystemError('ERR_DATA', `${path}:1:1: expected at least one pair of rows, got none`);
 }
 
 /** Reads the pairs of a file on rank 0. @throws ERR_CONFIG, ERR_DATA */

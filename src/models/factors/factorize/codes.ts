@@ -28,8 +28,9 @@ function checkObjective(session: Pick<Session, 'host'>, data: Samples, objective
   if (Number.isFinite(objective) || Number.isNaN(objective)) return;
   const text =
     objective < 0
-      ? `all numbers must be from 0 on, and some${formatNegativeColumns(session, data)} are negative: leave their columns out with --drop`
-      : 'sparse data must have no missing numbers: fill them with --missing mean';
+      ? `all values must be non-negative, but some${formatNegativeColumns(session, data)} are ` +
+        'negative: exclude their columns with --drop'
+      : 'sparse data cannot have missing values: impute them with --missing mean';
   throw new SystemError('ERR_DATA', text);
 }
 

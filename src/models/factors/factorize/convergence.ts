@@ -40,7 +40,8 @@ export async function checkConvergence(
   const ratio = Number(Math.sqrt(max / min).toPrecision(1));
   if (session.world.rank === 0)
     session.warn(
-      `one column is ${ratio} times as large as another, whose fit is lost in rounding: bring all to one scale in the data`,
+      `one feature is ${ratio} times as large as another, whose fit is lost to rounding: ` +
+        'rescale them in the data',
     );
   return { converged: false, gap: Math.min(1, noise / objective), tolerance, stalled: 'rounding' };
 }

@@ -19,7 +19,7 @@ async function unpack(name: string, text: string, size: number): Promise<Buffer>
     chunkSize: Math.max(size + 1, 64),
   }).catch(() => undefined);
   if (bytes?.length === size) return bytes;
-  const rule = `model.json: ${name} is damaged`;
+  const rule = `model.json: ${name} is corrupt`;
   throw new SystemError('ERR_CHECKPOINT', `${rule}: train and save the model again`);
 }
 

@@ -57,7 +57,7 @@ function warnIfRatingsEqual(
 ): void {
   if (implicit || minimum !== maximum || count < 2) return;
   const problem = `all ratings are ${Number(minimum.toPrecision(6))}: this is implicit feedback`;
-  session.warn(`${problem}, from which --implicit learns; predictions are all alike`);
+  session.warn(`${problem}, which needs --implicit; without it all predictions are equal`);
 }
 
 /** Ratings are f32, whose values are up to 2^−23 of their size apart. This range has at least 64 such steps. */
@@ -67,7 +67,7 @@ const MIN_RELATIVE_RANGE = 2 ** -17;
 function warnIfRatingsRounded(session: Session, { minimum, maximum, mean }: Ratings): void {
   const isRounded = maximum > minimum || Math.abs(mean) > 2 ** 24;
   if (!isRounded || maximum - minimum >= MIN_RELATIVE_RANGE * Math.abs(mean)) return;
-  const problem = `ratings near ${Number(mean.toPrecision(6))} lose their last digits as 32-bit floats`;
+  const problem = `ratings near ${Number(mean.toPrecision(6))} lose precision as 32-bit floats`;
   session.warn(`${problem}, also in scores: subtract a constant from them`);
 }
 
@@ -246,7 +246,7 @@ async function predict(
 
 export const mf = defineModel({
   name: 'mf',
-  summary: 'what will a user like? (matrix factorization)',
+  summary: 'matrix factorization for recommendations',
   formula: [
     'Σ_(u,i) (r_ui − μ − b_u − b_i − p_u·q_i)² + λ Σ_(u,i) (‖p_u‖² + ‖q_i‖²)',
     'r_ui: ratings; μ: their mean; b: biases; p, q: factors of users and items',

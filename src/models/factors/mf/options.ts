@@ -29,35 +29,34 @@ const defaultShrinkage = 5;
 const defaultLambda = { sgd: 0.02, als: 0.05, ccd: 0.05, implicit: 0.02 } as const;
 
 export const options = {
-  rank: integer('number of factors of each user and item', {
+  rank: integer('number of latent factors', {
     min: 1,
     max: 4096,
     defaultText: '32; implicit: 4 to 32, fewer for few items',
   }),
-  lambda: number(
-    'penalty on the factors: larger values give a simpler model; it scales with the ratings',
-    {
-      min: 0,
-      max: 1e9,
-      defaultText: "0.05 (als, ccd) or 0.02 (sgd) of the ratings' deviation; implicit 0.02",
-    },
-  ),
+  lambda: number('L2 regularization strength of the factors; scales with the ratings', {
+    min: 0,
+    max: 1e9,
+    defaultText:
+      '0.05 (als, ccd) or 0.02 (sgd) × the standard deviation of the ratings; implicit 0.02',
+  }),
   bias: flag(
-    'user and item biases; without them ratings are p·q, with sgd around their mean',
+    'fit user and item biases; without them the prediction is p·q, plus the mean with sgd',
     true,
   ),
   solver: dataDependent(
     choice(
-      'sgd: many ratings, and good predictions soon; als: the minimum of the objective in few passes; ' +
-        'ccd: the same, a few factors at a time (CCD++), for ranks of hundreds',
+      'sgd: fast on large data; als: converges in few epochs; ccd: like als, a few factors ' +
+        'at a time (CCD++), for ranks in the hundreds',
       ['sgd', 'als', 'ccd'],
     ),
     'sgd; implicit: als',
   ),
-  nonNegative: flag('als, ccd: factors of at least 0', false),
+  nonNegative: flag('als, ccd: constrain factors to be non-negative', false),
   implicit: dataDependent(
     flag(
-      'ratings are counts, such as purchases; missing ones are zeros with low confidence',
+      'implicit feedback: values are counts, such as purchases; unobserved pairs are ' +
+        'low-confidence zeros',
       false,
     ),
     'yes for files without ratings',
@@ -68,28 +67,28 @@ export const options = {
     defaultText: '1 / the mean count',
   }),
   subspace: integer(
-    'als, ccd: factors of a row that are solved at once, a multiple of 4; 0: 16 for als, 8 for ccd',
+    'als, ccd: number of factors solved jointly, a multiple of 4; 0: 16 for als, 8 for ccd',
     { default: 0, min: 0, max: 64 },
   ),
   schedule: choice(
-    'ccd: order of the blocks of factors in a pass; dynamic: first those that lowered the objective most',
+    'ccd: order of the factor blocks in an epoch; dynamic: largest objective decrease first',
     ['cyclic', 'static', 'random', 'dynamic'],
   ),
   continuation: flag(
-    'als, ccd: start with a larger penalty, which suppresses noise, and lower it to --lambda',
+    'als, ccd: start with stronger regularization, and anneal it to --lambda',
     true,
   ),
-  learningRate: number('sgd: first step size on normalized ratings, falls to 0', {
+  learningRate: number('sgd: initial learning rate on normalized ratings; decays to 0', {
     above: 0,
     max: 1e38,
     defaultText: 'from the data, at most 0.12; halved if it diverges',
   }),
   shrinkage: number(
-    'sgd: pulls users and items with few ratings towards 0, like this many ratings of 0',
-    { min: 0, max: 1e9, defaultText: '5, less where ratings are explained well' },
+    'sgd: shrinks users and items with few ratings toward 0, like this many ratings of 0',
+    { min: 0, max: 1e9, defaultText: '5; less if the ratings are fitted well' },
   ),
   blocks: integer(
-    'sgd: grid of blocks × blocks, also the most threads that can work; 0: from the data',
+    'sgd: size of the block grid, which also limits the number of threads; 0: automatic',
     { default: 0, min: 0, max: 256 },
   ),
 };
@@ -160,7 +159,7 @@ function checkOptions(values: ResolvedOptions, data: Ratings): void {
   }
   if (implicit && solver !== 'als') fail('--implicit needs --solver als', `--solver ${solver}`);
   if (implicit && data.minimum < 0) {
-    fail('with --implicit every rating must be a count, at least 0', `${data.minimum}`);
+    fail('with --implicit, every rating must be a non-negative count', `${data.minimum}`);
   }
   if (values.subspace % 4 !== 0) {
     fail('--subspace must be 0 or a multiple of 4', `${values.subspace}`);

@@ -139,7 +139,7 @@ async function markRareItems(session: Session, trained: TrainedModel, minRatings
   const { itemRatings } = trained.facts as { readonly itemRatings?: string };
   const marks = arena.allocate(items);
   if (itemRatings === undefined && minRatings > 1) {
-    const rule = 'the model was saved without the number of ratings of its items';
+    const rule = 'the model was saved without item rating counts';
     throw new SystemError('ERR_CONFIG', `--min-ratings: ${rule}; train and save it again`);
   }
   const counts = itemRatings === undefined ? 0 : await loadItemCounts(session, trained, items);

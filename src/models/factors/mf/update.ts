@@ -114,7 +114,7 @@ export async function planUpdate(session: Session, from: TrainedModel, data: Rat
       sideCounts.before.some((m, row) => m > 0 && sideCounts.batch[row]! > 0),
     )
   ) {
-    const rule = "no user and no item of the data is one of the model's";
+    const rule = 'the data shares no users or items with the model';
     throwWarmStartError(rule);
   }
   const requiredCount = (m: number) => ('itemRatings' in from.facts ? m : Math.min(m, 1));

@@ -44,18 +44,23 @@ const defaultLimits = { passes: 500, tolerance: 1e-5 };
 const defaultGain = 1e-8;
 
 const options = {
-  rank: integer('number of parts', { default: 10, min: 1, max: 1000 }),
+  rank: integer('number of components', { default: 10, min: 1, max: 1000 }),
   loss: choice(
-    'frobenius: half the squared difference of X and W H; kullback-leibler: for counts',
+    'frobenius: half the squared error between X and W H; kullback-leibler: for counts',
     ['frobenius', 'kullback-leibler'],
   ),
   solver: choice(
-    'coordinate: coordinate descent; multiplicative: slower steps, always those of --loss kullback-leibler',
+    'coordinate: coordinate descent; multiplicative: slower, always used with --loss ' +
+      'kullback-leibler',
     ['coordinate', 'multiplicative'],
   ),
-  start: choice('first parts; nndsvd: sections of singular vectors', ['nndsvd', 'random']),
-  lambda: number('weight λ of the penalty', { default: 0, min: 0, max: 1e9 }),
-  l1Ratio: number('share α of the L1 penalty, which makes zeros', { default: 0, min: 0, max: 1 }),
+  start: choice('initialization; nndsvd: non-negative double SVD', ['nndsvd', 'random']),
+  lambda: number('regularization strength λ', { default: 0, min: 0, max: 1e9 }),
+  l1Ratio: number('L1 fraction α of the regularization; L1 gives sparse factors', {
+    default: 0,
+    min: 0,
+    max: 1,
+  }),
   ...weightsOption,
 };
 
@@ -206,8 +211,8 @@ async function trainRows(session: Session, request: Request): Promise<FitResult>
 
 export const nmf = defineModel({
   name: 'nmf',
-  needsOrigin: 'nmf adds up its parts from zero',
-  summary: 'rows as sums of a few parts (non-negative factors)',
+  needsOrigin: 'nmf has no intercept',
+  summary: 'non-negative matrix factorization',
   formula: [
     'D(X, Y) + λ (α (Σ w + Σ h) + (1 − α)/2 (‖W‖² + ‖H‖²))',
     'Y = W H; W, H ≥ 0; D = ½ ‖X − Y‖², or with --loss kullback-leibler Σ x log(x / y) − x + y',
@@ -253,8 +258,7 @@ export const nmf = defineModel({
   },
   topics: (session, trained, request) => {
     const { by = 'weight' } = request.ask;
-    if (by !== 'weight')
-      session.warn('nmf ignores --by because its columns are in order of weight');
+    if (by !== 'weight') session.warn('nmf ignores --by because its features are ranked by weight');
     return Promise.resolve(listParts(session.host.arena, trained, request));
   },
 });

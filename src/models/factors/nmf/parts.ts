@@ -96,11 +96,11 @@ export function listParts(
   };
   const rank = partFacts.shares.length;
   if (page !== undefined || data !== undefined) {
-    throwConfigError('a model of nmf has no documents and no page: leave them out');
+    throwConfigError('an nmf model has no documents and no page: remove those arguments');
   }
   const { topic, show, words } = ask;
   if (topic !== undefined && topic >= rank) {
-    throw new SystemError('ERR_CONFIG', `--topic is a number from 0 to ${rank - 1}, got ${topic}`);
+    throw new SystemError('ERR_CONFIG', `--topic must be from 0 to ${rank - 1}, got ${topic}`);
   }
   const shown = topic === undefined ? sortBySize(parts).slice(0, show) : [topic];
   const totals = partFacts.shares.map((_, part) => sumValues(viewPart(arena, parts, part)));

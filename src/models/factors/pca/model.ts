@@ -47,14 +47,14 @@ const maxComponents = 10_000;
 
 const options = {
   components: orShare(
-    integer('number of components, or the share of the variance that they explain', {
+    integer('number of components, or the fraction of variance to explain', {
       min: 1,
       max: maxComponents,
-      defaultText: '10, or one for each column',
+      defaultText: '10, or the number of features',
     }),
   ),
-  whiten: flag('scale each component to variance 1', false),
-  standardize: standardizeFlag('scale numbers to the same spread, so that units do not matter'),
+  whiten: flag('scale each component to unit variance', false),
+  standardize: standardizeFlag('standardize numeric features to unit variance'),
   ...weightsOption,
 };
 
@@ -70,7 +70,7 @@ const [defaultComponents, assumedComponents] = [10, 100];
 async function prepareColumns(session: Session, { data, from, options: { standardize } }: Request) {
   const { arena } = session.host;
   const { means, deviations } = await computeMeanAndStdDev(session, data);
-  const remedy = '--standardize makes all columns count alike';
+  const remedy = '--standardize puts all features on the same scale';
   if (!standardize && from === undefined) warnIfScalesDiffer(session, data, { deviations, remedy });
   const allocateFloats = (values: Float64Array) => {
     const at = arena.allocate((values.length + 4) * 4);
@@ -278,11 +278,11 @@ async function sumSquaredDeviations(
 
 export const pca = defineModel({
   name: 'pca',
-  summary: 'many columns as a few (principal components)',
+  summary: 'principal component analysis',
   formula: [
     '(1/n) Σ_i w_i ‖y_i − V Vᵀ y_i‖²',
-    'y = s (x − mean), VᵀV = 1; s = 1, or 1/deviation of numbers with --standardize',
-    'w_i: weight of the row, 1 on average',
+    'y = s (x − mean), VᵀV = 1; s = 1, or 1/std of numeric features with --standardize',
+    'w_i: sample weight, with mean 1',
   ].join('\n'),
   purpose: 'patterns',
   everyday: ['components', 'standardize', 'weights'],
@@ -296,7 +296,7 @@ export const pca = defineModel({
   unused: () => lockStepUnusedOptions,
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
   startsAnew: ({ components = 1 }) =>
-    components < 1 ? 'the number of --components follows from the data' : undefined,
+    components < 1 ? 'the number of --components depends on the data' : undefined,
   cutBy: chooseRowPartitions,
   needs(sizeEstimate, { components: requested = defaultComponents }) {
     const components =

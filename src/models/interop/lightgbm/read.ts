@@ -50,8 +50,8 @@ function convertModel<Node>(path: string, parsed: ParsedLightgbm<Node>): Importe
   if (settings.includes('sqrt')) link = 'square';
   const isClass = link === 'logistic' || link === 'softmax' || link === 'apart';
   if (!isClass && outputs > 1) {
-    const rule = `${path}: it predicts ${outputs} numbers of a row`;
-    throwConfigError(`${rule}: train a model for each, or by objective=multiclass`);
+    const rule = `${path}: it has ${outputs} outputs per row`;
+    throwConfigError(`${rule}: train one model per output, or use objective=multiclass`);
   }
   const sigmoid = settings.find((setting) => setting.startsWith('sigmoid:'))?.slice(8);
   const factor = Number(sigmoid ?? 1) / (isMean ? trees.length / outputs : 1);
@@ -103,7 +103,7 @@ export function readLightgbm(path: string, text: string): ImportedTrees {
     return convertModel(path, readJson(parseNumbers(text) as LightgbmJson));
   } catch (cause) {
     if (cause instanceof SystemError) throw cause;
-    const rule = `${path} must be a model that LightGBM has written`;
+    const rule = `${path} must be a LightGBM model file`;
     const why = cause instanceof Error ? cause.message : String(cause);
     throw new SystemError('ERR_DATA', `${rule}: ${why}`, { cause });
   }

@@ -154,7 +154,7 @@ function encodeFeature(
   if (feature.kind === 'category') return encodeOneHot(graph, feature);
   if (feature.kind === 'code') return [encodeCode(graph, feature)];
   if (feature.kind !== 'words') return encodeNumber(graph, feature, inputs);
-  const rule = `the column "${feature.name}" has texts, whose words ONNX cannot count`;
+  const rule = `the column "${feature.name}" is free text, which ONNX cannot tokenize`;
   throwConfigError(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
 }
 

@@ -61,14 +61,14 @@ function createVarintReader(bytes: Uint8Array) {
       return at;
     },
     skip(count: number): Uint8Array {
-      if (at + count > bytes.length) throw new RangeError('it is cut off');
+      if (at + count > bytes.length) throw new RangeError('it is truncated');
       return bytes.subarray(at, (at += count));
     },
     next(): number {
       let [value, scale] = [0n, 0n];
       for (;;) {
         const byte = bytes[at++];
-        if (byte === undefined || scale > 63n) throw new RangeError('it is cut off');
+        if (byte === undefined || scale > 63n) throw new RangeError('it is truncated');
         value |= BigInt(byte & 127) << scale;
         scale += 7n;
         if (byte < 128) return Number(BigInt.asIntN(64, value));
@@ -102,7 +102,7 @@ export function readMessage(bytes: Uint8Array): Message {
     const head = reader.next();
     const [field, kind] = [Math.floor(head / 8), head & 7];
     if (field < 1 || (kind !== varintKind && kind !== kinds.bytes && !(kind in wordBytes))) {
-      throw new RangeError('it has fields of no known kind');
+      throw new RangeError('it has fields of unknown type');
     }
     const value =
       kind === varintKind ? reader.next() : reader.skip(wordBytes[kind] ?? reader.next());

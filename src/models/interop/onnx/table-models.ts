@@ -220,7 +220,7 @@ export function writeTableModel(
 ): Uint8Array {
   const facts = rawFacts as unknown as Metadata;
   if ('program' in rawFacts || !('intercept' in rawFacts || convertible.includes(model))) {
-    const rule = `ONNX files are for networks, linear models, ${convertible.join(', ')}`;
+    const rule = `ONNX export supports neural networks, linear models, ${convertible.join(', ')}`;
     throw new SystemError('ERR_CONFIG', `${rule}, got ${model}`);
   }
   const graph = createGraph();

@@ -74,7 +74,7 @@ function convertNodes(
   for (let id = 0; id < source.nodes; id++) {
     const column = source.column(id);
     if (source.has(id, 'zeroMissing')) {
-      const rule = 'the trees come from LightGBM and treat 0 as missing, which ONNX cannot say';
+      const rule = 'the trees come from LightGBM and treat 0 as missing, which ONNX cannot express';
       throw new SystemError('ERR_CONFIG', rule);
     }
     if (column < 0) {

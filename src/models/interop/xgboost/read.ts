@@ -132,7 +132,7 @@ function decodeCategories(enc: readonly JsonCategories[]): ReadonlyMap<number, r
 const errorMessage = (cause: unknown) => (cause instanceof Error ? cause.message : String(cause));
 
 const earlyStopNote = (path: string, { kept, all }: Rounds) =>
-  `${path}: only the first ${kept} of its ${all} rounds are used: it got no better after them`;
+  `${path}: only the first ${kept} of its ${all} rounds are used, up to its best iteration`;
 
 /** The reason why trees of this library cannot represent a model; undefined if they can. */
 function findUnsupportedReason({
@@ -143,18 +143,18 @@ function findUnsupportedReason({
     return `its booster is ${booster.name}, not gbtree or dart: train a linear model here`;
   }
   if (Number(parameters['num_target'] ?? 1) > 1) {
-    return 'it predicts several numbers of a row: train a model for each';
+    return 'it has several outputs: train one model per output';
   }
   const [tree] = getBoosterTrees(booster).trees;
   return Number(tree?.tree_param['size_leaf_vector'] ?? 0) > 1
-    ? "its leaves have several numbers: train it with multi_strategy='one_output_per_tree'"
+    ? "it has vector leaves: train it with multi_strategy='one_output_per_tree'"
     : undefined;
 }
 
 /** @throws ERR_DATA for text that is no such model, ERR_CONFIG for an unknown objective */
 export function readXgboost(path: string, text: string): ImportedTrees {
   const refuse = (why: string): never => {
-    const rule = `${path} must be a model that XGBoost has written as JSON`;
+    const rule = `${path} must be an XGBoost JSON model`;
     throw new SystemError('ERR_DATA', `${rule}: ${why}`);
   };
   // Detect UBJSON: after `{` it has a type marker, where JSON has a quotation mark.

@@ -174,7 +174,7 @@ export function writeXgboost(facts: Metadata, values: Values): string {
   const { trees, outputs, link, offset, classes, features, columnNames, schema } = facts;
   const isNumber = classes.length === 0;
   if (link === 'votes' && !isNumber) {
-    const rule = 'a random forest of classes votes, which models of XGBoost do not';
+    const rule = 'a random forest classifier averages votes, which an XGBoost model cannot express';
     throw new SystemError('ERR_CONFIG', `${rule}: train boosting`);
   }
   const share = link === 'votes' ? 1 / trees : 1;

@@ -86,7 +86,7 @@ export async function trainWithCrossValidation(
   });
   const { error, standardError } = chosen;
   session.say?.(
-    `λ is ${formatShort(chosen.ratio)} of λmax, with a loss of ${formatShort(error)} on the folds`,
+    `selected λ = ${formatShort(chosen.ratio)} × λmax, with cross-validation loss ${formatShort(error)}`,
   );
   const path = fitResult.facts['path'] as readonly PathPoint[];
   const scored = path.map((point) => ({ ...point, error, standardError }));

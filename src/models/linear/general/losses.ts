@@ -9,7 +9,8 @@ import { losses, type Loss } from '../solvers/newton/losses.ts';
 export const generalLossOptions = {
   ...lossOptions,
   loss: choice(
-    'what is minimized; poisson: for counts; gamma: for amounts; tweedie: for amounts with many zeros; huber: for numbers with outliers',
+    'loss function; poisson: counts; gamma: positive amounts; tweedie: amounts with many ' +
+      'zeros; huber: robust to outliers',
     ['squared', 'poisson', 'gamma', 'tweedie', 'huber'],
   ),
 };

@@ -36,10 +36,12 @@ function checkOptions({ loss, folds, updates, lambda, l1Ratio, path }: Values): 
   if (updates === 'independent')
     throwConfigError(`--updates independent is for --loss squared, got ${loss}`);
   if ((path > 0 || folds > 0) && lambda !== undefined) {
-    throwConfigError('--lambda is one value, --path and --folds choose their own');
+    throwConfigError('--lambda sets a single value, but --path and --folds choose their own');
   }
   if (l1Ratio === 0 && lambda === undefined) {
-    throwConfigError('--l1-ratio 0 has no λmax, for coefficients are never all 0: give --lambda');
+    throwConfigError(
+      '--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --lambda',
+    );
   }
 }
 

@@ -33,8 +33,10 @@ export async function solveScheduled(
 ): Promise<LassoSolution> {
   const { alpha, lambda, lambdaRatio, path: values, pathRatio, folds, tolerance } = options;
   if (folds > 0) {
-    const rule = '--updates independent has no cross-validation, for all folds share one schedule';
-    throw new SystemError('ERR_CONFIG', `${rule}: leave --folds out, or use --updates joint`);
+    const rule =
+      '--updates independent does not support cross-validation, because all folds would share ' +
+      'one schedule';
+    throw new SystemError('ERR_CONFIG', `${rule}: remove --folds, or use --updates joint`);
   }
   const problem = { loss: 'square', alpha, lambda, lambdaRatio, tolerance } as const;
   const solved = await solveIndependent(session, request, {

@@ -94,10 +94,14 @@ function checkOptions(kind: Kind, options: LassoOptions, data: Samples): void {
     throwConfigError(`--folds must be 0, or 2 to the number of rows, ${data.rows}; got ${folds}`);
   }
   if (path > 0 && lambda !== undefined) {
-    throwConfigError('--lambda is one value, --path and --folds choose their own: leave one out');
+    throwConfigError(
+      '--lambda sets a single value, but --path and --folds choose their own: remove one of them',
+    );
   }
   if (alpha === 0 && lambda === undefined) {
-    throwConfigError('--l1-ratio 0 has no λmax, for coefficients are never all 0: give --lambda');
+    throwConfigError(
+      '--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --lambda',
+    );
   }
   if (alpha === 0 && data.columns > slots) {
     const rule = `--l1-ratio 0 solves all columns together, up to --working-set ${slots}`;
@@ -139,9 +143,7 @@ function warnIfBestIsLast(
   if (errors.indexOf(Math.min(...errors)) < errors.length - 1) return;
   // The extended path ended at pathRatio². Suggest a tenth of that.
   const next = Number((pathRatio ** 2 / 10).toPrecision(1));
-  session.warn(
-    `the best λ is the smallest that was tried: --path-ratio ${next} tries smaller ones`,
-  );
+  session.warn(`the best λ is the smallest on the path: extend it with --path-ratio ${next}`);
 }
 
 /** Columns probably have different units if their standard deviations differ by more than this factor. */
@@ -159,8 +161,8 @@ function warnAboutUnits(
   const varying = inverse.filter((x) => x > 0).sort();
   const [minInverse = 0] = varying;
   if ((varying.at(-1) ?? 0) <= maxScaleRatio * minInverse) return;
-  const dropped = `${varying.length - nonzeros} of ${varying.length} columns are left out`;
-  const reason = 'columns with small values are dropped first';
+  const dropped = `${varying.length - nonzeros} of ${varying.length} coefficients are zero`;
+  const reason = 'small-scale features are dropped first';
   session.warn(`${dropped}, and ${reason}: --standardize puts all on the same scale`);
 }
 
@@ -185,7 +187,7 @@ async function solveJointly(
   const { values, readCell } = readPath(session, runResult, options);
   const chosen = values[readCell(result.chosen)] ?? values[0]!;
   if (readCell(result.columns) === 0) {
-    session.warn('no column varies: all coefficients are 0');
+    session.warn('all features are constant: all coefficients are 0');
   }
   const { nonzeros } = chosen;
   if (nonzeros < readCell(result.columns))
@@ -194,8 +196,7 @@ async function solveJointly(
   // Without --folds the user has not asked for a path, so the warning would not help.
   if (request.options.folds > 0) warnIfBestIsLast(session, values, options);
   const hasUnconvergedFold = options.folds > 0 && readCell(result.foldGap) > 1;
-  if (hasUnconvergedFold)
-    session.warn('not all folds converged: give it more --passes or a larger --tolerance');
+  if (hasUnconvergedFold) session.warn('not all folds converged: increase --passes or --tolerance');
   return {
     run: runResult,
     values,
@@ -375,7 +376,7 @@ const commonDefinition = {
   writes: estimateColumnFileBytes,
   formula: [
     '1/(2n) ‖y − Xβ − b‖² + λ (α ‖β‖₁ + (1 − α)/2 ‖β‖²)',
-    'b is not penalized; lasso: α = 1',
+    'b is not regularized; lasso: α = 1',
   ].join('\n'),
   defaultPasses,
   tolerance: number('stop when, for every λ, the gap is at most this times ‖y − ȳ‖² / 2n', {
@@ -387,7 +388,7 @@ const commonDefinition = {
 
 export const lasso = defineModel({
   name: 'lasso',
-  summary: 'a number, from few of many columns (linear regression with L1)',
+  summary: 'linear regression with L1 regularization',
   purpose: 'column',
   everyday: ['standardize', 'weights', 'interval', 'lambda', 'folds'],
   ...commonDefinition,
@@ -411,7 +412,7 @@ async function trainElasticNet(session: Session, request: ElasticNetRequest): Pr
 
 export const elasticNet = defineModel({
   name: 'elastic-net',
-  summary: 'a number, from columns that go together (L1 and L2)',
+  summary: 'linear regression and GLMs with L1 and L2 regularization',
   purpose: 'column',
   everyday: [
     'standardize',

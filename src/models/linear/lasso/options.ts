@@ -20,19 +20,19 @@ const defaultFolds = 5;
 const maxAutoCvCells = 1e7;
 
 export const lassoOptions = {
-  lambda: number('penalty on the coefficients: larger values keep fewer columns', {
+  lambda: number('regularization strength: larger values select fewer features', {
     above: 0,
     max: maxAllowedLambda,
     defaultText: 'by --lambda-ratio',
   }),
-  lambdaRatio: number('λ as a share of λmax, the smallest λ at which all coefficients are 0', {
-    defaultText: `${defaultLambdaRatio}; less where the errors are small`,
+  lambdaRatio: number('λ as a fraction of λmax, the smallest λ at which all coefficients are 0', {
+    defaultText: `${defaultLambdaRatio}; less if the residuals are small`,
     above: 0,
     max: 1e6,
   }),
   ...pathOptions,
   folds: integer(
-    'folds of the cross-validation that chooses --lambda; 0: 5 with few rows and no given λ, else none',
+    'cross-validation folds for tuning --lambda; 0: 5 for small data without a given λ, else none',
     {
       default: 0,
       min: 0,
@@ -40,15 +40,15 @@ export const lassoOptions = {
     },
   ),
   oneStandardError: flag(
-    'with --folds: the largest λ within one standard error of the best',
+    'with --folds: choose the largest λ within one standard error of the best',
     false,
   ),
-  intercept: flag('add an intercept, which is not penalized', true),
+  intercept: flag('fit an intercept, which is not regularized', true),
   ...standardizeOption,
   ...weightsOption,
   ...intervalOption,
   ...scheduleOption,
-  workingSet: integer('largest number of variables solved together; each pair takes 4 bytes', {
+  workingSet: integer('maximum number of variables solved jointly; each pair takes 4 bytes', {
     default: 4096,
     min: 8,
     max: 16384,
@@ -57,14 +57,11 @@ export const lassoOptions = {
 };
 
 export const elasticNetOptions = {
-  l1Ratio: number(
-    'mix of the penalties: 0 keeps all columns (L2), 1 drops those that do not help (L1)',
-    {
-      default: 0.5,
-      min: 0,
-      max: 1,
-    },
-  ),
+  l1Ratio: number('elastic-net mixing: 0 is ridge (L2), 1 is lasso (L1)', {
+    default: 0.5,
+    min: 0,
+    max: 1,
+  }),
   ...generalLossOptions,
   ...lassoOptions,
 };

@@ -52,10 +52,12 @@ function checkLambdas(options: Values, data: Samples): void {
   };
   const { lambda } = resolveLambdas(options, data);
   if (options.lambda !== undefined && lambda === undefined) {
-    fail('--lambda is one value, --path and --lambda-ratio choose their own: leave one out');
+    fail(
+      '--lambda sets a single value, but --path and --lambda-ratio choose their own: remove one of them',
+    );
   }
   if (lambda === undefined && options.l1Ratio === 0) {
-    fail('--l1-ratio 0 has no λmax, for weights are never all 0: give --lambda');
+    fail('--l1-ratio 0 has no λmax, because L2 never zeroes all weights: set --lambda');
   }
 }
 
@@ -159,11 +161,11 @@ async function train(session: Session, request: Request): Promise<FitResult> {
 
 export const logistic = defineModel({
   name: 'logistic',
-  summary: 'a yes-or-no question (logistic regression)',
+  summary: 'logistic regression (binary classification)',
   formula: [
     '(1/n) Σ_i c_i ln(1 + exp(−y_i z_i)) + λ (α ‖w‖₁ + (1 − α)/2 ‖w‖²)',
-    'z = w·x + b, b is not penalized; y = −1 for the first class, 1 for the second',
-    'c_i: weight of the row, times that of its class',
+    'z = w·x + b, b is not regularized; y = −1 for the first class, 1 for the second',
+    'c_i: sample weight times class weight',
   ].join('\n'),
   purpose: 'column',
   everyday: ['standardize', 'classWeight', 'weights', 'lambda', 'l1Ratio'],

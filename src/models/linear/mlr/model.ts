@@ -179,7 +179,10 @@ async function solveBatch(session: Session, request: Request): Promise<MlrSoluti
   const { lambda, intercept, method } = request.options;
   if (!(lambda > 0)) {
     const rule = '--solver batch needs --lambda > 0';
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${lambda}: use --solver sgd for no penalty`);
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${rule}, got ${lambda}: use --solver sgd for no regularization`,
+    );
   }
   const options = { loss: 'softmax', epsilon: 0, lambda, intercept, tolerance, passes } as const;
   const isEligible = method === 'auto' && !useBinarySolver(data);
@@ -312,10 +315,10 @@ async function train(session: Session, rawRequest: RawRequest): Promise<FitResul
 
 export const mlr = defineModel({
   name: 'mlr',
-  summary: 'one of several classes (multinomial logistic regression)',
+  summary: 'multinomial logistic regression',
   formula: [
     '(1/n) Σ_i −c_i ln softmax(Wᵀx_i + b)_{y_i} + λ/2 ‖W‖²',
-    'b is not penalized; c_i: weight of the row, times that of its class',
+    'b is not regularized; c_i: sample weight times class weight',
   ].join('\n'),
   purpose: 'column',
   everyday: ['standardize', 'classWeight', 'weights', 'lambda'],
@@ -331,7 +334,7 @@ export const mlr = defineModel({
   },
   startsAnew: ({ solver, method }) =>
     solver === 'batch' && method === 'ascent'
-      ? '--method ascent begins with duals, which a model does not have: use --method descent'
+      ? '--method ascent starts from dual variables, which a saved model lacks: use --method descent'
       : undefined,
   cutBy(data, { solver, method }, hosts) {
     if (solver !== 'batch' || method !== 'auto') return undefined;

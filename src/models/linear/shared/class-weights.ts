@@ -5,7 +5,7 @@ import { classWeightOption } from '../../core/sample-weights.ts';
 
 export const classWeightOptions = {
   ...classWeightOption,
-  positiveWeight: number('weight of rows of the second class; those of the first weigh 1', {
+  positiveWeight: number('weight of the second class; the first has weight 1', {
     default: 1,
     above: 0,
     max: 1e9,

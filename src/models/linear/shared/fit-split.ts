@@ -14,7 +14,7 @@ import { predictRegression } from './regression.ts';
 export function checkCanSplit({ world }: Session, { spill }: Samples, option: string): void {
   if (world.size === 1 && spill === undefined) return;
   const rule = `${option} holds out rows, so all rows must be in the memory of one host`;
-  throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
+  throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
 }
 
 const silenceSession = (session: Session): Session => ({

@@ -24,24 +24,26 @@ import {
 import { scheduledCdProgram } from '../solvers/scheduled-cd/program.ts';
 
 export const scheduleOption = {
-  schedule: choice(
-    'which variables are updated first; dynamic: those that violate optimality most',
-    ['dynamic', 'static', 'random', 'cyclic'],
-  ),
+  schedule: choice('update order of the variables; dynamic: largest optimality violation first', [
+    'dynamic',
+    'static',
+    'random',
+    'cyclic',
+  ]),
 };
 
 export const independentOptions = {
-  updates: choice('joint: solve blocks of variables at once; independent: update each one alone', [
-    'joint',
-    'independent',
-  ]),
-  phaseSize: integer('independent: number of variables updated at the same time', {
+  updates: choice(
+    'joint: solve blocks of variables together; independent: update each one separately',
+    ['joint', 'independent'],
+  ),
+  phaseSize: integer('independent: number of variables updated in parallel', {
     default: 32,
     min: 1,
     max: 4096,
   }),
   dependencyThreshold: number(
-    'independent: variables more correlated than this are not updated at the same time; 1: no limit',
+    'independent: maximum correlation of variables updated in parallel; 1: no limit',
     { default: 0.1, above: 0, max: 1 },
   ),
   priority: choice('independent: a dynamic schedule orders variables by |Δ| or by Δ²', [
@@ -49,15 +51,16 @@ export const independentOptions = {
     'square',
   ]),
   pipeline: integer(
-    'independent: phases that may be under way before the newest one, which does not see their changes',
+    'independent: number of earlier phases that can be in flight, whose updates a new phase ' +
+      'does not see',
     { default: 0, min: 0, max: 64 },
   ),
-  schedulers: integer('independent: number of schedules, each for a range of the variables', {
+  schedulers: integer('independent: number of schedulers, each for a range of variables', {
     default: 1,
     min: 1,
     max: 64,
   }),
-  damping: flag('independent: take shorter steps where the objective grows', true),
+  damping: flag('independent: shorten the steps if the objective increases', true),
 };
 
 const reason = 'without --updates independent';
@@ -133,8 +136,8 @@ export type IndependentSolution = {
 /** @throws ERR_CONFIG for rows with weights */
 export function rejectSampleWeights({ weights }: Samples): void {
   if (weights === undefined) return;
-  const rule = '--updates independent does not support row weights';
-  throw new SystemError('ERR_CONFIG', `${rule}: leave --weights out, or use --updates joint`);
+  const rule = '--updates independent does not support sample weights';
+  throw new SystemError('ERR_CONFIG', `${rule}: remove --weights, or use --updates joint`);
 }
 
 /** Trains the model by phases of independent updates. */
@@ -161,7 +164,7 @@ export async function solveIndependent(
   const { updates, phases, certificates, diverged } = summary;
   if (diverged === 1) {
     const remedy = 'use --damping, a smaller --dependency-threshold or a smaller --phase-size';
-    session.warn(`updates diverged, the best model on the way is kept: ${remedy}`);
+    session.warn(`updates diverged; keeping the best model so far: ${remedy}`);
   }
   const values = Array.from({ length: summary.values }, (_, row) =>
     path.read(session, runResult, row),

@@ -16,17 +16,22 @@ export type LambdaOptions = {
 };
 
 export const pathOptions = {
-  path: integer('number of λ values to solve for, from λmax down; 0: a single λ', {
+  path: integer('number of λ values on the regularization path, from λmax down; 0: a single λ', {
     default: 0,
     min: 0,
     max: maxPathLength,
   }),
-  pathRatio: number('last λ of a path as a share of λmax', { default: 0.01, above: 0, max: 1 }),
+  pathRatio: number('smallest λ of the path, as a fraction of λmax', {
+    default: 0.01,
+    above: 0,
+    max: 1,
+  }),
 };
 
 /** Message that explains why a λ path ignores a warm-start model. */
 export const pathIgnoresWarmStart =
-  'a λ path begins at its largest λ, where all weights are 0: those of the given model do not count';
+  "a regularization path starts at λmax, where all weights are 0, so the saved model's " +
+  'weights are ignored';
 
 /**
  * The λ values, largest first. λmax is the smallest λ at which all coefficients are 0. `length` is the number of

@@ -20,7 +20,7 @@ import { findFarColumns } from './far-columns.ts';
 import { isSmallEnoughToCopy, withScaledRows } from './scaled-rows.ts';
 
 export const standardizeOption = {
-  standardize: standardizeFlag('scale columns to the same spread, so that units do not matter'),
+  standardize: standardizeFlag('standardize features to unit variance'),
 };
 
 type Options = { readonly standardize: boolean; readonly intercept: boolean };

@@ -65,7 +65,7 @@ async function train(session: Session, request: Request): Promise<FitResult> {
   const isCrammerSinger = multiClass === 'crammer-singer';
   if (isCrammerSinger && loss === 'squared') {
     const rule = '--multi-class crammer-singer has no squared loss';
-    throw new SystemError('ERR_CONFIG', `${rule}: leave --loss squared out`);
+    throw new SystemError('ERR_CONFIG', `${rule}: remove --loss squared`);
   }
   const problem = {
     ...({
@@ -132,10 +132,10 @@ function trainSvm(session: Session, request: Request): Promise<FitResult> {
 
 export const svm = defineModel({
   name: 'svm',
-  summary: 'one of several classes (support vector machine)',
+  summary: 'support vector classifier',
   formula: [
     '(1/n) Σ_i c_i max(0, 1 − y_i z_i)² + λ/2 ‖w‖²',
-    'z = w·x + b, b is not penalized; c_i: weight of the row, times that of its class',
+    'z = w·x + b, b is not regularized; c_i: sample weight times class weight',
   ].join('\n'),
   purpose: 'column',
   everyday: ['kernel', 'standardize', 'classWeight', 'weights', 'lambda', 'calibrationFolds'],
@@ -167,7 +167,8 @@ export const svm = defineModel({
     }) +
     (options.multiClass === 'coupled' ? estimateCouplingBytes(estimate.data) : 0),
   state: checkSvmState,
-  startsAnew: ({ kernel }) => (kernel === 'linear' ? undefined : '--kernel rbf begins anew'),
+  startsAnew: ({ kernel }) =>
+    kernel === 'linear' ? undefined : '--kernel rbf always trains from scratch',
   axes(from, { multiClass }) {
     const { kernel = 'linear', together, classes } = from.facts;
     checkShape({ facts: { kernel } }, 'kernel', 'linear');

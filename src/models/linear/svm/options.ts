@@ -6,30 +6,32 @@ import { classWeightOptions } from '../shared/class-weights.ts';
 import { maxAllowedLambda } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 
-const intercept = flag('add an intercept, which is not penalized', true);
+const intercept = flag('fit an intercept, which is not regularized', true);
 /** More folds would have too few rows each. */
 const maxFolds = 100;
 
 export const svmOptions = {
-  kernel: choice('linear: a weight for each column; rbf: boundaries of any shape', [
+  kernel: choice('kernel; linear: one weight per feature; rbf: nonlinear decision boundaries', [
     'linear',
     'rbf',
   ]),
-  lambda: number('penalty on the weights: larger values give a simpler model', {
+  lambda: number('L2 regularization strength: larger values give a simpler model', {
     above: 0,
     max: maxAllowedLambda,
-    defaultText: '1 / rows; with --kernel rbf less where that suits the rows',
+    defaultText: '1 / rows; with --kernel rbf, tuned downward on the data',
   }),
   loss: dataDependent(
     choice('hinge: max(0, 1 − y z); squared: its square', ['hinge', 'squared']),
     'squared; with --kernel rbf or --multi-class crammer-singer hinge',
   ),
   multiClass: choice(
-    'more than two classes; coupled: a machine for each, whose scores are then made comparable; one-vs-rest: without that; crammer-singer: one margin for all',
+    'multiclass strategy; coupled: one-vs-rest with scores made comparable; one-vs-rest: ' +
+      'raw scores; crammer-singer: one joint margin',
     ['coupled', 'one-vs-rest', 'crammer-singer'],
   ),
   landmarks: integer(
-    'with --kernel rbf: rows that all others are compared with; more are slower and more exact',
+    'with --kernel rbf: number of landmark rows in the kernel approximation; more are ' +
+      'slower and more accurate',
     {
       default: 500,
       min: 1,
@@ -37,11 +39,11 @@ export const svmOptions = {
     },
   ),
   gamma: number(
-    'with --kernel rbf: how fast similarity falls with the squared distance; large values follow single rows',
+    'with --kernel rbf: kernel coefficient in exp(−γ ‖x − x′‖²); large values overfit',
     {
       above: 0,
       max: 1e30,
-      defaultText: 'what suits the rows best',
+      defaultText: 'tuned on the data',
     },
   ),
   intercept,
@@ -49,13 +51,13 @@ export const svmOptions = {
   ...classWeightOptions,
   ...weightsOption,
   calibrationFolds: integer(
-    'folds of the cross-validation that calibrates probabilities (Platt scaling); 0: no probabilities',
+    'cross-validation folds for probability calibration (Platt scaling); 0: no probabilities',
     { default: 0, min: 0, max: maxFolds },
   ),
 };
 
 export const svrOptions = {
-  lambda: number('penalty on the weights: larger values give a simpler model', {
+  lambda: number('L2 regularization strength: larger values give a simpler model', {
     above: 0,
     max: maxAllowedLambda,
     defaultText: '1 / rows; with the hinge loss also divided by the robust deviation of the labels',
@@ -64,7 +66,7 @@ export const svrOptions = {
     choice('hinge: max(0, |y − z| − ε); squared: its square', ['hinge', 'squared']),
     'squared, or hinge with --epsilon',
   ),
-  epsilon: number('errors up to this size cost nothing', {
+  epsilon: number('width of the ε-insensitive zone: smaller errors have no loss', {
     min: 0,
     max: 1e30,
     defaultText: '0; with --loss hinge a tenth of the robust deviation of the labels',

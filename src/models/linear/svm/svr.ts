@@ -90,10 +90,10 @@ function train(session: Session, request: Request): Promise<FitResult> {
 export const svr = defineModel({
   ...linearRegressionBase,
   name: 'svr',
-  summary: 'a number; can ignore small errors (support vector regression)',
+  summary: 'support vector regression',
   formula: [
     '(1/n) Σ_i c_i max(0, |y_i − z_i| − ε)² + λ/2 ‖w‖²',
-    'z = w·x + b, b is not penalized; c_i: weight of the row',
+    'z = w·x + b, b is not regularized; c_i: sample weight',
   ].join('\n'),
   purpose: 'column',
   everyday: ['standardize', 'weights', 'interval', 'lambda', 'epsilon'],

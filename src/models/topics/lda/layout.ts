@@ -202,6 +202,6 @@ export function ldaBuffers(setup: Setup<LdaOptions>): readonly BufferSpec[] {
 
 /** The ERR_LIMIT error for a document so long that a topic's count could overflow its bit field. */
 export function documentTooLongError({ topics, tokensMax }: LdaShape): SystemError {
-  const rule = `with ${topics} topics a document has fewer than ${tokensMax} tokens`;
-  return new SystemError('ERR_LIMIT', `${rule}: cut longer ones, or use fewer topics`);
+  const rule = `with ${topics} topics, a document must have fewer than ${tokensMax} tokens`;
+  return new SystemError('ERR_LIMIT', `${rule}: split longer documents, or use fewer topics`);
 }

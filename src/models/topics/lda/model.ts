@@ -93,7 +93,7 @@ type LdaFacts = TopicFacts & {
 
 function checkHasTokens({ data }: Pick<LdaRequest, 'data'>): void {
   if (data.tokens > 0) return;
-  throw new SystemError('ERR_DATA', 'the documents have no words: topics need some');
+  throw new SystemError('ERR_DATA', 'the documents have no words');
 }
 
 /** Each trial of --topics auto runs this fraction of the passes. */
@@ -276,7 +276,7 @@ async function predict(
 
 export const lda = defineModel({
   name: 'lda',
-  summary: 'what are texts about? (topics, latent Dirichlet allocation)',
+  summary: 'topic modeling (latent Dirichlet allocation)',
   formula: [
     '(1/M) Σ_d [ lnΓ(Σα) − lnΓ(N_d + Σα) + Σ_k lnΓ(n_dk + α_k) − lnΓ(α_k) ]',
     '+ (1/M) Σ_k [ lnΓ(Vβ) − lnΓ(n_k + Vβ) + Σ_w lnΓ(n_kw + β) − lnΓ(β) ]',
@@ -291,13 +291,13 @@ export const lda = defineModel({
   mustNotSpill: ({ topics }) => (topics === 'auto' ? '--topics auto keeps documents' : undefined),
   defaultPasses,
   startsAnew: ({ topics }) =>
-    topics === 'auto' ? 'the number of topics follows from the data' : undefined,
+    topics === 'auto' ? 'the number of topics depends on the data' : undefined,
   options,
   unused: ({ page }) => ({
     ...lockStepOnly,
     title: page === undefined && 'without --page',
-    tolerance: 'because it ends after its passes',
-    parallel: 'because words always go round from host to host',
+    tolerance: 'because it runs a fixed number of iterations',
+    parallel: 'because words are always rotated between hosts',
   }),
   train,
   evaluate,
@@ -307,7 +307,7 @@ export const lda = defineModel({
   state: ldaState,
   async test(session, trained, data): Promise<Metrics> {
     if (!(await fitsOnAllHosts(session, trained, isWordTensor))) {
-      const reason = 'the topics of all words do not fit on each host';
+      const reason = 'the topic-word table does not fit on each host';
       session.warn(`--test is not scored: ${reason}; use perpetuum evaluate`);
       return {};
     }

@@ -25,12 +25,12 @@ const minTopicsForMh = 800;
 
 /** Options for α and β. `alphaSum`: Σ α without --alpha. */
 export const priorOptions = (alphaSum: number) => ({
-  alpha: number('prior weight α of each topic in a document', {
+  alpha: number('Dirichlet prior α of the document-topic distributions', {
     min: 1e-9,
     max: 1e6,
     defaultText: `${alphaSum} / topics`,
   }),
-  beta: number('prior weight β of each word in a topic', {
+  beta: number('Dirichlet prior β of the topic-word distributions', {
     default: defaultBeta,
     min: 1e-9,
     max: 1e6,
@@ -40,33 +40,31 @@ export const priorOptions = (alphaSum: number) => ({
 export const options = {
   topics: orAuto(integer('number of topics', { default: 100, min: 2, max: maxTopics })),
   ...priorOptions(defaultAlphaSum),
-  parallel: choice('has no effect: words always go round from host to host', [
-    'rotation',
-    'server',
-  ]),
+  parallel: choice('no effect: words are always rotated between hosts', ['rotation', 'server']),
   sampler: choice(
-    'how topics are drawn; exact: by all topics of a document; mh: by proposals (Metropolis-Hastings), for documents of many topics',
+    'sampler; exact: collapsed Gibbs; mh: Metropolis-Hastings, for documents with many topics',
     ['auto', 'exact', 'mh'],
   ),
   optimizeInterval: integer(
-    'passes between two fits of alpha (of each topic) and beta; 0: never fit them',
+    'iterations between updates of alpha (per topic) and beta; 0: keep them fixed',
     { default: 0, min: 0, max: 1e9 },
   ),
-  evaluateInterval: integer('passes from one log-likelihood to the next', {
+  evaluateInterval: integer('iterations between log-likelihood evaluations', {
     default: 10,
     min: 1,
     max: 1e9,
   }),
-  window: number('rotation: size of the batches in which documents are sampled, over all hosts', {
+  window: number('rotation: document batch size, summed over all hosts', {
     default: defaultWindowMib,
     above: 0,
     max: 1e6,
     placeholder: 'MIB',
   }),
-  particles: integer(
-    'perplexity left to right with so many particles (slow); 0: by document completion',
-    { default: 0, min: 0, max: 10_000 },
-  ),
+  particles: integer('particles for left-to-right perplexity (slow); 0: use document completion', {
+    default: 0,
+    min: 0,
+    max: 10_000,
+  }),
   ...pageOptions,
 };
 

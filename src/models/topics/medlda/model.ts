@@ -68,7 +68,7 @@ function checkCorpus({ data }: MedldaRequest): void {
   if (data.tokens === 0) refuse('needs documents with words; found none');
   if (data.classes.length > 1) return;
   const actual = `found ${data.classes.length === 0 ? 'no labels' : 'one class'}`;
-  refuse(`needs documents of at least two classes; ${actual}: lda needs none`);
+  refuse(`needs documents of at least two classes; ${actual}: use lda for unlabeled documents`);
 }
 
 /** Adapts a request to multi-label documents: each label becomes a class, and the label sets go into the arena. */
@@ -294,7 +294,7 @@ async function predict(
 
 export const medlda = defineModel({
   name: 'medlda',
-  summary: 'topics that tell classes of texts apart',
+  summary: 'supervised topic modeling (max-margin LDA)',
   formula: [
     '(1/M) [ log p(w, z) − 2c Σ_d Σ_t max(0, ℓ − y_dt η_t·z̄_d) − Σ_t ‖η_t‖² / 2 ]',
     'maximized; log p(w, z) as for lda; M tokens; y_dt = 1 if t is the class of d, else −1',
@@ -308,7 +308,7 @@ export const medlda = defineModel({
   options,
   unused: ({ page }) => ({
     ...lockStepOnly,
-    tolerance: 'because it ends after its passes',
+    tolerance: 'because it runs a fixed number of iterations',
     title: page === undefined && 'without --page',
   }),
   train,

@@ -15,20 +15,20 @@ const maxTopics = 512;
 export const options = {
   topics: integer('number of topics', { default: 40, min: 2, max: maxTopics }),
   ...priorOptions(defaultAlphaSum),
-  cost: number('cost of each unit by which a document misses the margin', {
+  cost: number('weight c of the hinge loss', {
     default: 1.6,
     above: 0,
     max: 1e6,
   }),
   margin: number(
-    'score that documents of a class should reach; others should stay below its negative',
+    'margin ℓ: documents of a class should score above it, others below its negative',
     {
       default: 64,
       above: 0,
       max: 1e6,
     },
   ),
-  samples: integer('number of last passes over which weights and topics are averaged', {
+  samples: integer('number of final iterations over which weights and topics are averaged', {
     default: 10,
     min: 1,
     max: 1e9,

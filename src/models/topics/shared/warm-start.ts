@@ -56,7 +56,7 @@ export async function loadWarmStartTopics(
   const [words, entries] = [saved.length - 1, counts.length];
   const tokens = (await countTokens(session, data)).subarray(0, words);
   if (tokens.every((count) => count === 0)) {
-    const rule = `no word of the data is one of the model's ${words}`;
+    const rule = `the data shares no words with the model's vocabulary of ${words}`;
     throwWarmStartError(rule);
   }
   const countSaved = (word: number) =>
@@ -103,8 +103,8 @@ export function addSavedCounts(
     }
     for (const [topic, count] of [...sums].sort(([a], [b]) => a - b)) {
       if (totals[topic]! + count >= 2 ** 31) {
-        const rule = `a topic has fewer than ${2 ** 31} tokens, and topic ${topic} would get more`;
-        throwWarmStartError(rule, 'begin without the model');
+        const rule = `a topic must have fewer than ${2 ** 31} tokens, and topic ${topic} would exceed that`;
+        throwWarmStartError(rule, 'remove --warm-start');
       }
       topics[end] = topic;
       counts[end++] = count;

@@ -9,7 +9,7 @@ import type { BoostOptions } from './worker-group.ts';
 export function parseMonotone(data: Samples, { monotone, task }: Options): BoostOptions['signs'] {
   if (monotone === undefined || monotone === '') return [];
   if (task === 'classification' && data.classes.length > 2) {
-    const rule = '--monotone is for numbers and two classes';
+    const rule = '--monotone supports regression and binary classification';
     throw new SystemError('ERR_CONFIG', `${rule}, the data has ${data.classes.length} classes`);
   }
   return monotone.split(',').map((part) => {

@@ -83,15 +83,14 @@ export function checkLoss(options: LossOptions): void {
   checkExposure({ ...options, loss });
   if (loss === 'squared') return;
   const option = quantile === undefined ? `--loss ${loss}` : '--quantile';
-  if (task !== 'regression')
-    throwConfigError(`${option} is for numbers: use it with --task regression`);
+  if (task !== 'regression') throwConfigError(`${option} is for regression: add --task regression`);
   if (loss !== 'quantile') {
     if (quantile !== undefined)
-      throwConfigError(`--quantile and --loss ${loss} exclude each other`);
+      throwConfigError(`--quantile and --loss ${loss} are mutually exclusive`);
     return;
   }
   if (monotone === undefined) return;
-  throwConfigError(`${option} and --monotone exclude each other: leave one out`);
+  throwConfigError(`${option} and --monotone are mutually exclusive: remove one of them`);
 }
 
 /** Kurtosis threshold for heavy tails (an exponential distribution has 9). Above it, a few labels dominate the loss. */

@@ -40,11 +40,11 @@ function preferSingleHost(data: Samples, given: Options, hosts: number): number 
 
 export const boosting = defineModel({
   name: 'boosting',
-  summary: 'a class or a number, by trees that correct each other',
+  summary: 'gradient-boosted trees',
   purpose: 'column',
   formula: [
     '(1/W) Σ_i w_i loss(y_i, s(x_i))',
-    's(x) = s_0 + η Σ_t f_t(x), f_t: trees; w_i: weight of the row, W: their sum',
+    's(x) = s_0 + η Σ_t f_t(x), f_t: trees; w_i: sample weight, W: their sum',
   ].join('\n'),
   everyday: [
     'trees',
@@ -64,7 +64,7 @@ export const boosting = defineModel({
   },
   groupBy: ({ task, group = 'qid' }) => (task === 'ranking' ? String(group) : undefined),
   options,
-  defaultPasses: 'as many as trees',
+  defaultPasses: 'same as --trees',
   unused: (userOptions, data) => {
     const { task, heldOut, validation, earlyStopping, loss, interval } = userOptions;
     const hasHoldout = heldOut > 0 || validation !== undefined;
@@ -73,7 +73,7 @@ export const boosting = defineModel({
     const notClasses = !hasClasses && `with --task ${task}`;
     return {
       ...lockStepUnusedOptions,
-      tolerance: 'because it ends after its trees, or by --held-out',
+      tolerance: 'because it stops after its rounds, or by --held-out',
       top: notRanking,
       balanced: notClasses,
       classWeight: notClasses,
@@ -83,13 +83,13 @@ export const boosting = defineModel({
         !tunesRounds(userOptions, data) &&
         'without --held-out',
       earlyStopping: validation !== undefined && 'with --validation',
-      stopBy: earlyStopping === 'no' && !hasHoldout && 'without rows that decide when to stop',
+      stopBy: earlyStopping === 'no' && !hasHoldout && 'without a validation set',
       power: loss !== 'tweedie' && 'without --loss tweedie',
       delta: loss !== 'huber' && 'without --loss huber',
     };
   },
   startsAnew: ({ interval }) =>
-    interval === undefined ? undefined : 'a training with --interval cannot continue from a model',
+    interval === undefined ? undefined : '--interval does not support warm start',
   mustNotSpill({ weights, exposure, interval, validation, task }) {
     if (weights !== undefined || exposure !== undefined) return weightsInMemory;
     if (interval !== undefined) return '--interval keeps rows';

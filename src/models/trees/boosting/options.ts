@@ -34,92 +34,97 @@ export const [trialDepth, maxTrialCells] = [8, 500_000];
 export const defaultMinLeaf = { usual: 1, ofMany: 0.1, classes: 10 };
 
 export const options = {
-  trees: integer('maximum number of rounds; each adds a tree, or one for each of several classes', {
-    min: 1,
-    max: 100_000,
-    defaultText: `${rounds.usual}, or up to ${rounds.found} if --early-stopping chooses the number`,
-  }),
+  trees: integer(
+    'maximum number of boosting rounds; each adds one tree, or one per class for multiclass',
+    {
+      min: 1,
+      max: 100_000,
+      defaultText: `${rounds.usual}, or up to ${rounds.found} if --early-stopping chooses the number`,
+    },
+  ),
   task: choice(
-    'what is predicted; auto: what the labels are; ranking: the order of rows in groups',
+    'task type; auto: inferred from the labels; ranking: learning to rank within groups',
     ['auto', 'classification', 'regression', 'ranking'],
   ),
-  group: text('for rankings: column that names the group of each row', {
+  group: text('ranking: query group column', {
     placeholder: 'COLUMN',
     defaultText: 'qid',
   }),
-  top: integer('for rankings: number of top places that count', { default: 10, min: 1, max: 1000 }),
-  quantile: number('for numbers: predict this quantile instead of the mean', {
+  top: integer('ranking: NDCG cutoff', { default: 10, min: 1, max: 1000 }),
+  quantile: number('regression: predict this quantile instead of the mean', {
     above: 0,
     max: 0.9999,
   }),
   ...lossOptions,
-  loss: dataDependent(
-    lossOptions.loss,
-    'squared; tweedie where a few numbers are much larger than the others',
-  ),
+  loss: dataDependent(lossOptions.loss, 'squared; tweedie for heavily skewed targets'),
   ...intervalOption,
   learningRate: number(
-    'how much of each tree is added to the model: less needs more trees, and is often better',
+    'shrinkage of each tree: smaller values need more rounds, and often generalize better',
     {
       default: 0.1,
       above: 0,
       max: 1,
     },
   ),
-  depth: integer('maximum depth of a tree', {
+  depth: integer('maximum tree depth', {
     min: 1,
     max: 30,
-    defaultText: `${defaultShape.depth}; with up to 10,000 rows ${smallDepth} or ${trialDepth}, by trial`,
+    defaultText:
+      `${defaultShape.depth}; with up to 10,000 rows, ${smallDepth} or ${trialDepth}, ` +
+      'whichever validates better',
   }),
   leaves: integer(
-    'maximum number of leaves of a tree, grown best first; 0: as many as --depth allows',
+    'maximum number of leaves per tree, grown best first; 0: as many as --depth allows',
     {
       default: 0,
       min: 0,
       max: 65_536,
     },
   ),
-  minLeaf: number(
-    'minimum weight of a leaf: the sum of its second derivatives, 1 per row for numbers',
-    {
-      above: 0,
-      max: 1e9,
-      defaultText: `${defaultMinLeaf.usual}; for ${defaultMinLeaf.classes} or more classes ${defaultMinLeaf.ofMany}; with --loss poisson or tweedie that of a typical row`,
-    },
-  ),
-  lambda: number('L2 penalty on leaf values', {
+  minLeaf: number('minimum sum of Hessians in a leaf; 1 per row for squared loss', {
+    above: 0,
+    max: 1e9,
+    defaultText: `${defaultMinLeaf.usual}; for ${defaultMinLeaf.classes} or more classes ${defaultMinLeaf.ofMany}; with --loss poisson or tweedie that of a typical row`,
+  }),
+  lambda: number('L2 regularization of leaf values', {
     min: 0,
     max: 1e9,
-    defaultText: '1; with --loss poisson or tweedie the second derivative of a typical row',
+    defaultText: '1; with --loss poisson or tweedie the Hessian of a typical row',
   }),
-  sample: number('share of the rows that each round samples', { default: 1, above: 0, max: 1 }),
-  columnSample: number('share of the columns that each tree samples', {
+  sample: number('fraction of rows sampled per round', { default: 1, above: 0, max: 1 }),
+  columnSample: number('fraction of features sampled per tree', {
     above: 0,
     max: 1,
-    defaultText: `${defaultShape.columnSample}; for classification with up to 10,000 rows and no --depth, about ${columnSampling.columns} columns (a share of ${columnSampling.least} to ${columnSampling.most}), or all if a trial finds that better`,
+    defaultText:
+      `${defaultShape.columnSample}; for classification with up to 10,000 rows and no ` +
+      `--depth, about ${columnSampling.columns} features (a fraction of ` +
+      `${columnSampling.least} to ${columnSampling.most}), or all if that validates better`,
   }),
-  interactions: text('groups of columns that may interact; others act alone', {
+  interactions: text('interaction constraints: groups of features that can interact', {
     placeholder: 'A,B;C,D',
   }),
-  heldOut: number('share of the rows held out to decide when to stop', {
+  heldOut: number('validation fraction for early stopping', {
     default: 0,
     min: 0,
     max: 0.9,
   }),
   earlyStopping: choice(
-    'auto: with up to 10,000 rows, a fifth of them first determines the number of trees',
+    'auto: with up to 10,000 rows, first choose the number of rounds on a 20% validation set',
     ['auto', 'no'],
   ),
-  patience: integer('rounds without improvement on the held-out rows before it stops', {
+  patience: integer('early stopping: rounds without improvement on the validation set', {
     default: 20,
     min: 1,
     max: 100_000,
   }),
   ...validationOption,
   ...stopByOption,
-  monotone: text('columns with which the prediction may only rise (+) or fall (-)', {
-    placeholder: 'A:+,B:-',
-  }),
+  monotone: text(
+    'monotonic constraints: features in which the prediction can only increase (+) or decrease (-)',
+    {
+      placeholder: 'A:+,B:-',
+    },
+  ),
   balanced: flag('the same as --class-weight balanced', false),
   ...classWeightOption,
   ...weightsOption,

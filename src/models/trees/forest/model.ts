@@ -49,27 +49,28 @@ import { mergeTargets } from '../../core/targets.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 
 const options = {
-  trees: integer('number of trees: more are never worse, but slower', {
+  trees: integer('number of trees: more are slower, but do not overfit', {
     default: 100,
     min: 1,
     max: 10_000,
   }),
-  task: choice('what is predicted; auto: what the labels are', [
+  task: choice('task type; auto: inferred from the labels', [
     'auto',
     'classification',
     'regression',
   ]),
-  depth: integer('maximum depth of a tree; 0: no limit', { default: 0, min: 0, max: 1000 }),
+  depth: integer('maximum tree depth; 0: no limit', { default: 0, min: 0, max: 1000 }),
   minLeaf: number('minimum number of rows in a leaf, or sum of their weights', {
     above: 0,
     max: 1e9,
-    defaultText: '1; for numbers 5 or 2, by trial',
+    defaultText: '1; for regression 5 or 2, whichever validates better',
   }),
-  tries: integer('number of columns tried at each split: fewer make trees more different', {
+  tries: integer('number of features tried at each split: fewer decorrelate the trees', {
     min: 1,
     max: 1_000_000,
     defaultText:
-      'the square root of the number of columns; for numbers a third or all of them, by trial',
+      'the square root of the number of features; for regression a third or all, whichever ' +
+      'validates better',
   }),
   balanced: flag('the same as --class-weight balanced', false),
   ...classWeightOption,
@@ -182,7 +183,7 @@ function countTrees(
   { before, trees, passes }: Readonly<Record<'before' | 'trees' | 'passes', number>>,
 ): number {
   if (before < trees) return Math.min(trees, before + passes);
-  const what = `the model has ${before} trees already, so it learns nothing from these rows`;
+  const what = `the model already has ${before} trees, so none are added for these rows`;
   session.warn(`${what}: use --trees ${2 * before} to add as many`);
   return before;
 }
@@ -246,24 +247,24 @@ async function buildForestTable(
 
 export const randomForest = defineModel({
   name: 'random-forest',
-  summary: 'a class or a number, by many trees that vote',
+  summary: 'random forest',
   purpose: 'column',
   everyday: ['trees', 'task', 'interval', 'classWeight', 'weights'],
   ...({ input: 'samples', coded: true, multiTarget: true } as const),
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options,
-  defaultPasses: 'as many as trees',
+  defaultPasses: 'same as --trees',
   unused({ task }) {
     const notClasses = task === 'regression' && 'with --task regression';
     return {
       ...lockStepUnusedOptions,
-      tolerance: 'because it ends after its trees',
+      tolerance: 'because it grows a fixed number of trees',
       balanced: notClasses,
       classWeight: notClasses,
     };
   },
   startsAnew: ({ interval }) =>
-    interval === undefined ? undefined : 'a training with --interval cannot continue from a model',
+    interval === undefined ? undefined : '--interval does not support warm start',
   mustNotSpill({ weights, interval }) {
     if (weights !== undefined) return weightsInMemory;
     return interval === undefined ? undefined : '--interval keeps rows';
@@ -347,8 +348,8 @@ function checkSingleTarget({
   classWeight: string;
 }): void {
   if (!balanced && classWeight === 'none') return;
-  const rule = '--class-weight balanced is for one column to predict';
-  throw new SystemError('ERR_CONFIG', `${rule}: leave it out, or name one with --label`);
+  const rule = '--class-weight balanced supports only one target';
+  throw new SystemError('ERR_CONFIG', `${rule}: remove it, or choose one with --label`);
 }
 
 /** Adds prediction intervals to a forest: the tensor `samples`, with a slot for a sampled label per node. */

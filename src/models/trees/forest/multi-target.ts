@@ -20,9 +20,9 @@ export function inferCommonTask(targets: readonly Target[]): 'classification' | 
   const classes = targets.filter(({ labels }) => labels === 'class');
   if (numbers.length === 0) return 'classification';
   if (classes.length === 0) return 'regression';
-  const rule = 'the columns that are predicted together are all classes or all numbers';
-  const detail = `${classes.map(quoteName).join(', ')} has classes, ${numbers.map(quoteName).join(', ')} numbers`;
-  const remedy = 'train a model for each kind, or choose one for all with --task';
+  const rule = 'the targets must be all categorical or all numeric';
+  const detail = `categorical: ${classes.map(quoteName).join(', ')}; numeric: ${numbers.map(quoteName).join(', ')}`;
+  const remedy = 'train one model per type, or set --task';
   throw new SystemError('ERR_CONFIG', `${rule}: ${detail}\n${remedy}`);
 }
 

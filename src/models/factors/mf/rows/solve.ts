@@ -31,7 +31,7 @@ export function findLongestRow(
     const counts = ctx.arena.i32.subarray(at, at + countUsersOrItems(ctx, side));
     const maxCount = counts.reduce((max, count) => Math.max(max, count), 0);
     if (maxCount <= maxRowRatings) return maxCount;
-    const rule = `a ${side} may have ${maxRowRatings} ratings with --solver als and ccd`;
+    const rule = `a ${side} can have at most ${maxRowRatings} ratings with --solver als or ccd`;
     throw new SystemError('ERR_LIMIT', `${rule}, got ${maxCount}: use --solver sgd`);
   });
   return Math.max(...longest);

@@ -54,7 +54,7 @@ export function readOnnxTrees(attributes: Attributes, kind: 'class' | 'target'):
     if (at === undefined) throw new RangeError(`tree ${tree} has no node ${id}`);
     if (modes[at] === 'LEAF') return leaves.get(key(tree, id)) ?? new Map<number, number>();
     const comparison = comparisons[modes[at] ?? ''];
-    if (comparison === undefined) throw new RangeError(`it has nodes of the kind ${modes[at]}`);
+    if (comparison === undefined) throw new RangeError(`it has nodes of type ${modes[at]}`);
     const { swapped = false, ...condition } = comparison(values[at] ?? 0);
     const children = [yes[at] ?? 0, no[at] ?? 0] as const;
     return {

@@ -29,7 +29,7 @@ function classifierOutputs(
   if (postTransform === 'NONE') return [label, ...columns(scores)];
   if (postTransform === 'SOFTMAX') return [label, { kind: 'shares', transform: 'softmax', scores }];
   if (postTransform === 'LOGISTIC') return [label, { kind: 'shares', transform: 'chance', scores }];
-  return throwUnsupported(operation, `ends with ${postTransform}, which no model here has`);
+  return throwUnsupported(operation, `ends with ${postTransform}, which is not supported`);
 }
 
 /** Scores of linear models from the operator's list of weights. */

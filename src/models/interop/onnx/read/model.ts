@@ -57,9 +57,7 @@ function inferInputWidth(
     rows,
     attributes.numbers('coefficients').length / classes,
   );
-  return count > 0
-    ? count
-    : throwConfigError(`its input "${name}" does not say how many columns it has`);
+  return count > 0 ? count : throwConfigError(`its input "${name}" has no fixed number of columns`);
 }
 
 /** Columns of the table, and the values of the inputs. */
@@ -87,7 +85,7 @@ function evaluate({ operations, outputs }: OnnxFile, values: Map<string, Value>)
     const known = values.get(name);
     const operation = producers.get(name);
     if (known !== undefined || operation === undefined) return known;
-    if (depth > operations.length) return throwUnsupported(operation, 'needs its own output');
+    if (depth > operations.length) return throwUnsupported(operation, 'depends on its own output');
     const read = operators[operation.operator] ?? throwUnsupported(operation);
     const inputs = operation.inputs.map((input) => resolve(input, depth + 1));
     const results = read(inputs, operation);
@@ -97,7 +95,7 @@ function evaluate({ operations, outputs }: OnnxFile, values: Map<string, Value>)
     return values.get(name);
   };
   return outputs.map(
-    (name) => resolve(name) ?? throwConfigError(`its output "${name}" comes from nowhere`),
+    (name) => resolve(name) ?? throwConfigError(`its output "${name}" is not produced by any node`),
   );
 }
 
@@ -124,7 +122,8 @@ function interpretOutputs(values: readonly Value[]): OutputSpec {
     const scores = find(values, 'columns')?.columns ?? [];
     if (scores.length === 1) return { classes: [], scores, how: 'plain' };
     return throwConfigError(
-      `its result is ${scores.length} numbers for a row: models here predict one, or classes`,
+      `it has ${scores.length} outputs per row: only single-output regression and ` +
+        'classification are supported',
     );
   }
   const scores = shares?.scores ?? label!.scores;
@@ -134,7 +133,7 @@ function interpretOutputs(values: readonly Value[]): OutputSpec {
     );
   }
   const classes = label?.kind === 'label' ? label.classes : scores.map((_, k) => String(k));
-  if (classes.length < 2) return throwConfigError('it knows one class only');
+  if (classes.length < 2) return throwConfigError('it has only one class');
   if (classes.length !== scores.length) {
     return throwConfigError(`it has ${classes.length} classes and ${scores.length} scores`);
   }
@@ -147,7 +146,7 @@ function listImputationNotes({ features }: Schema): Pick<ImportedModel, 'notes'>
     (feature) => feature.kind === 'number' && feature.mean === undefined,
   );
   const note =
-    'rows with missing numbers will have no prediction: a SimpleImputer in the pipeline fills them';
+    'rows with missing values will have no prediction: add a SimpleImputer to the pipeline';
   return hasUnimputed ? { notes: [note] } : {};
 }
 
@@ -173,7 +172,7 @@ function readLinearModel(table: readonly TableColumn[], spec: OutputSpec): Impor
   });
   if (classes.length === 0) {
     if (how !== 'plain' && how !== 'exp')
-      return throwConfigError(`it ends with ${how}, which no linear model has`);
+      return throwConfigError(`it ends with ${how}, which is not supported for linear models`);
     const loss = how === 'exp' && { loss: { kind: 'poisson' } };
     return {
       model: 'lasso',
@@ -184,7 +183,8 @@ function readLinearModel(table: readonly TableColumn[], spec: OutputSpec): Impor
   }
   if (how === 'apart' || (how === 'chance' && second === undefined)) {
     return throwConfigError(
-      "it has a model of its own for each class, whose probabilities no linear model here has: fit with multi_class='multinomial'",
+      'it is a one-vs-rest model, whose probabilities are not supported: fit with ' +
+        "multi_class='multinomial'",
     );
   }
   const hasProbabilities = how !== 'plain';
@@ -213,7 +213,7 @@ function toLeafProbabilities(
   const sum = shares.reduce((all, share) => all + share, 0);
   if (Math.abs(sum - 1) > 1e-3 || shares.some((share) => share < -1e-4)) {
     return throwConfigError(
-      'its trees have scores without probabilities: write it without raw_scores',
+      'its trees output raw scores instead of probabilities: export it without raw_scores',
     );
   }
   const nonzero = shares.flatMap((share, k) => (share > 1e-7 ? [[k, share] as const] : []));
@@ -222,7 +222,7 @@ function toLeafProbabilities(
 
 function readTrees(table: readonly TableColumn[], spec: OutputSpec): ImportedModel {
   const { classes, how } = spec;
-  if (how === 'size') return throwConfigError('it ends with Abs, which no model here has');
+  if (how === 'size') return throwConfigError('it ends with Abs, which is not supported');
   const isVoted = classes.length > 0 && how === 'plain';
   const second = isVoted || classes.length === 0 ? undefined : findBinaryScore(spec);
   const scores = second === undefined ? spec.scores : [second];
@@ -324,7 +324,7 @@ export function readOnnx(path: string, bytes: Uint8Array): ImportedModel {
     if (cause instanceof SystemError)
       throw new SystemError(cause.code, `${path}: ${cause.message}`);
     if (!(cause instanceof RangeError)) throw cause;
-    const rule = `${path} must be a model in ONNX's format: ${cause.message}`;
+    const rule = `${path} must be an ONNX model: ${cause.message}`;
     throw new SystemError('ERR_DATA', rule, { cause });
   }
 }

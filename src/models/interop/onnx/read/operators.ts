@@ -45,7 +45,7 @@ const cast: OperatorReader = ([value], operation) => {
   };
   if (value?.kind === 'texts') return throwUnsupported(operation, 'parses numbers from strings');
   if (value?.kind === 'columns' && truncates && !value.columns.every(isInteger)) {
-    return throwUnsupported(operation, 'cuts fractions off');
+    return throwUnsupported(operation, 'truncates floats to integers');
   }
   if (value?.kind === 'columns' && operation.attributes.number('to') === types.single) {
     return columns(value.columns.map(takeOffset));

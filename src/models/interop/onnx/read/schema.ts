@@ -76,7 +76,7 @@ function collectUsage(
 function findMissingCodes(uses: readonly (ColumnUsage | undefined)[]): readonly string[] {
   const all = uses.flatMap((used) => (used?.isNumber === true ? [[...used.codes].join()] : []));
   if (new Set(all).size < 2) return all[0]?.split(',').filter(Boolean) ?? [];
-  throw new SystemError('ERR_CONFIG', 'its columns have different numbers for missing cells');
+  throw new SystemError('ERR_CONFIG', 'its columns use different missing-value markers');
 }
 
 /** `coded`: true to encode categories as indices, which trees need, instead of one-hot. */

@@ -77,7 +77,7 @@ function convertSplit(
   if (source.kind === 'category' || source.kind === 'gap') {
     const [isIn, isOut] = [weight + column.intercept <= most, column.intercept <= most];
     if (source.kind === 'gap' || source.text === undefined || only !== undefined) {
-      return throwConfigError('its trees split on whether a cell is missing');
+      return throwConfigError('its trees split on whether a value is missing');
     }
     if (isIn === isOut) return isIn ? yes : no;
     const children = isIn ? ([yes, no] as const) : ([no, yes] as const);
@@ -148,7 +148,7 @@ export function convertTrees(
         let node = tree.readNode(id);
         while (!isLeaf(node)) {
           const column =
-            inputs[node.column] ?? throwConfigError(`its trees ask for column ${node.column}`);
+            inputs[node.column] ?? throwConfigError(`its trees refer to column ${node.column}`);
           const split = convertSplit(node, { tree, column, columns });
           if (typeof split !== 'number') return { ...notes, split };
           node = tree.readNode(split);

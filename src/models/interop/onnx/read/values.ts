@@ -47,8 +47,8 @@ export type Value =
 const remedies: Readonly<Record<string, string>> = {
   SVMClassifier: 'fit LinearSVC or LogisticRegression, or train svm here',
   SVMRegressor: 'fit LinearSVR, or train svr here',
-  TfIdfVectorizer: 'train here, where columns of texts are read as they are: --text COLUMN',
-  StringNormalizer: 'train here, where columns of texts are read as they are: --text COLUMN',
+  TfIdfVectorizer: 'train with perpetuum, which reads text columns directly: --text COLUMN',
+  StringNormalizer: 'train with perpetuum, which reads text columns directly: --text COLUMN',
   TopK: 'train neighbours here',
 };
 
@@ -69,7 +69,7 @@ export function expectColumns(value: Value | undefined, operation: Operation): r
   if (value?.kind === 'constant' && value.texts.length === 0) {
     return value.numbers.map((intercept) => ({ intercept, terms: new Map() }));
   }
-  return throwUnsupported(operation, 'has an input that is no column of numbers');
+  return throwUnsupported(operation, 'has an input that is not a numeric column');
 }
 
 /** Returns the outputs of an operator, given its inputs. */

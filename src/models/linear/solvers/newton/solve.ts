@@ -141,10 +141,10 @@ export async function solveNewton(
     wasSharded ?? shouldShard({ hosts: countTrainingHosts(session), partitions }, data, resolved);
   if (isSharded && data.spill !== undefined) {
     const rule =
-      '--checkpoint: the state is of a training with its rows in memory, and they are on disk now';
+      '--checkpoint: the checkpoint is from an in-memory run, but this run is out of core';
     throw new SystemError(
       'ERR_CONFIG',
-      `${rule}\ngive it as much memory as before, or begin anew with --fresh`,
+      `${rule}\nallow as much memory as before, or start over with --fresh`,
     );
   }
   const options: NewtonOptions = { ...resolved, isSharded };

@@ -44,10 +44,10 @@ export const scheduledCdProgram = defineProgram<
     const { threshold } = ctx.options.schedule;
     if (threshold >= 1) return undefined;
     const correlation = ctx.state.audited?.get(pairKey(j, k));
-    if (correlation === undefined) return 'nobody has measured how their columns correlate';
+    if (correlation === undefined) return 'the correlation of their columns was never measured';
     // The filter adds up in another order, so its correlations differ in the last digits.
     if (Math.abs(correlation) < threshold + 1e-9) return undefined;
-    return `their columns correlate by ${correlation.toFixed(3)}, the limit is ${threshold}`;
+    return `their columns have correlation ${correlation.toFixed(3)}, the limit is ${threshold}`;
   },
   ...createFlowSchedule<PhasesOptions, PhaseWork, PhasesSchedule>(solvePhases),
 });

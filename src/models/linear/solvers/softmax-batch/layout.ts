@@ -171,7 +171,7 @@ export function batchShape({ data, options }: Setup<MlrBatchOptions>): MlrShape 
   return mlrShape(data as Samples, options.intercept);
 }
 
-const noWeights = 'no weights of rows or classes';
+const noWeights = 'no sample or class weights';
 
 /** True if dual ascent may be chosen: then its buffers are allocated. */
 export function mayAscend(setup: Setup<MlrBatchOptions>): boolean {

@@ -242,7 +242,7 @@ function checkFinite(solver: Solver): void {
   if (Number.isFinite(solver.scale)) return;
   throw new SystemError(
     'ERR_NOT_FINITE',
-    `the labels' squares add up to ${solver.scale}: labels must be finite numbers`,
+    `the sum of squared labels is ${solver.scale}: labels must be finite`,
   );
 }
 

@@ -238,7 +238,7 @@ export async function trainKernel(
 ): Promise<FitResult> {
   const { data, options, seed } = request;
   if (session.world.size > 1)
-    throwConfigError('--kernel rbf compares all rows with some of them: use one host');
+    throwConfigError('--kernel rbf does not support distributed training: use one host');
   const [scales, centres] = await computeScales(session, data, options.standardize);
   const scaling = { centres, scales };
   const { gamma, lambda } = await tuneHyperparameters(session, request, { ...linear, scaling });

@@ -82,10 +82,7 @@ export const whitenPoints = defineProgram<Points, PartitionWork, null>({
     }
     ctx.poll();
     if (kernels.cholesky(count, at('square')) !== 0) {
-      throw new SystemError(
-        'ERR_NOT_FINITE',
-        'the rows have numbers that are too large: scale them',
-      );
+      throw new SystemError('ERR_NOT_FINITE', 'the feature values are too large: scale them');
     }
     ctx.poll();
     kernels.triangle_inverse(count, at('square'), rowBytes, at('turned'), at('work'));

@@ -87,16 +87,16 @@ export async function listTopics(
   const { placed, documents } = trained;
   const { topics } = placed.model;
   if (query.topic !== undefined && query.topic >= topics) {
-    const rule = `--topic is a number from 0 to ${topics - 1}`;
+    const rule = `--topic must be from 0 to ${topics - 1}`;
     throw new SystemError('ERR_CONFIG', `${rule}, got ${query.topic}`);
   }
   if (data !== undefined && documents.documents === 0) {
     const rule = 'the model has no documents (it was trained with --spill)';
-    throw new SystemError('ERR_CONFIG', `${rule}: leave DATA out`);
+    throw new SystemError('ERR_CONFIG', `${rule}: omit DATA`);
   }
   if (data !== undefined && data.documents !== documents.documents) {
     const rule = `DATA must be the ${documents.documents} documents that the model was trained on`;
-    const remedy = 'or leave it out: documents are then shown by number';
+    const remedy = 'or omit it: documents are then shown by number';
     throw new SystemError('ERR_CONFIG', `${rule}, got ${data.documents}; ${remedy}`);
   }
   const named = { ...trained, data: { ...trained.data, ...(data && pickNamesAndDates(data)) } };

@@ -32,10 +32,10 @@ const maxSparklineWidth = 30;
 
 /** Options for the page, which all topic models share. */
 export const pageOptions = {
-  page: text('write a page that shows the topics in a browser', {
+  page: text('write an interactive HTML topic browser', {
     placeholder: 'FILE',
   }),
-  title: text('heading of the page', { placeholder: 'TEXT', defaultText: 'Topics' }),
+  title: text('page title', { placeholder: 'TEXT', defaultText: 'Topics' }),
 };
 
 /** File and title of the page, if the options ask for one. */
@@ -96,7 +96,7 @@ async function addExcerpts(
   { page, documentIndices }: PageContent,
 ): Promise<PageData> {
   const excerpts = await session.excerpts?.(documentIndices).catch((error: unknown) => {
-    session.warn(`the page has no texts of documents: ${toFault(error).message}`);
+    session.warn(`the page has no document excerpts: ${toFault(error).message}`);
   });
   if (excerpts === undefined) return page;
   const documents = page.documents.map(([name, year], i) => {
