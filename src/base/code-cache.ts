@@ -56,7 +56,7 @@ function readPartSource(path: string): string {
     return readFileSync(path, 'latin1');
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause;
-    const rule = `${path} is gone: perpetuum was built again or updated while this ran`;
+    const rule = `${path} no longer exists: perpetuum was rebuilt or updated during this run`;
     throw new SystemError('ERR_CONFIG', `${rule}\nrun the command again`, { cause });
   }
 }

@@ -17,9 +17,9 @@ function findSibling(path: string): URL | undefined {
 }
 
 function missingFileError(path: string, cause?: unknown): SystemError {
-  const rule = `a file of the package perpetuum is not beside its code: ${path}`;
-  const remedy = 'install the package again; where a bundler took it into a program, leave it out';
-  const how = 'esbuild --external:perpetuum, or ssr.external in the settings of Vite';
+  const rule = `a file of the perpetuum package is missing: ${path}`;
+  const remedy = 'reinstall the package; if you use a bundler, mark perpetuum as external';
+  const how = 'esbuild --external:perpetuum, or ssr.external in the Vite config';
   return new SystemError('ERR_CONFIG', `${rule}\n${remedy}: ${how}`, { cause });
 }
 

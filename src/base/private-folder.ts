@@ -13,6 +13,6 @@ export function ensurePrivateFolder(directory = tmpdir()): string {
   const stats = lstatSync(path);
   const isOurs = uid < 0 || (stats.uid === uid && (stats.mode & 0o077) === 0);
   if (stats.isDirectory() && isOurs) return path;
-  const rule = `${path} must be a folder that nobody but you can open`;
+  const rule = `${path} must be a folder that only you can access`;
   throw new SystemError('ERR_CONFIG', `${rule}\nremove it, or set TMPDIR to another folder`);
 }

@@ -14,7 +14,7 @@ export async function runCooperatively<T>(
     if (done === true) return value;
     if (performance.now() - sliceStartMs < limits.timeSliceMs) continue;
     await setImmediate();
-    if (signal?.aborted) throw new SystemError('ERR_ABORTED', 'the run was stopped before its end');
+    if (signal?.aborted) throw new SystemError('ERR_ABORTED', 'the run was aborted');
     sliceStartMs = performance.now();
   }
 }

@@ -8,6 +8,6 @@ export function parseSeconds(name: string, text: string): number {
   const [, value = '', unit = ''] = /^(\d+(?:\.\d+)?)([smh]?)$/.exec(text) ?? [];
   const seconds = Number(value) * (units[unit] ?? 1);
   if (value !== '' && seconds > 0) return seconds;
-  const rule = `${name} must be a time such as 60s, 10m or 2h, got "${text}"`;
+  const rule = `${name} must be a duration such as 60s, 10m or 2h, got "${text}"`;
   throw new SystemError('ERR_CONFIG', `${rule}\nfor example 5m`);
 }

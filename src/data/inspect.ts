@@ -73,19 +73,19 @@ const kinds: Readonly<Record<ColumnType['kind'], string>> = {
 };
 /** Hints on which option includes a column that was left out. */
 const remedies: Partial<Readonly<Record<IgnoreReason, string>>> = {
-  identifier: '; --numeric or --categorical takes it in',
-  text: '; --text takes its words in',
+  identifier: '; keep it with --numeric or --categorical',
+  text: '; keep it with --text',
 };
 
 function describeNumberUse({ decimal, unit, times }: CellFormat): string {
   if (times !== undefined) return 'hours';
   const measured = unit === undefined ? '' : ` in ${unit}`;
-  return `a number${measured}${decimal === ',' ? ' with a decimal comma' : ''}`;
+  return `numeric${measured}${decimal === ',' ? ' with a decimal comma' : ''}`;
 }
 
 function describeUse(column: ColumnStats, inferred: ColumnType): string {
-  const marks = isConstantNumber(column, inferred) ? ', which a second column marks' : '';
-  const filled = column.missing > 0 ? `, missing cells become its mean${marks}` : '';
+  const marks = isConstantNumber(column, inferred) ? ', with an indicator column' : '';
+  const filled = column.missing > 0 ? `, missing values imputed with the mean${marks}` : '';
   switch (inferred.kind) {
     case 'number':
       return `${describeNumberUse(inferred.form)}${filled}`;
@@ -94,17 +94,17 @@ function describeUse(column: ColumnStats, inferred: ColumnType): string {
     case 'truth':
       return `1 or 0${filled}`;
     case 'words':
-      return 'a column for each word';
+      return 'bag of words';
     case 'numbers':
-      return `${inferred.count} numbers in each cell, a column for each`;
+      return `${inferred.count} numbers per cell, one feature each`;
     case 'choices':
-      return `several choices in a cell, a column for each: ${inferred.choices.slice(0, COMMONEST).join(', ')}`;
+      return `multi-valued, one feature per value: ${inferred.choices.slice(0, COMMONEST).join(', ')}`;
     case 'category': {
       const count = (inferred.categories ?? []).length + (column.missing > 0 ? 1 : 0);
-      return `${count} columns of 0 and 1${column.missing > 0 ? ', one for missing cells' : ''}`;
+      return `one-hot, ${count} features${column.missing > 0 ? ', one for missing values' : ''}`;
     }
     case 'out':
-      return `left out: ${describeDropReason(column, inferred.why)}${remedies[inferred.why] ?? ''}`;
+      return `dropped: ${describeDropReason(column, inferred.why)}${remedies[inferred.why] ?? ''}`;
   }
 }
 
@@ -139,9 +139,7 @@ function inspectColumn(
     ...(isDate && tally && { dates: { first: formatDay(least), last: formatDay(largest) } }),
     ...(isDate && odd !== undefined && { sample: odd.text.split(/[",;\t|]/)[0] || odd.text }),
     role: isLabel ? 'label' : inferred.kind === 'out' ? 'out' : 'feature',
-    use: isLabel
-      ? 'the label: what is to be predicted; --label names another'
-      : describeUse(column, inferred),
+    use: isLabel ? 'the target; override with --label' : describeUse(column, inferred),
   };
 }
 
@@ -285,7 +283,7 @@ export function inspectFile(
     const probes = await probeFiles(session, [path], request);
     const [probe] = probes;
     if (probe.format === 'idx' || probe.format === 'mtx') {
-      const rule = `${path} is ${probe.format}: its data and its labels are two files`;
+      const rule = `${path} is ${probe.format}: data and labels are in two files`;
       throw new SystemError('ERR_DATA', `${rule}; perpetuum train reads them together`);
     }
     const named = probe.format === 'csv' && (await findListedImages(session, [path], options));

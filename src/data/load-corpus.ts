@@ -76,7 +76,7 @@ async function combineTextFiles(
   const skipped = all.filter(isImageFile).map(({ name }) => name);
   if (files.length === 0) {
     const actual = skipped.length > 0 ? 'images' : 'none';
-    throw new SystemError('ERR_DATA', `${first}: the folder has no files of text; found ${actual}`);
+    throw new SystemError('ERR_DATA', `${first}: the folder has no text files; found ${actual}`);
   }
   if (options.documents === 'lines') return files.map(({ path }) => path);
   const folders = listClassFolders(files, options);
@@ -189,7 +189,7 @@ async function readCorpus(
   const options = { ...baseOptions, like: known?.sets ? withoutClasses : known };
   const input = await probeCorpus(session, paths, options);
   if (input.areCounts && options.phrases === true) {
-    const rule = '--phrases needs texts: counts do not say which words stand side by side';
+    const rule = '--phrases needs raw text: word counts have no word order';
     throw new SystemError('ERR_CONFIG', `${paths[0]}: ${rule}`);
   }
   session.setTotalBytes(sumBy(input.probes, ({ bytes }) => bytes));

@@ -73,7 +73,8 @@ async function readAll(
   );
   if (minimum >= MIN_TIMESTAMP && shape?.kind === 'ratings') {
     warnings.add(
-      `${path}: ratings of ${minimum} and more look like times; --rating names a column`,
+      `${path}: ratings of ${minimum} and above look like timestamps; choose the column ` +
+        'with --rating',
     );
   }
   return {

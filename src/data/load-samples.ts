@@ -57,7 +57,7 @@ function checkGroup({ path, format }: Probe, { group }: SamplesOptions): void {
     throw new SystemError('ERR_CONFIG', `${rule} a column of a table, or qid: entries of libsvm`);
   }
   if (group === 'qid') return;
-  throw new SystemError('ERR_CONFIG', `${rule} its qid: entries; leave out --group ${group}`);
+  throw new SystemError('ERR_CONFIG', `${rule} its qid: entries; remove --group ${group}`);
 }
 
 const HEAD_BYTES = 256;
@@ -118,7 +118,7 @@ function checkSpillSupported(
 ) {
   if (spillPolicy?.option === undefined || format === 'libsvm' || format === 'csv') return;
   const rule = `${spillPolicy.option} is for tables and libsvm`;
-  throw new SystemError('ERR_CONFIG', `${rule}, ${path} is ${format}: leave it out`);
+  throw new SystemError('ERR_CONFIG', `${rule}, ${path} is ${format}: remove it`);
 }
 
 /** Warns about column or image options that have no effect on this format. */
@@ -130,7 +130,7 @@ function warnOfUnusedOptions(
   const { table: { joinCase: _, ...table } = {}, label, imageSize } = options;
   const columns = { ...table, label: label === 'last' ? undefined : label };
   if (format !== 'csv')
-    warnOfNoEffect(session, path, columns, `columns are in tables, this is ${format}`);
+    warnOfNoEffect(session, path, columns, `only tables have named columns, and this is ${format}`);
   if (format !== 'images') warnOfNoEffect(session, path, { imageSize }, `this is ${format}`);
 }
 
@@ -158,12 +158,15 @@ export async function loadSamplesInSession(
   const [option] = Object.keys(rowColumns);
   if (samples.format === 'images' && option !== undefined) {
     const rule = `--${option} must name a column of the data, and ${paths[0]} has images`;
-    throw new SystemError('ERR_CONFIG', `${rule}: leave it out`);
+    throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
   }
   if (extend === true && labels !== 'none' && samples.unlabelled === true) {
     const name = like?.schema?.label?.name ?? '';
     const rule = `a warm start needs labels${name === '' ? '' : `, as in the column "${name}"`}`;
-    throw new SystemError('ERR_DATA', `${paths[0]}: ${rule}; found none; --label names a column`);
+    throw new SystemError(
+      'ERR_DATA',
+      `${paths[0]}: ${rule}; found none; choose a column with --label`,
+    );
   }
   // Tables and images both store a pixel as a byte, but only images scale it to 0…1. Use the training data's scale.
   const arePixels = like?.storage === 'u8' && samples.storage === 'u8';

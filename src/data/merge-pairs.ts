@@ -249,9 +249,9 @@ function splitUsers(
 }
 
 const modeDescriptions: Readonly<Record<MergeMode, string>> = {
-  sum: 'their values are summed up',
-  mean: 'each has the mean of its ratings',
-  latest: 'the latest rating counts',
+  sum: 'their values are summed',
+  mean: 'their ratings are averaged',
+  latest: 'the latest rating is used',
 };
 
 /** Notes about merged pairs and about pairs that are left out. */
@@ -262,11 +262,7 @@ export function describeMerge(
   const what = repeated === 1 ? 'rating repeats' : 'ratings repeat';
   const pairs = returned === 1 ? 'pair is' : 'pairs are';
   return [
-    ...(repeated > 0
-      ? [`${repeated} ${what} a pair of user and item: ${modeDescriptions[mode]}`]
-      : []),
-    ...(returned > 0
-      ? [`${returned} ${pairs} left out: all that was bought has been returned`]
-      : []),
+    ...(repeated > 0 ? [`${repeated} ${what} a user-item pair: ${modeDescriptions[mode]}`] : []),
+    ...(returned > 0 ? [`${returned} ${pairs} dropped: all purchases were returned`] : []),
   ];
 }

@@ -127,10 +127,10 @@ function emitNotes({ hooks }: ReadContext, notes: string, warnings: readonly str
   for (const text of warnings) hooks.onEvent({ kind: 'warning', text });
 }
 
-/** `3,333 rows × 19 columns, as 330 numbers`: each category and each word takes one number. */
+/** `3,333 rows × 19 columns, 330 encoded features`: each category and each word is one feature. */
 function formatShape({ rows, columns, schema }: Samples): string {
   const inFile = schema === undefined ? columns : uniqueBySourceColumn(schema.features).length;
-  const numbers = inFile === columns ? '' : `, as ${formatCount(columns)} numbers`;
+  const numbers = inFile === columns ? '' : `, ${formatCount(columns)} encoded features`;
   const fields = `${formatCount(inFile)} ${inFile === 1 ? 'column' : 'columns'}`;
   return `${formatRowCount(rows)} × ${fields}${numbers}`;
 }

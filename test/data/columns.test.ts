@@ -36,7 +36,7 @@ test('columns with equal names: a later file has them in the same order, perhaps
   assert.equal(same.warnings, []);
   const moved = await read('final,score,score,group\na,1,0.5,q\nb,2,0.25,r\n', { like: train });
   assert.equal(listValues(moved), rows.slice(0, 2));
-  assert.match(moved.warnings.join(), /another order.*named "score"/);
+  assert.match(moved.warnings.join(), /are in a different order.*named "score"/);
   const renamed = await read('group,score.1,score\nq,0.5,1\n', { like: train });
   assert.equal(listValues(renamed), rows.slice(0, 1), 'as pandas writes them');
 });

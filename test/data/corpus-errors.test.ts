@@ -63,7 +63,7 @@ const cases: readonly Case[] = [
     'csv: a date is none',
     `${csv}1790,a\nlong ago,b\n`,
     '3:1',
-    'a date is a year',
+    'a date must be a year',
     '"long ago"',
     dated,
   ],
@@ -130,11 +130,11 @@ test('corpus: files that are no vocabulary are refused', async () => {
     const vocabulary = put(getTestHost(), content, 'words');
     return failed('0:1\n', { vocabulary });
   };
-  assert.match(await load('a\nb\na\n'), /words:3:1: a word stands once.*line 1 too; found "a"/);
-  assert.match(await load('a\n\nb\n'), /words:2:1: a vocabulary has a word on each line/);
-  assert.match(await load('\n'), /words:1:1: the vocabulary has no words/);
+  assert.match(await load('a\nb\na\n'), /words:3:1: duplicate word.*line 1 too; found "a"/);
+  assert.match(await load('a\n\nb\n'), /words:2:1: a vocabulary must have one word per line/);
+  assert.match(await load('\n'), /words:1:1: the vocabulary is empty/);
   const missing = await failed('0:1\n', { vocabulary: join(getTestHost().folder, 'nowhere') });
-  assert.match(missing, /^ERR_DATA nowhere: there is no such file$/);
+  assert.match(missing, /^ERR_DATA nowhere: no such file$/);
 });
 
 test('corpus: empty corpora are refused', async () => {
@@ -146,14 +146,14 @@ test('corpus: empty corpora are refused', async () => {
   );
   assert.match(
     await failed('cat\ndog\n', {}),
-    /no word of the corpus is left; found 2 .*, 2 tokens; --min-df \(2\) and --max-df/,
+    /all words of the corpus were filtered out; found 2 .*, 2 tokens; --min-df \(2\) and --max-df/,
   );
   const folder = join(getTestHost().folder, 'empty');
   mkdirSync(folder);
   const { message } = await captureLoadError(getTestHost(), () =>
     loadPlainCorpus(getTestHost(), [folder]),
   );
-  assert.match(message, /the folder has no files/);
+  assert.match(message, /the folder has no text files/);
 });
 
 test('corpus: options that do not fit the files are refused', async () => {
@@ -162,17 +162,20 @@ test('corpus: options that do not fit the files are refused', async () => {
   const column = await failed('a,text\nx,y\n', { dateColumn: 'when' });
   assert.match(column, /ERR_CONFIG .*got "when"\nit has a, text/);
   const like = { words: 3, vocabulary: [], base: 0, classes: [] };
-  assert.match(await failed('some text\n', { like }), /ERR_CONFIG texts need the words/);
+  assert.match(
+    await failed('some text\n', { like }),
+    /ERR_CONFIG raw text needs the training vocabulary, but/,
+  );
 });
 
 test('corpus: a document that is too long is refused', async () => {
   const long = await failed('word '.repeat(1_700_000), { documents: 'files' });
   assert.match(
     long,
-    /data:1:1: a document has at most 8388608 bytes; cut it into parts; found 8500000 bytes/,
+    /data:1:1: a document can have at most 8388608 bytes; split it; found 8500000 bytes/,
   );
   const line = await failed('word '.repeat(1_700_000), { format: 'text' });
-  assert.match(line, /data:1:1: a line has at most 8388608 bytes/);
+  assert.match(line, /data:1:1: a line can have at most 8388608 bytes/);
 });
 
 test.run();

@@ -147,7 +147,7 @@ test('stop words of counts are left out where the words are known', async () => 
   await loadPlainCorpus(host(), [put(host(), bare(bags))], { stopWords: 'english' }).catch(
     (error: unknown) => (message = String(error)),
   );
-  assert.match(message, '--stop-words of counts needs --vocabulary');
+  assert.match(message, 'with word counts, --stop-words needs --vocabulary');
 });
 
 test.run();

@@ -93,7 +93,7 @@ test('two numbers in a cell are two columns', async () => {
   assert.equal(table.columnNames, ['BP 1', 'BP 2', 'size']);
   assert.equal(table.rowAt(20), { 'BP 1': 120, 'BP 2': 80, size: 0.5 });
   const { columns } = await inspectFile(table.path, {}, host);
-  assert.match(JSON.stringify(columns?.[0]), /2 numbers in each cell, a column for each/);
+  assert.match(JSON.stringify(columns?.[0]), /2 numbers per cell, one feature each/);
 });
 
 test('scores of two sides are two columns, and times of day are not', async () => {
@@ -152,7 +152,7 @@ test('rows that sum up others are left out, by their names', async () => {
   }));
   const train = await loadPlainSamples(host, [path], { labels: 'number' });
   assert.is(train.rows, ROWS - 4);
-  assert.match(train.warnings.join(), /"area": 4 rows sum up others and are left out, such as/);
+  assert.match(train.warnings.join(), /"area": 4 rows are totals and are dropped, such as/);
   const [, , sales] = (await inspectFile(path, {}, host)).columns!;
   assert.equal([sales!.missing, sales!.range!.largest], [0, 149]);
   // Predictions stand beside the lines of their file.

@@ -35,13 +35,13 @@ const dated: readonly (readonly [form: string, dates: readonly string[], said?: 
   ['ISO dates with times', ['2001-03-04T10:00:00Z', '2009-05-06 11:30', '2021-07-08 12:00+02:00']],
   ['months', ['2001-03', '2009-05', '2021-07']],
   ['compact dates', ['20010304', '20090506', '20210708']],
-  ['days of a spreadsheet', ['36954', '39939', '44385'], /read as days of a spreadsheet/],
-  ['seconds', ['983664000', '1241568000', '1625702400'], /read as seconds since 1970/],
-  ['milliseconds', ['983664000000', '1241568000000', '1625702400000'], /seconds since 1970/],
+  ['days of a spreadsheet', ['36954', '39939', '44385'], /read as spreadsheet/],
+  ['seconds', ['983664000', '1241568000', '1625702400'], /read as Unix timestamps/],
+  ['milliseconds', ['983664000000', '1241568000000', '1625702400000'], /Unix timestamps/],
   ['names of months', ['4 Mar 2001', 'May 6 2009', 'Thu Jul 08 12:00:00 +0000 2021']],
   ['the day first', ['04/03/2001', '06/05/2009', '28/07/2021']],
   ['the month first', ['03/04/2001', '05/06/2009', '07/28/2021']],
-  ['either first', ['03/04/2001', '05/06/2009', '07/08/2021'], /read with the day first/],
+  ['either first', ['03/04/2001', '05/06/2009', '07/08/2021'], /read day first/],
   ['dots', ['4.3.2001', '6.5.2009', '8.7.2021']],
 ];
 
@@ -91,7 +91,7 @@ test('dates of documents: the month first decides for those that might be either
   assert.equal(got.dates, [Math.fround(2001 + 1 / 12), Math.fround(2001 + 11 / 12 + 30 / 372)]);
   assert.equal(got.warnings, []);
   const mixed = await load('date,text\n02/01/2001,a river\n12/31/2001,x\n31/12/2001,x\n');
-  assert.match(mixed.warnings.join(), /some dates have the day first, others the month/);
+  assert.match(mixed.warnings.join(), /some dates are day first, others month/);
 });
 
 test('dates of documents: none where nothing is written, refused where they mean two things', async () => {
@@ -100,7 +100,7 @@ test('dates of documents: none where nothing is written, refused where they mean
   assert.equal(got.dates, [1990, ...none.map(() => null)]);
   assert.match(
     await refused('date,text\n2001,the river\n983664000,old trees\n'),
-    /^ERR_DATA table:3:1: column "date": .* years and seconds since 1970 .*; found "983664000"/,
+    /^ERR_DATA table:3:1: column "date": .* years and Unix timestamps .*; found "983664000"/,
   );
   assert.match(
     await refused('date,text\n2001,x\n2001-02-30,x\n', { ...all, dateColumn: 'date' }),
@@ -135,12 +135,15 @@ test('texts: the column is found by its name, else by the longest texts, which i
   assert.equal([named.vocabulary.join(' '), named.warnings], [wanted, []]);
   const bare = await load(`${rows.join('\n')}\n`);
   assert.equal(bare.vocabulary.join(' '), wanted);
-  assert.match(bare.warnings[0] ?? '', /^column 1 \(counted from 0\) has the longest texts/);
+  assert.match(
+    bare.warnings[0] ?? '',
+    /^using column 1 \(counted from 0\), which has the longest text/,
+  );
   const other = await load(`kind\tsaid\n${rows.join('\n')}\n`, { ...all, header: true });
   assert.equal(other.vocabulary.join(' '), wanted);
   assert.match(
     other.warnings[0] ?? '',
-    /^column said has the longest texts and is read; --text-col/,
+    /^using column said, which has the longest text; override with --text-col/,
   );
   const numbered = await load(texts.map((text, i) => `${i},"${text}"\n`).join(''));
   assert.equal(numbered.vocabulary.join(' '), wanted);
@@ -185,7 +188,7 @@ test('tables of counts: documents in rows, words in the header', async () => {
   const like = await load(forms[0]!);
   const other = await load('old,new,river\n1,5,2\n', { like });
   assert.equal(other.data[0]?.bag, [0, 2, 1, 1]);
-  assert.match(other.warnings.join(), /5 tokens of words that the vocabulary does not have/);
+  assert.match(other.warnings.join(), /5 out-of-vocabulary tokens/);
 });
 
 test('tables of counts: a first line of counts is a document, and options name the labels', async () => {
@@ -216,7 +219,10 @@ test('tables of counts: weights and ragged lines are refused by line and column'
 
 test('texts: a corpus that keeps no word names the options that decide it', async () => {
   const one = await refused('the quick brown fox jumps\n', {});
-  assert.match(one, /no word of the corpus is left; found 1 document, 4 tokens; --min-df \(2\)/);
+  assert.match(
+    one,
+    /all words of the corpus were filtered out; found 1 document, 4 tokens; --min-df \(2\)/,
+  );
   assert.match(one, /the input is a single document/);
   assert.match(
     await refused('a b\nof the\n', {}),

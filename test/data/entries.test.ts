@@ -78,7 +78,10 @@ test('entries: words may be numbered from 0, also in documents to be scored', as
 test('entries: document numbers with large gaps are refused before memory is filled', async () => {
   const path = put(host(), '1 1 1\n900000000 2 1\n', 'gaps');
   const { code, message } = await captureLoadError(host(), () => loadPlainCorpus(host(), [path]));
-  assert.match(`${code} ${message}`, /^ERR_DATA gaps: documents are numbered from 1.*900000000/);
+  assert.match(
+    `${code} ${message}`,
+    /^ERR_DATA gaps: documents must be numbered from 1.*900000000/,
+  );
 });
 
 test('entries: a vocabulary may have words that no document has', async () => {

@@ -113,7 +113,10 @@ test('a damaged gzip file is refused', async () => {
       loadPlainSamples(host, [put(host, content, 'cut.gz')]),
     );
     assert.is(code, 'ERR_DATA');
-    assert.match(message, /^cut\.gz: the compressed file is damaged or cut off; fetch it again/);
+    assert.match(
+      message,
+      /^cut\.gz: the compressed file is corrupt or truncated; download it again/,
+    );
   }
 });
 
@@ -126,7 +129,10 @@ longTest('a line beyond the limit is refused, after the violations before it', a
   ]) {
     const path = put(host, pack(`1 1:1\n1 2:2\n${line}\n1 1:1\n`), 'long.data');
     const failure = await captureLoadError(host, () => loadPlainSamples(host, [path], libsvm));
-    assert.ok(failure.message.startsWith('long.data:3:1: a line has at most'), failure.message);
+    assert.ok(
+      failure.message.startsWith('long.data:3:1: a line can have at most'),
+      failure.message,
+    );
     const before = put(host, pack(`1 1:1\n1 x\n${long}`), 'long.data');
     const first = await captureLoadError(host, () => loadPlainSamples(host, [before], libsvm));
     assert.ok(first.message.startsWith('long.data:2:3: '), first.message);
@@ -140,10 +146,7 @@ test('too many classes are refused at the first label too many, within and acros
     const { message } = await captureLoadError(host, () =>
       loadPlainSamples(withChunks(host, chunkBytes), [path]),
     );
-    assert.ok(
-      message.startsWith(`many.data:${limits.classesMax + 1}:1: there are at most 4096`),
-      message,
-    );
+    assert.ok(message.startsWith(`many.data:${limits.classesMax + 1}:1: at most 4096`), message);
   }
   const got = await loadPlainSamples(host, [path], { labels: 'number' });
   assert.is(got.rows, limits.classesMax + 5);
@@ -175,15 +178,15 @@ test('labels of images: their number and their size', async () => {
     [idxFile([3], Buffer.alloc(3)), 'y.idx:1:5: there must be a label for each of the 2 images'],
     [
       idxFile([2], Buffer.alloc(1)),
-      'y.idx:1:10: the header promises 2 bytes; found the end of the file',
+      'y.idx:1:10: the header declares 2 bytes; found the end of the file',
     ],
     [
       gzipMembers(idxFile([2], Buffer.alloc(1)), 1),
-      'y.idx:1:10: the header promises 2 bytes; found the end',
+      'y.idx:1:10: the header declares 2 bytes; found the end',
     ],
     [
       gzipMembers(idxFile([2], Buffer.alloc(4)), 1),
-      'y.idx:1:11: the header promises 2 bytes; found more bytes',
+      'y.idx:1:11: the header declares 2 bytes; found more bytes',
     ],
   ] as const;
   for (const [bytes, wanted] of table) {
@@ -198,8 +201,8 @@ test('files that cannot be read are refused by name, options by name, rule and v
   mkdirSync(join(host.folder, 'folder'));
   const path = put(host, 'a,b,c\n1,2,3\n', 'good.csv');
   const table: readonly (readonly [string[], SamplesOptions, string, RegExp])[] = [
-    [[join(host.folder, 'none')], {}, 'ERR_DATA', /^none: there is no such file$/],
-    [[join(host.folder, 'folder')], {}, 'ERR_DATA', /^folder: a folder; name the data files/],
+    [[join(host.folder, 'none')], {}, 'ERR_DATA', /^none: no such file$/],
+    [[join(host.folder, 'folder')], {}, 'ERR_DATA', /^folder: a folder.*pass the data files/],
     [[], {}, 'ERR_CONFIG', /no data file/],
     [[path], { format: 'ratings' }, 'ERR_CONFIG', /samples are read from .*, got ratings/],
     [
@@ -208,14 +211,14 @@ test('files that cannot be read are refused by name, options by name, rule and v
       'ERR_CONFIG',
       /--label must name columns of the data.*got "d"\nit has a, b, c/,
     ],
-    [[path], { label: 'a, b' }, 'ERR_CONFIG', /one column.*got "a, b": train a model for each/],
+    [[path], { label: 'a, b' }, 'ERR_CONFIG', /one column.*got "a, b": train one model per target/],
     [[path], { label: '3' }, 'ERR_CONFIG', /got "3"\nit has a, b, c/],
     [[path], { delimiter: '::' }, 'ERR_CONFIG', /one ASCII character.*got "::"/],
     [
       [put(host, '1 1:1\n'), path],
       {},
       'ERR_DATA',
-      /all files must have one format.*libsvm, this is csv/,
+      /all files must have the same format.*libsvm, this is csv/,
     ],
     [
       [path, put(host, 'a,b\n1,2\n', 'two.csv')],

@@ -36,11 +36,11 @@ const cases: Readonly<Record<string, readonly [below: readonly string[], told: R
   'a rule, and texts behind it': [['_____', 'State: 4 March,,'], /2 lines are below/],
   'another table': [
     ['', 'month,sold,returned', 'May,17,3', 'June,12,4'],
-    /another table begins below \("month,sold,returned"\)/,
+    /ignoring a second table below the first \("month,sold,returned"\)/,
   ],
   'another table without numbers': [
     ['', 'month,manager,', 'May,Ann,', 'June,Bob,'],
-    /another table begins below \("month,manager,"\)/,
+    /ignoring a second table below the first \("month,manager,"\)/,
   ],
   'a total and another table': [
     ['Total,500,5124', ',,', 'month,sold,', 'May,17,'],

@@ -189,10 +189,10 @@ test('numbers that mean different things in one column are reported', async () =
     return (await read(table(['size', 'side'], rows))).warnings.join();
   };
   const percent = (i: number) => (i % 2 ? `${1 + i}%` : `0.${10 + i}`);
-  assert.match(await loadWarnings(percent), /"size": "2%" stands beside shares up to 0.48/);
+  assert.match(await loadWarnings(percent), /"size": "2%" appears next to fractions up to 0.48/);
   assert.match(
     await loadWarnings((i) => `${'$€'[i % 2]} ${i}`),
-    /"size": amounts in \$ and € count alike/,
+    /"size": amounts in \$ and € are read without currency conversion/,
   );
   const either = (i: number) => `${i % 4}${i < 20 ? '.' : ','}${125 + i}`;
   assert.match(await loadWarnings(either), /"size": some cells have a decimal point and others/);
@@ -203,7 +203,7 @@ test('numbers that mean different things in one column are reported', async () =
     (i: number) => `${i % 4},${125 + i}`,
     (i: number) => `${i % 4}.${125 + i}`,
   ]) {
-    assert.not.match(await loadWarnings(write), /write all cells in one way/, write(1));
+    assert.not.match(await loadWarnings(write), /use one format for all cells/, write(1));
   }
 });
 
@@ -221,7 +221,7 @@ test('marks of missing values are reported, as are unreadable cells, with their 
   ];
   const { warnings } = await read(table(['rain', 'day', 'x'], later), { like: train });
   assert.is(warnings.length, 2);
-  assert.match(warnings[0]!, /:3: column "rain": 1 cell is no number.*, such as "unknown"/);
+  assert.match(warnings[0]!, /:3: column "rain": 1 cell is not a number.*, such as "unknown"/);
   assert.match(warnings[1]!, /:3: column "day": 2 cells are no dates.*, such as "soon"/);
 });
 
@@ -263,7 +263,7 @@ test('inspect points at codes far from all other numbers', async () => {
     host,
   );
   assert.is(doubts.length, 2);
-  assert.match(doubts[0]!, /"age": 7 cells have 999, far from all others; --missing-values=999/);
+  assert.match(doubts[0]!, /"age": 7 cells have the outlier 999; --missing-values=999/);
   assert.match(doubts[1]!, /"visits": 9 cells have -1/);
 });
 
@@ -306,7 +306,7 @@ test('three digits behind a point are thousands only where every number can have
   const text = `size;side\n${rows.join('\n')}\n`;
   const thousands = await read(text);
   assert.is(thousands.data[1]?.values[0], 2101);
-  assert.match(thousands.warnings.join(), /"size": .* a point separates thousands; --decimal "."/);
+  assert.match(thousands.warnings.join(), /"size": .* a thousands separator; --decimal "."/);
   const points = await read(text, { table: { decimal: '.' } });
   assert.is(points.data[1]?.values[0], Math.fround(2.101));
   assert.equal(points.warnings, []);

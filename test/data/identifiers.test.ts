@@ -45,7 +45,7 @@ test('a zero in front makes codes of a column, wherever it stands first', async 
   const path = put(host, `region,x,y\n${rows.join('\n')}\n`);
   const got = await loadPlainSamples(host, [path], { labels: 'number' });
   assert.is(got.schema?.features[0]?.kind, 'category');
-  assert.match(got.warnings.join(), /"region" has numbers with a zero in front/);
+  assert.match(got.warnings.join(), /"region" has numbers with leading zeros/);
 });
 
 test('two values tell members from others, and name nobody', async () => {
@@ -60,7 +60,7 @@ test('an identifier that each row has to itself, or few rows share, is left out 
     for (const each of [1, 3]) {
       const { names, told } = await read(name, (i) => 1000 + 17 * ((((i * 37) % ROWS) / each) | 0));
       assert.equal(names, [], `${name}, ${each} rows each`);
-      assert.match(told, /left out: .*few rows share a value \(/);
+      assert.match(told, /dropped .*ID-like \(/);
     }
   }
 });
@@ -123,6 +123,6 @@ test('a column that counts the rows is kept where there is no other', async () =
   const rows = Array.from({ length: 40 }, (_, i) => `${i},${i % 2}\n`).join('');
   const got = await loadPlainSamples(host, [put(host, `plant,y\n${rows}`)]);
   assert.equal(got.columnNames, ['plant']);
-  assert.match(got.warnings.join(), /counts the rows; --drop/);
+  assert.match(got.warnings.join(), /is a row index; exclude it with --drop/);
 });
 test.run();

@@ -202,8 +202,8 @@ test('images: a folder has a class for each subfolder; what is no image is named
     'emu/3.png',
   ]);
   assert.equal(got.warnings, [
-    'left out, for they are no images (PNG, JPEG, WebP, BMP, GIF or TIFF): dog/notes.txt',
-    '1 of 6 images are left out: emu/cut.png (it is damaged or cut off)',
+    'skipped files that are not images (PNG, JPEG, WebP, BMP, GIF or TIFF): dog/notes.txt',
+    '1 of 6 images: emu/cut.png (it is corrupt or truncated)',
   ]);
 });
 
@@ -252,7 +252,7 @@ test('images: of one size they stay as they are; others become squares, large on
     ]),
     [96, 20, 'images of 96 × 20 pixels in grey'],
   );
-  const option = '; --image-size names another size';
+  const option = '; override with --image-size';
   assert.equal(await loadSize([[200, 100]]), [
     64,
     32,
@@ -293,7 +293,7 @@ test('images: later images get the size and colours of the training data', async
     other.data.map(({ label }) => label),
     ['emu', null],
   );
-  assert.equal(other.warnings, ['labels that the training data does not have: yak']);
+  assert.equal(other.warnings, ['labels not in the training set: yak']);
 });
 
 for (const [what, files] of [
@@ -329,28 +329,28 @@ test('images: other formats are named, with the command that converts them', asy
   ]);
   assert.match(
     mixed.warnings.join(),
-    /AVIF images are not read, convert them to PNG: magick .*\/\*\/\*\.avif/,
+    /AVIF images are not supported, convert them to PNG: magick .*\/\*\/\*\.avif/,
   );
   const file = put(getTestHost(), Buffer.from('\0\0\0\x18ftypheic', 'latin1'), 'a.heic');
   const { message } = await captureLoadError(getTestHost(), () =>
     loadPlainSamples(getTestHost(), [file]),
   );
-  assert.match(message, /format HEIC, which is not read; convert it to PNG: magick .*a\.heic/);
+  assert.match(message, /format HEIC; convert it to PNG: magick .*a\.heic/);
 });
 
-const cmyk = 'its colours are those of printers (CMYK): save it as RGB';
+const cmyk = 'it uses CMYK colors: save it as RGB';
 const refused: readonly (readonly [string, () => readonly string[], SamplesOptions, string])[] = [
   [
     'a damaged file',
     () => [put(getTestHost(), grey(1).subarray(0, 50), 'cut.png')],
     { labels: 'none' },
-    'ERR_DATA cut.png: it is damaged or cut off',
+    'ERR_DATA cut.png: it is corrupt or truncated',
   ],
   [
     'a JPEG file that is cut off',
     () => [put(getTestHost(), picture('baseline.jpg').subarray(0, 250), 'cut.jpg')],
     { labels: 'none' },
-    'ERR_DATA cut.jpg: it is damaged or cut off',
+    'ERR_DATA cut.jpg: it is corrupt or truncated',
   ],
   [
     'colours of printers',
@@ -362,19 +362,19 @@ const refused: readonly (readonly [string, () => readonly string[], SamplesOptio
     'images without a class',
     () => [put(getTestHost(), grey(1), 'one.png')],
     {},
-    'ERR_DATA one.png: images to learn classes from are in a subfolder',
+    'ERR_DATA one.png: for classification, images must be in one subfolder',
   ],
   [
     'a folder without images',
     () => [createFolder({ 'a/b.txt': 'x' })],
     {},
-    'a folder; name the data files themselves: it has no PNG, JPEG, WebP, BMP, GIF or TIFF images; found a/b.txt',
+    'a folder with no PNG, JPEG, WebP, BMP, GIF or TIFF images; pass the data files themselves; found a/b.txt',
   ],
   [
     'numbers to learn from folders that have other names',
     () => [photos()],
     { labels: 'number' },
-    'cat/1.png: images to learn numbers from are in folders, or have names, that are numbers',
+    'cat/1.png: for regression, the folder or file names of the images must be numbers',
   ],
   [
     'a format that it is not',
@@ -386,7 +386,7 @@ const refused: readonly (readonly [string, () => readonly string[], SamplesOptio
     'images for a model of other columns',
     () => [photos()],
     { like: { storage: 'u8', columns: 4, base: 0, classes: [], scale: 1 } },
-    'ERR_DATA the model was not trained on images',
+    'ERR_DATA the model was not trained on grayscale or color images',
   ],
 ];
 
@@ -490,13 +490,16 @@ test('arrays: missing values, and labels that are texts, end with a message', as
   const one = await captureLoadError(getTestHost(), () =>
     loadPlainSamples(getTestHost(), [x], { labels: 'none' }),
   );
-  assert.match(one.message, 'x.npy: this is an array with NaN in row 1; fill in what is missing');
+  assert.match(
+    one.message,
+    'x.npy: this is an array with NaN in row 1; impute the missing values, in',
+  );
   const two = await captureLoadError(getTestHost(), () =>
     loadPlainSamples(getTestHost(), [fine, y]),
   );
   assert.match(
     two.message,
-    'y.npy: this is an array of texts or dates beside one of numbers; number them',
+    'y.npy: this is an array of strings or dates next to a numeric one; encode them as integers',
   );
 });
 
@@ -513,7 +516,7 @@ test('images: a table that names images of two folders is refused', async () => 
   };
   const { code, message } = await captureLoadError(getTestHost(), () => read(['0', '1'], folder));
   assert.is(code, 'ERR_DATA');
-  assert.match(message, /:2:1: it may be .*new\/0\.png or .*old\/0\.png: name the folder that/);
+  assert.match(message, /:2:1: it could be .*new\/0\.png or .*old\/0\.png: pass the folder that/);
   for (const got of [
     await read(['0', '1'], join(folder, 'old')),
     await read(['old/0.png', 'old/1.png'], folder),
@@ -534,7 +537,7 @@ test('images: a table without names keeps its first row, whose image may be miss
   const { message } = await captureLoadError(getTestHost(), () =>
     load(join(folder, 'list.csv'), {}),
   );
-  assert.match(message, /list\.csv:1:1: there is no image of this name/);
+  assert.match(message, /list\.csv:1:1: no image with this name/);
   // Names without their ending look like the name of a column.
   writeFileSync(join(folder, 'list.csv'), rows.replaceAll('.png', ''));
   const read = (header?: boolean) =>
@@ -590,7 +593,7 @@ test('images: classes in the names of the files, but not in those that cameras g
   const pets = named((i) => `${i % 2 === 0 ? 'cat' : 'great_dane'}_${i}.png`);
   const train = await load(pets, {});
   assert.equal(train.classes, ['cat', 'great_dane']);
-  assert.match(train.warnings.join(), /the names of the files have the classes: cat, great_dane/);
+  assert.match(train.warnings.join(), /the file names: cat, great_dane/);
   const later = await load(
     named((i) => `cat.${i}.png`),
     { like: train, compared: true },
@@ -599,7 +602,7 @@ test('images: classes in the names of the files, but not in those that cameras g
   const photos = named((i) => `${i % 2 === 0 ? 'IMG' : 'DSC'}_${i}.png`);
   assert.match(
     (await captureLoadError(getTestHost(), () => load(photos, {}))).message,
-    /a subfolder for each class/,
+    /one subfolder per class/,
   );
 });
 
@@ -635,7 +638,7 @@ test('images: classes that differ by capitals alone are joined if asked', async 
   });
   const path = join(folder, 'list.csv');
   const plain = await loadPlainSamples(getTestHost(), [path]);
-  assert.match(plain.warnings.join(), /differ by capitals alone \("Cat", "cat"\)/);
+  assert.match(plain.warnings.join(), /differ only in case \("Cat", "cat"\)/);
   const joined = await loadPlainSamples(getTestHost(), [path], { table: { joinCase: true } });
   assert.equal([joined.classes, joined.warnings], [['cat', 'dog'], []]);
 });

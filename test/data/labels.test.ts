@@ -57,10 +57,7 @@ test('labels that differ by capitals alone are joined, in later files, too', asy
 
 test('labels of a first letter are those of the whole word, in later files, too', async () => {
   const short = 'calls,churn\n1,No\n2,N\n3,Y\n4,yes\n5,no\n6,yes\n';
-  assert.match(
-    (await read(short)).warnings.join(),
-    /capitals and short forms alone .*makes them 2/,
-  );
+  assert.match((await read(short)).warnings.join(), /case and abbreviation .*makes them 2/);
   const train = await read(short, { table: { joinCase: true } });
   assert.equal(train.classes, ['no', 'yes']);
   const later = await read('calls,churn\n1,Y\n2,n\n', { like: train });

@@ -54,14 +54,14 @@ const forms: readonly (readonly [name: string, text: string, said: readonly RegE
   [
     'groups of a ranking',
     join(lines.map((line, r) => usual(line).replace(/^\S+/, `$& qid:${r >> 3}`))),
-    [/^qid: entries, the groups of a ranking, are ignored$/],
+    [/^ignoring qid: entries \(ranking groups\)$/],
   ],
   [
     'indices in any order',
     join(lines.map(({ label, entries }) => usual({ label, entries: [...entries].reverse() }))),
-    [/^indices that do not ascend in their line are sorted$/],
+    [/^sorted indices that were out of order in their line$/],
   ],
-  ['a line of sizes', `80 21 3\n${plain}`, [/:1: the line of sizes "80 21 3" is passed over$/]],
+  ['a line of sizes', `80 21 3\n${plain}`, [/:1: skipped the size line "80 21 3"$/]],
   ['labels as decimal numbers', plain.replace(/^\d/gm, '+$&.0'), []],
 ];
 
@@ -111,13 +111,10 @@ test('libsvm: lines without a label are for predicting, and are reported', async
     const { code, message } = await captureLoadError(small, () =>
       loadPlainSamples(small, [put(small, text, 'x')]),
     );
-    assert.match(`${code} ${message}`, /^ERR_DATA x:1:1: a line begins with its label/);
+    assert.match(`${code} ${message}`, /^ERR_DATA x:1:1: a line must start with its label/);
   }
   const gaps = await load(`${bare}\n`, { like });
-  assert.match(
-    gaps.warnings[1] ?? '',
-    /^empty lines are passed over; write a sample of zeros as 1:0/,
-  );
+  assert.match(gaps.warnings[1] ?? '', /^skipped empty lines; write an all-zero sample as 1:0/);
   const numbers = await load(bare, { like: { ...like, classes: [] }, labels: 'number' });
   assert.ok(numbers.rest.data.every(({ label }) => Number.isNaN(label)));
 });

@@ -48,7 +48,7 @@ test('mtx: an entry that stands twice is refused', async () => {
   ] as const) {
     const load = () => loadPlainSamples(host(), [put(host(), text, 'twice')], { labels: 'none' });
     const { code, message } = await captureLoadError(host(), load);
-    const rule = `twice: the entry of ${entry} stands in the file twice; add the two up or remove one`;
+    const rule = `twice: the entry of ${entry} occurs twice; sum them or remove one`;
     assert.equal([code, message], ['ERR_DATA', rule]);
   }
 });

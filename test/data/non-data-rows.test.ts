@@ -92,7 +92,7 @@ test('the line of names between the rows is no class', async () => {
   ];
   assert.equal(repeated.classes, all.classes);
   assert.is(repeated.rows, rows.length);
-  assert.match(repeated.warnings.join(), /the line of names stands between the rows/);
+  assert.match(repeated.warnings.join(), /dropped copies of the header line between the rows/);
   const prices = formatRows(writings['plain']!);
   const joined = await read([...prices.slice(0, 30), names, ...prices.slice(30)]);
   assert.equal(joined.columnNames, (await read(prices)).columnNames, 'a city is not called city');

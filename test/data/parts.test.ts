@@ -59,7 +59,7 @@ test('a folder of parts is one table, in the order of their numbers', async () =
 test('other folders are not tables', async () => {
   const table = 'a,y\n7,u\n3,v\n';
   const splits = writeFolder({ 'train.csv': table, 'test.csv': table });
-  assert.match(await refuse([splits.folder]), /name the data files themselves/);
+  assert.match(await refuse([splits.folder]), /pass the data files themselves/);
   const delta = writeFolder({ '_delta_log/0.json': '{}', 'part-0.csv': table });
   assert.match(await refuse([delta.folder]), /Delta Lake/);
 });
@@ -90,7 +90,7 @@ test('a partition column is not added twice, nor to files without a header', asy
   const named = writeFolder({ 'a=7/0.csv': 'a,y\n7,u\n7,v\n', 'a=3/0.csv': 'a,y\n3,u\n3,v\n' });
   assert.equal((await load([named.folder])).rows, ['3 u', '3 v', '7 u', '7 v']);
   const unnamed = writeFolder({ 'a=1/0.csv': '7,0\n3,1\n', 'a=2/0.csv': '5,0\n2,1\n' });
-  assert.match((await load([unnamed.folder])).notes, /partition columns .* not read: "a"/);
+  assert.match((await load([unnamed.folder])).notes, /ignoring partition columns .*: "a"/);
 });
 
 test('ratings take their columns from the paths, too', async () => {
@@ -109,7 +109,7 @@ test('records of a part may lack a column, and lines may not lack a cell', async
   });
   const { rows, notes } = await load(records.paths);
   assert.equal(rows, ['1.5,4 u', '0.5,4 v', '7.5,6 u', '2.5,2 v']);
-  assert.is(notes, `${records.paths[0]}: no record has "b"; these cells count as missing`);
+  assert.is(notes, `${records.paths[0]}: no record has "b"; treating these values as missing`);
   const cut = writeFolder({
     '0.csv': 'a,b,y\n1,2,u\n',
     '1.csv': 'b,a,y\n1,2,u\n3,4\n5,6,v\n7,8,v\n',

@@ -78,7 +78,7 @@ test('phrases: lines, a column, packed files and a folder have the same words', 
     put('counts.svm', '0 1:2 3:1\n0 2:1\n');
     const refused = await perpetuum('train lda counts.svm --phrases'.split(' '), folder);
     assert.is(refused.code, 2, refused.err);
-    assert.match(refused.err, /--phrases needs texts/);
+    assert.match(refused.err, /--phrases needs raw text/);
   });
 });
 

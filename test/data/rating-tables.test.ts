@@ -101,7 +101,7 @@ test('zeros in a table without blanks are refused until an option says what they
   assert.is(code, 'ERR_DATA');
   assert.match(
     message,
-    /a row for each user .* \d\d % of its cells are 0; --missing-values 0 says .*--user, --item and --rating name its columns/,
+    /this user-item matrix.* \d\d% of its cells are 0; use --missing-values 0 .*--user, --item and --rating/,
   );
   assert.equal(await triples(text, { unknown: ['0'] }), named);
   assert.is((await triples(text, { unknown: ['none'] })).length, users.length * items.length);

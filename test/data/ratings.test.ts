@@ -195,7 +195,7 @@ test('a test set is read in the terms of the training set', async () => {
         [0, 0, 5],
       ];
       assert.equal(got.data, found);
-      assert.match(got.warnings.join(), /1 ratings have a user and 1 an item that the training/);
+      assert.match(got.warnings.join(), /1 ratings have a user and 1 an item not in the training/);
       const pairs = await loadPlainRatings(host, [put(host, 'who,what\n7,Solaris\n')], {
         like: facts,
         values: 'ignored',
@@ -214,13 +214,13 @@ test('a Matrix Market file whose size line promises far more than it has is refu
   assert.equal([code, host.arena.mark()], ['ERR_DATA', before]);
   assert.match(
     message,
-    /:2:1: the size line promises 90000000 rows, at most 2 of them have an entry/,
+    /:2:1: the size line declares 90000000 rows, but at most 2 of them have an entry/,
   );
 });
 
 test('times in the column of ratings raise a warning', async () => {
   const { warnings } = await read('1 2 978300760\n1 3 978300761\n');
-  assert.match(warnings.join(), /look like times; --rating names a column/);
+  assert.match(warnings.join(), /look like timestamps; choose the column with --rating/);
 });
 
 test.run();

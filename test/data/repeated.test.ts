@@ -43,9 +43,7 @@ test('a log of events is the same data as its counts, whatever the chunks', asyn
       [right.data, right.userNames, right.itemNames],
     );
     assert.equal([got.mean, got.minimum, got.maximum], [3, 1, 5]);
-    assert.equal(got.notes, [
-      '10 ratings repeat a pair of user and item: their values are summed up',
-    ]);
+    assert.equal(got.notes, ['10 ratings repeat a user-item pair: their values are summed']);
   }
 });
 
@@ -65,14 +63,14 @@ test('the latest opinion counts, whatever form its time has; without times the m
       [1, 2, 4],
       names,
     );
-    assert.match(got.notes[0] ?? '', /^1 rating repeats .* the latest rating counts$/);
+    assert.match(got.notes[0] ?? '', /^1 rating repeats .* the latest rating is used$/);
   }
   const got = await read('7,3,1\n7,4,2\n7,3,4\n', { repeated: 'latest' });
   assert.equal(got.data, [
     [0, 0, 2.5],
     [0, 1, 2],
   ]);
-  assert.match(got.notes[0] ?? '', /the mean of its ratings$/);
+  assert.match(got.notes[0] ?? '', /their ratings are averaged$/);
   assert.is((await read('7,3,1\n7,3,4\n', {})).count, 2);
 });
 
@@ -133,7 +131,7 @@ test('a bad cell is left out and named; more than one in a hundred are refused',
     assert.not(got.userNames.includes('nobody'));
     assert.match(
       got.warnings.join(),
-      /: 1 line is left out: a user, an item or a rating is missing,1 line is left out: \S+:42:11: a value must be/,
+      /: dropped 1 line: a user, an item or a rating is missing,1 line is dropped: \S+:42:11: a value must be/,
     );
   }
   const many = withBad([40, 50, 60, 70].map((k) => [k, 'u1,i1,good'] as const));

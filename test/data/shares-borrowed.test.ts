@@ -75,7 +75,7 @@ test('borrowed: a file that rank 0 lacks, too, is an error on all hosts', async 
   const found = await reasons(
     await loadShares([1, 1], () => [join(getTestHost().folder, 'absent')]),
   );
-  assert.match(found[0] ?? '', /^ERR_DATA absent: there is no such file/);
+  assert.match(found[0] ?? '', /^ERR_DATA absent: no such file/);
   assert.is(found[1], found[0]);
 });
 

@@ -113,7 +113,10 @@ test('shares of files that are documents', async () => {
 test('shares of documents to be scored', async () => {
   const like = { words: 20, vocabulary: [], base: 0, classes: ['1', '2'] };
   const whole = await everyCast([put(getTestHost(), countsText(9, 40))], { like });
-  assert.match(whole.warnings.join(), /labels that the training data does not have: .* tokens of/);
+  assert.match(
+    whole.warnings.join(),
+    /labels not in the training set: .* out-of-vocabulary tokens/,
+  );
 });
 
 test.run();

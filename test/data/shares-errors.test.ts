@@ -90,10 +90,7 @@ test('files: no such file, a folder, no name', async () => {
 test('files: hosts that have different files under one name', async () => {
   const paths = ['1 1:1\n', '1 1:1\n2 1:1\n'].map((text) => put(getTestHost(), text));
   const found = await reasons(await loadShares([1, 1], (rank) => [paths[rank] ?? '']));
-  assert.match(
-    found[0] ?? '',
-    /^ERR_DATA .*only rank 0 have it; it has 6 bytes on rank 0 and 12 on/,
-  );
+  assert.match(found[0] ?? '', /^ERR_DATA .*only on rank 0; it has 6 bytes on rank 0 and 12 on/);
   assert.is(found[1], found[0]);
 });
 
@@ -115,7 +112,7 @@ test('files: one that changes behind the probe is an error on all hosts', async 
     return loadSamples([path], {}, host);
   });
   const found = await reasons(settled);
-  assert.is(found[0], 'ERR_DATA changing.data: the file changed while it was read');
+  assert.is(found[0], 'ERR_DATA changing.data: the file changed while it was being read');
   assert.is(found[1], found[0]);
   rmSync(path);
 });

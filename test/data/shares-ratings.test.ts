@@ -151,7 +151,7 @@ test('ratings: Matrix Market, and more entries than its size line promises', asy
     const path = put(getTestHost(), `${MTX}9 7 ${promised}\n${entries.join('')}`);
     const alone = await reasons(await loadRatingShares([1], [path], {}, { chunkBytes: 30 }));
     const found = await reasons(await loadRatingShares([1, 1, 1], [path], {}, { chunkBytes: 30 }));
-    assert.match(alone[0] ?? '', /the size line promises/);
+    assert.match(alone[0] ?? '', /the size line declares/);
     assert.equal(found, [alone[0], alone[0], alone[0]]);
   }
 });

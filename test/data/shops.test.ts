@@ -181,7 +181,7 @@ test('lines of orders: the customer is the user, and a quantity is no opinion', 
     const [, user, item, rating] = names.split(';');
     const found = await read(text);
     assert.equal(found.columns, { user, item, rating });
-    assert.match(found.warnings.join(), /counts purchases or visits.*add --implicit/);
+    assert.match(found.warnings.join(), /counts of purchases or visits.*add --implicit/);
     assert.equal((await read(text, events)).warnings, []);
   }
 });
@@ -201,8 +201,8 @@ test('invoices: returns are taken off, and lines without a customer are left out
   const { lines, warnings, notes, minimum, count } = await read(`${text}\n`, events);
   assert.equal(lines, ['12 b 1', '12 c 3', '13 b 5']);
   assert.equal([minimum, count], [1, 3]);
-  assert.match(warnings.join(), /1 line is left out: a user, an item or a rating is missing/);
-  assert.match(notes.join(), /2 pairs are left out: all that was bought has been returned/);
+  assert.match(warnings.join(), /dropped 1 line: a user, an item or a rating is missing/);
+  assert.match(notes.join(), /2 pairs are dropped: all purchases were returned/);
 });
 
 test('opinions in words are ratings of 1, 0 and -1', async () => {

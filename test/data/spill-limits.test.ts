@@ -167,7 +167,7 @@ test('spill: a full disk is reported with the path and a remedy, on all hosts', 
     loadCorpus([path], spillOptions(directory), noRoom),
   );
   assert.is(code, 'ERR_LIMIT');
-  assert.match(message, /^\/dev\/full: data cannot be written: the disk is full\nmake room/);
+  assert.match(message, /^\/dev\/full: data cannot be written: the disk is full\nfree up space/);
   assert.equal(readdirSync(directory), []);
   const all = await onAll(fakeWorlds(2), (world) => {
     const at = world.rank === 1 ? noRoom : withChunks(host, 7);

@@ -156,7 +156,7 @@ test('spill: counts without stop words, and in the words of the training data', 
   await sameEveryWay(bow(text), { like: { words: 9, vocabulary: [], base: 1, classes: [] } });
   const like = { words: 20, vocabulary: [], base: 0, classes: ['1', '2'] };
   const got = await sameEveryWay(text, { like });
-  assert.match(got.warnings.join(), /labels that the training data does not have: 0.*tokens of/);
+  assert.match(got.warnings.join(), /labels not in the training set: 0.*out-of-vocabulary tokens/);
 });
 
 const word = (prng: ReturnType<typeof createPrng>) => `word${prng.below(30)}`;
@@ -176,9 +176,7 @@ test('spill: columns of csv: labels are kept, names and dates are not', async ()
   const lines = Array.from({ length: 50 }, (_, d) => line(d)).join('');
   const got = await sameEveryWay(`year,name,text,label\n${lines}`);
   assert.equal([got.names, got.dates, got.classes], [[], undefined, ['x', 'y']]);
-  assert.ok(
-    got.warnings.includes('names and dates of documents that are read into a file are left out'),
-  );
+  assert.ok(got.warnings.includes('names and dates are dropped for documents kept on disk'));
 });
 
 test('spill: each file is a document', async () => {
@@ -191,7 +189,7 @@ test('spill: each file is a document', async () => {
       const at = { ...host(threads), pool: { ...host(threads).pool, chunkBytes } };
       const got = await loadSpilledCorpus(at, [folder]);
       assert.equal(comparable(got), comparable(wanted));
-      assert.ok(got.warnings.includes('names of documents that are read into a file are left out'));
+      assert.ok(got.warnings.includes('names are dropped for documents kept on disk'));
     }
   }
 });

@@ -54,10 +54,7 @@ test('columns become numbers, categories, truth values and dates; the rest is le
     [36, 0, 0, 1, 0, day + 3],
   ]);
   assert.equal(listLabels(got), ['no', 'yes', 'no', 'yes']);
-  assert.match(
-    got.notes?.[0] ?? '',
-    /left out: id: few rows share a value \(.*\); notes: free text \(/,
-  );
+  assert.match(got.notes?.[0] ?? '', /dropped id: ID-like \(.*\); notes: free text \(/);
 });
 
 test('where another column is named as a label is, the last one is predicted with a question', async () => {
@@ -163,7 +160,7 @@ test('codes with a zero in front are texts, and names of most rows are left out'
   const codes = ['01067', '80331', '01067', '80331'].map((code, i) => `${code},${i},${i % 2}`);
   const got = await read(`zip,x,y\n${codes.join('\n')}\n`);
   assert.equal(got.columnNames, ['zip=01067', 'zip=80331', 'x']);
-  assert.match(got.warnings.join(), /zero in front.*--numeric/);
+  assert.match(got.warnings.join(), /leading zeros.*--numeric/);
   const tickets = Array.from(
     { length: 30 },
     (_, i) => `${i % 3 ? 1000 + i : `A/${i}`},${i},${i % 2}`,
@@ -177,7 +174,7 @@ test('a column without a name has the numbers of rows, in any order', async () =
   for (const name of ['', 'Unnamed: 0', 'index']) {
     const got = await read(`${name},size,sold\n${rows}`);
     assert.equal(got.columnNames, ['size'], name);
-    assert.match(got.notes?.[0] ?? '', /left out: .*--numeric/);
+    assert.match(got.notes?.[0] ?? '', /dropped .*--numeric/);
   }
   assert.equal((await read(`dose,size,sold\n${rows}`)).columnNames, ['dose', 'size']);
 });
@@ -193,7 +190,7 @@ test('a header of numbers is reported, and --no-header reads it as a row', async
   const text = '0,1,2,3\n5.4,3.6,1.5,0\n5.9,2.4,5.8,2\n5.4,2.7,3.6,0\n';
   const got = await read(text);
   assert.is(got.rows, 3);
-  assert.match(got.warnings.join(), /is taken for names; --no-header/);
+  assert.match(got.warnings.join(), /is read as names; use --no-header/);
   assert.is((await read(text, { header: false })).rows, 4);
 });
 
@@ -207,7 +204,7 @@ test('missing cells: they get a column of their own, or their rows are left out,
     [1, 2],
     [3, 6],
   ]);
-  assert.match(dropped.warnings.join(), /1 rows with missing cells are left out/);
+  assert.match(dropped.warnings.join(), /1 rows with missing values/);
   const failure = await captureLoadError(host, () => read(text, { table: { missing: 'error' } }));
   assert.match(failure.message, /:3:1: column "a": the value is missing/);
 });
@@ -236,13 +233,16 @@ test('a cell that is no number counts as missing, with its place', async () => {
   const rows = Array.from({ length: 30 }, (_, i) => `${i === 20 ? 'l2.5' : i},${i % 2}`);
   const got = await read(`a,y\n${rows.join('\n')}\n`);
   assert.equal(got.columnNames, ['a']);
-  assert.match(got.warnings.join(), /:22: column "a": 1 cell is no number and counts as missing/);
+  assert.match(
+    got.warnings.join(),
+    /:22: column "a": 1 cell is not a number and is treated as missing/,
+  );
 });
 
 test('labels: rows without one are left out of training', async () => {
   const got = await read('a,b,y\n1,2,u\n2,3,\n3,4,v\n');
   assert.equal(listLabels(got), ['u', 'v']);
-  assert.match(got.warnings.join(), /1 row has no label and is left out/);
+  assert.match(got.warnings.join(), /dropped 1 row with no label/);
   for (const text of [
     'a,b,y\n1,2,u\n2,3,NA\n3,4,"NaN"\n3,4,v\n',
     'a,b,y\n1,r,u\n2,s,NA\n3,r,?\n3,s,v\n',
@@ -275,10 +275,10 @@ test('a later file is matched by name, in any order, with more columns and witho
     [34, 1, 0, 0, 1, day],
     [36, 0, 0, 0, 0, day + 3],
   ]);
-  assert.match(got.notes?.join() ?? '', /columns that the model does not know are ignored: source/);
+  assert.match(got.notes?.join() ?? '', /columns that are not in the model: source/);
   assert.match(
     got.warnings.join(),
-    /column "city": 1 cell has a value that the training data does not have, such as "Oslo"/,
+    /column "city": 1 cell has a value not seen in training, such as "Oslo"/,
   );
   const lacking = await captureLoadError(host, () =>
     read('age,city\n1,Rome\n2,Rome\n', { like: train }),
@@ -357,14 +357,14 @@ test('--tf-idf: rare words count more, and a text of any length as much', async 
   const got = await read('note,size\n"blue, unknown, blue",7\n', { like: train });
   assert.equal(wholeRows(got), [[7, 1, 0, 0]]);
   const failure = await captureLoadError(host, () => read(text, { table: { tfIdf: true } }));
-  assert.match(failure.message, /no column of texts was named: --text names them/);
+  assert.match(failure.message, /but there are none: select them with --text/);
 });
 
 test('inspect: what each column has, and what becomes of it', async () => {
   const found = await inspectFile(put(host, people), {}, host);
   assert.equal([found.format, found.rows, found.delimiter, found.names], ['csv', 4, ',', true]);
   const [id, age, city, , joined, notes, label] = found.columns ?? [];
-  assert.match(id?.use ?? '', /left out: few rows share a value \(/);
+  assert.match(id?.use ?? '', /dropped: ID-like \(/);
   assert.equal(
     [age?.kind, age?.missing, age?.range],
     ['numbers', 1, { least: 34, largest: 50, mean: 40 }],
@@ -373,7 +373,7 @@ test('inspect: what each column has, and what becomes of it', async () => {
   assert.equal([joined?.kind, joined?.sample], ['dates', '2020-01-02']);
   assert.equal(joined?.dates, { first: '2020-01-02', last: '2020-01-05' });
   assert.equal([id?.role, joined?.role, label?.role], ['out', 'feature', 'label']);
-  assert.match(notes?.use ?? '', /--text takes its words in/);
+  assert.match(notes?.use ?? '', /--text/);
   assert.match(label?.use ?? '', /the label/);
 });
 

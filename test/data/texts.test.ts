@@ -172,7 +172,7 @@ test('texts: an empty line is an empty document, and the last line needs no end'
   const got = await loadPlainCorpus(host(), [put(host(), 'one two\n\n \nthree')], all);
   assert.equal(readable(got), ['one two', '', '', 'three']);
   assert.is(got.empty, 2);
-  assert.equal(got.warnings, ['2 of 4 documents have no word; they are kept, empty']);
+  assert.equal(got.warnings, ['2 of 4 documents have no words; keeping them as empty documents']);
 });
 
 test('texts: documents of a folder are read in the encoding of each', async () => {
@@ -192,7 +192,7 @@ test('texts: documents of a folder are read in the encoding of each', async () =
   assert.match(notes[0] ?? '', /^1 documents are not UTF-8; .*--encoding/);
   writeFileSync(join(folder, '3'), '%PDF-1.7\n');
   const { message } = await captureLoadError(host(), () => loadPlainCorpus(host(), [folder], all));
-  assert.match(message, /a PDF; take its text out/);
+  assert.match(message, /a PDF; extract its text/);
 });
 
 test('texts: a word has at most 64 bytes', async () => {
@@ -213,8 +213,8 @@ test('texts: documents to be scored have the words of the training set', async (
     [[0, 1, 2, 2], []],
   );
   assert.equal(got.warnings, [
-    '2 tokens of words that the vocabulary does not have were left out',
-    '1 of 2 documents have no word; they are kept, empty',
+    '2 out-of-vocabulary tokens',
+    '1 of 2 documents have no words; keeping them as empty documents',
   ]);
   assert.equal([got.words, got.vocabulary], [3, known.vocabulary]);
 });
@@ -253,7 +253,7 @@ test('texts: each file of a folder, or of several files, is a document', async (
     const onNote = ({ text }: { readonly text: string }) => void said.push(text);
     const options = { minDocuments: 1, onNote };
     const got = await loadPlainCorpus(withChunks(host(), chunkBytes), [root], options);
-    assert.equal(said, ['left out, for they are no texts: b/photo.JPG']);
+    assert.equal(said, ['skipped files that are not text: b/photo.JPG']);
     assert.equal(got.names, ['a.txt', 'b/1.txt.gz', 'b/2.txt', 'b/empty']);
     assert.equal(readable(got), ['apples red', 'green pears', 'pears red', '']);
   }
@@ -311,10 +311,10 @@ test('texts: a column named label with too many values is left out, unless an op
     assert.equal([got.documents, got.classes], [5000, []]);
     assert.ok(got.data.every(({ label }) => label === null));
     assert.equal(got.warnings, [
-      'column "label": left out, as more than 4096 different values are too many for classes',
+      'column "label": dropped, because more than 4096 distinct values are too many for classes',
     ]);
     const { message } = await captureLoadError(host(), () => read({ label: 'label' }));
-    assert.match(message, /there are at most 4096 classes/);
+    assert.match(message, /at most 4096 classes are supported/);
   }
 });
 

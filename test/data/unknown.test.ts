@@ -33,9 +33,9 @@ const code = [
 ];
 
 const unknown: readonly (readonly [name: string, content: string | Uint8Array, words: RegExp])[] = [
-  ['a log', log.join('\n'), /^ERR_DATA data:1:1: the format is not known.*--format names it/],
-  ['source code', code.join('\n'), /^ERR_DATA data:1:1: the format is not known/],
-  ['LaTeX', '\\begin{tabular}{lr}\na & 1 \\\\\nb & 2 \\\\\n', /this is a table of LaTeX/],
+  ['a log', log.join('\n'), /^ERR_DATA data:1:1: unknown format.*set it with --format/],
+  ['source code', code.join('\n'), /^ERR_DATA data:1:1: unknown format/],
+  ['LaTeX', '\\begin{tabular}{lr}\na & 1 \\\\\nb & 2 \\\\\n', /this is a LaTeX table/],
   [
     'records',
     'name: Ann\nage: 4\n\n'.repeat(5),
@@ -51,7 +51,7 @@ const unknown: readonly (readonly [name: string, content: string | Uint8Array, w
   [
     'a table with a NUL in a cell',
     `plan,y\n${'free,1\nbasic,2\n'.repeat(40)}free\0,1\n`,
-    /^ERR_DATA data:82:5: a NUL character is no text; remove it/,
+    /^ERR_DATA data:82:5: NUL characters are not valid text; remove them/,
   ],
   ['nothing', '', /^ERR_DATA data:1:1: the file has no data/],
   ['blank lines', '\n \n\n', /^ERR_DATA data:1:1: the file has no rows/],
@@ -67,12 +67,12 @@ test('a data error names the format that was assumed, what speaks for it, and ho
   const sparse = await samples('1 1:2\n2 1:3\n1 2:x\n');
   assert.match(
     sparse,
-    /found "x" \(read as libsvm because 2 of its first 3 lines have index:value; --format/,
+    /found "x" \(read as libsvm because 2 of its first 3 lines have index:value; override with --format/,
   );
   const dense = await samples('1,2,a\n3,4,b,5\n');
   assert.match(
     dense,
-    /found .* \(read as csv because 1 of its first 2 lines have 3 fields; --format/,
+    /found .* \(read as csv because 1 of its first 2 lines have 3 fields; override with --format/,
   );
   const path = put(host(), '1,2,a\n3,4,b,5\n', 'data');
   const forced = await captureLoadError(host(), () =>
@@ -96,7 +96,7 @@ test('a corpus of binary files or pages is refused, the lines of a log are texts
   const { message } = await captureLoadError(host(), () =>
     loadPlainCorpus(host(), bad, { documents: 'files' }),
   );
-  assert.match(message, /^c:1:1: a document is text, this is binary data/);
+  assert.match(message, /^c:1:1: expected a text document, found binary data/);
 });
 
 test('SQL is named as such', async () => {

@@ -95,7 +95,10 @@ test('errors say why a file cannot be written', async () => {
     const error = toWriteError('--out m', Object.assign(new Error('a cause'), { code }));
     return `${error.code} ${error.message}`;
   };
-  assert.match(text('ENOSPC'), /^ERR_LIMIT --out m cannot be written: the disk is full\nmake room/);
+  assert.match(
+    text('ENOSPC'),
+    /^ERR_LIMIT --out m cannot be written: the disk is full\nfree up space/,
+  );
   assert.match(text('EROFS'), /^ERR_CONFIG --out m cannot be written: .* read-only\n/);
   assert.match(text('ESTRANGE'), /^ERR_CONFIG --out m cannot be written: a cause\n/);
   const own = new SystemError('ERR_DATA', 'mine');

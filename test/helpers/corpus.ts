@@ -70,7 +70,7 @@ export async function loadSpilledCorpus(
   }
 }
 
-const LEFT_OUT = /of documents that are read into a file are left out$/;
+const LEFT_OUT = /are dropped for documents kept on disk$/;
 
 /** The common properties of both ways to store documents. */
 export function comparable({

@@ -250,7 +250,7 @@ test('addresses: unsupported locations of a model or a state are refused before 
     const denied = await refused({ out: 's3://bucket/closed' });
     assert.match(
       denied,
-      /^ERR_CONFIG s3:\/\/bucket\/closed\/.*: the server answers 403 AccessDenied/,
+      /^ERR_CONFIG s3:\/\/bucket\/closed\/.*: the server returned 403 AccessDenied/,
     );
   }));
 

@@ -134,7 +134,7 @@ test('bucket: a server that fails does not make a checkpoint count as damaged', 
     const failure = await withLimits({ remoteStallMs: 50 }, () =>
       resume('s3://bucket/state'),
     ).catch(String);
-    assert.match(`${failure}`, /cannot be read: the server answers 500\ncheck the address/);
+    assert.match(`${failure}`, /cannot be read: the server returned 500\ncheck the address/);
   }));
 
 test('--fresh: a restart keeps the states of its own launch, and no others', () =>

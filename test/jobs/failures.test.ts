@@ -54,7 +54,7 @@ const failures: readonly (readonly [
     /ERR_DATA d\.gz:2:8: .*found/,
   ],
   [{ 'd.txt': '1 2 3\n4 5 five\n' }, 'train mf d.txt', 3, /ERR_DATA d\.txt:2:5: .*found "five"/],
-  [{}, 'train mlr none.csv', 3, /ERR_DATA none\.csv: there is no such file/],
+  [{}, 'train mlr none.csv', 3, /ERR_DATA none\.csv: no such file/],
   [{ 'd.csv': '1,a\n2,a\n' }, 'train mlr d.csv', 3, /ERR_DATA mlr needs at least 2 classes/],
   [
     { 'd.csv': '1,a\n2,b\n3,a\n' },

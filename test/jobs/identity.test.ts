@@ -59,7 +59,7 @@ test('identity: states of earlier versions know the names of these files alone',
     const { named: _, ...old } = await beginWith('start.csv');
     assert.equal(diffIdentities(old, await beginWith('start.csv')), []);
     const [difference] = diffIdentities(old, await beginWith('other.csv'));
-    assert.is(difference, '--centers was "start.csv" and is "other.csv"');
+    assert.is(difference, '--centers was "start.csv" and is now "other.csv"');
   }));
 
 test.run();

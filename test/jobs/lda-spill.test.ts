@@ -46,7 +46,7 @@ test('train lda --spill: the objective of memory, and a file without a name', as
   const filed = await trainOn('lda', { data, passes: 5, options, spill, onEvent, out });
   assert.is(filed.objective, memory.objective);
   assert.equal(filed.topics?.rows, memory.topics?.rows);
-  assert.ok(said.some((text) => text.endsWith('read into a file')));
+  assert.ok(said.some((text) => text.endsWith('kept on disk')));
   assert.ok(seen.length > 0 && seen.every((names) => names.length === 0));
   assert.ok(readdirSync(out).includes('model.json'));
 });

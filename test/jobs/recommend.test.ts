@@ -37,7 +37,7 @@ test('names: train, predict pairs, evaluate, recommend', async () => {
     const asked = await run(['predict', 'm', 'ask.csv']);
     assert.is(asked.out.trim().split('\n').length, 2, asked.err);
     assert.match(asked.err, /2 pairs/);
-    assert.match(asked.err, /1 pairs have a user and 1 an item that the training data does not/);
+    assert.match(asked.err, /1 pairs have a user and 1 an item not in the training set/);
 
     const words = ['recommend', 'm', '--user', 'Jörg 2', '--top', '40'];
     const listed = await run(words);

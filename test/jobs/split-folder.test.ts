@@ -83,7 +83,7 @@ for (const [what, learnt, tried, parts, bare] of layouts) {
     assert.is(whole.modelHash, plain.modelHash);
     assert.equal(whole.metrics, plain.metrics);
     assert.equal(whole.unseen?.files, tried && [path(tried)]);
-    assert.ok(whole.said.includes(`learns from ${path(learnt)}`), whole.said);
+    assert.ok(whole.said.includes(`training on ${path(learnt)}`), whole.said);
   });
 }
 
@@ -98,7 +98,7 @@ test('parts: what --test names comes first', async () => {
 
 const asks: readonly (readonly [string, () => string, string])[] = [
   ['parts beside classes', () => dataSet(['train', 'val'], ['cat']), 'and cat like classes'],
-  ['parts without one to learn from', () => dataSet(['val', 'test']), 'name the folder to read'],
+  ['parts without one to learn from', () => dataSet(['val', 'test']), 'pass the folder to read'],
   ['parts without classes', () => dataSet([], ['train', 'test1']), 'have no folder for each class'],
 ];
 for (const [what, root, rule] of asks) {
@@ -149,7 +149,7 @@ test('parts: a table names images and their classes, beside them or in a folder'
   assert.is((await train(loose, wide, '--label', 'breed')).modelHash, modelHash);
   const thrown = await train(loose, wide).catch((error: unknown) => error);
   assert.ok(
-    thrown instanceof SystemError && thrown.message.includes('--label names it'),
+    thrown instanceof SystemError && thrown.message.includes('choose one with --label'),
     String(thrown),
   );
   writeFileSync(table, `filename,label\n${beside}bar/none.png,bar\n`);

@@ -208,7 +208,7 @@ test('state files: a missing or damaged one is named, and the state before it is
     const said: string[] = [];
     const [before] = await readFolderStates(directory, said);
     assert.is(before?.kept.clock, 2);
-    assert.match(said.join(), `run-0-3.state: ${path} is damaged`);
+    assert.match(said.join(), `run-0-3.state: ${path} is corrupt`);
 
     const other = join(before!.folder, before!.files![0]!.file);
     rmSync(other);

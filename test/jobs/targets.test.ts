@@ -49,7 +49,7 @@ test('targets: rows that lack one are left out, and each is reported beside a ba
     const out = `@${model.split(' ')[0]}`;
     const options = '--label grade,price --text text --test @fresh.csv --quiet';
     const { done, said } = await run(`train ${model} @known.csv ${options} --out ${out}`);
-    assert.match(said, /10 rows have no grade or price and are left out/);
+    assert.match(said, /10 rows with no grade or price/);
     if (done.command !== 'train') throw new Error('no training');
     const { unseen, learnt } = done.result;
     assert.equal(
@@ -93,7 +93,7 @@ test('targets: unsupported models, options and files are refused', async () => {
   const both = '--label grade,price --text text';
   assert.match(
     await failure(`train auto @known.csv ${both}`),
-    /ERR_CONFIG --label names one column/,
+    /ERR_CONFIG --label must name a single column/,
   );
   assert.match(
     await failure(`train random-forest @known.csv ${both}`),
@@ -117,7 +117,7 @@ test('targets: unsupported models, options and files are refused', async () => {
   );
   assert.match(
     await failure('evaluate @boosting @fresh.csv --label size'),
-    /ERR_CONFIG --label must name columns that the model predicts, grade,price/,
+    /ERR_CONFIG --label must name targets of the model, grade,price/,
   );
   assert.is(await failure('explain @boosting --label price'), 'none');
 });

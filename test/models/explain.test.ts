@@ -260,7 +260,7 @@ test('explain: what cannot be explained says why, and what to do', async () => {
       () => model.explain(flats, { rows: join(folder, 'a.csv') }),
       /rows supports only tree and linear/,
     ],
-    [() => model.explain(undefined, { rows: 'a.csv' }), /rows needs the rows/],
+    [() => model.explain(undefined, { rows: 'a.csv' }), /the rows option needs data/],
   ];
   for (const [body, reason] of wrong) {
     const said = await body().then(

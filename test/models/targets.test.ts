@@ -183,7 +183,7 @@ test('targets: unsupported models and options are refused', async () => {
   const forest = new RandomForestRegressor(options);
   const fit = (model: typeof forest, ...names: string[]) =>
     refused(() => model.fitTargets(numbers as readonly Record<string, unknown>[], names));
-  assert.match(await fit(forest, 'rent'), /ERR_CONFIG fitTargets learns two targets or more/);
+  assert.match(await fit(forest, 'rent'), /ERR_CONFIG fitTargets needs at least two targets/);
   assert.match(await fit(forest, 'rent', 'rent'), /ERR_CONFIG .*twice/);
   assert.match(await fit(forest, 'rent', 'colour'), /ERR_CONFIG .*colour/);
   const balanced = new RandomForest({ ...options, classWeight: 'balanced' });

@@ -59,7 +59,7 @@ async function decided(data: string): Promise<string> {
 test('forests: one line says what is predicted, as what, and what changes it', async () => {
   const prices = await decided(writeCsv('size,price', (i) => `${i},${i * 3}.45`));
   assert.match(prices, 'predicts "price", the last column, as numbers');
-  assert.match(prices, '--label names another column, --task classification');
+  assert.match(prices, 'override with --label, switch with --task classification');
   const grades = await decided(writeCsv('size,grade', (i) => `${i},${1 + (i % 5)}`));
   assert.match(grades, 'predicts "grade", the last column, as 5 classes (1, 2, 3, 4, …)');
   assert.match(grades, '--task regression');

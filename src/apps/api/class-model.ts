@@ -92,7 +92,7 @@ export class ClassModel<L extends ClassLabel = Label> {
   weightOf(column: string, label: L | undefined = this.classes.at(-1)): number {
     const { weights } = this;
     if (weights.length === 0) {
-      throw configError('weightOf takes a linear model', this.#predictor.fitted.model);
+      throw configError('weightOf needs a linear model', this.#predictor.fitted.model);
     }
     const row = this.#predictor.findColumn(column);
     const width = weights.length / this.columns.length;
@@ -155,7 +155,7 @@ export class ClassModel<L extends ClassLabel = Label> {
   async report<R extends AnyRow>(X: Numbers | readonly R[], y?: LabelList): Promise<ClassReport> {
     const { report } = await this.#predictor.evaluate(X, y);
     if (report?.kind === 'classes') return report;
-    throw configError('there must be a row with a label', 'none');
+    throw configError('at least one row must have a label', 'none');
   }
 
   /**

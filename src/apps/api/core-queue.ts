@@ -35,7 +35,7 @@ export function createCoreQueue(cores: number): CoreQueue {
 
   return {
     take(threads, signal) {
-      const aborted = () => new SystemError('ERR_ABORTED', 'the run was stopped before its end');
+      const aborted = () => new SystemError('ERR_ABORTED', 'the run was aborted');
       if (signal.aborted) return Promise.reject(aborted());
       if (waiting.length === 0 && tryAcquire(threads)) return undefined;
       return new Promise<void>((resolve, reject) => {

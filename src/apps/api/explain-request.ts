@@ -18,7 +18,7 @@ export type ExplainOptions = {
 
 function checkCount(name: string, value: number): void {
   if (Number.isInteger(value) && value >= 1) return;
-  throw configError(`${name} must be an integer from 1`, value);
+  throw configError(`${name} must be a positive integer`, value);
 }
 
 /** The request for an explanation. `hasRows`: true if rows are given. @throws ERR_CONFIG */
@@ -34,10 +34,10 @@ export function createExplainRequest(
     throw configError(`label must be one of ${classes.slice(0, 20).join(', ')}`, label);
   }
   if (row !== undefined && !hasRows) {
-    throw configError('row must be one of the rows that explain is given', 'none');
+    throw configError('row must be one of the rows passed to explain', 'none');
   }
   if (rows !== undefined && !hasRows) {
-    throw configError('rows needs the rows that it is to explain', 'none');
+    throw configError('the rows option needs data to explain', 'none');
   }
   return { row, label: label === undefined ? undefined : String(label), show, page, rows };
 }

@@ -41,12 +41,12 @@ function collectDistinctLabels(
   const isNamed = Array.isArray(targets);
   const names = isNamed ? (targets as readonly string[]) : Object.keys(targets);
   if (names.length < 2) {
-    throw configError('fitTargets learns two targets or more: fit learns one', names.join());
+    throw configError('fitTargets needs at least two targets: use fit for one', names.join());
   }
   if (isNamed !== isRows(X)) {
     const rule = isNamed
-      ? 'targets of rows of numbers are lists, by their names: { price: […], rent: […] }'
-      : "targets of rows as objects are names of columns: ['price', 'rent']";
+      ? 'for a numeric matrix, targets must be arrays by name: { price: […], rent: […] }'
+      : "for rows as objects, targets must be column names: ['price', 'rent']";
     throw configError(rule, isNamed ? 'names' : 'lists');
   }
   const readCells = (name: string) =>

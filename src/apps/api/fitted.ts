@@ -214,7 +214,7 @@ function copyWarmStart(
   const fitted = fittedByModel.get(warmStart);
   if (fitted !== undefined)
     return { from: { ...copyModelToHost(host, fitted), options: fitted.options } };
-  throw new SystemError('ERR_CONFIG', 'warmStart must be a model that fit or load has returned');
+  throw new SystemError('ERR_CONFIG', 'warmStart must be a model returned by fit or load');
 }
 
 /** The part of a train request that comes from FitOptions. */

@@ -44,5 +44,5 @@ export function chooseGridMetric(
   if (option === undefined) throw configError(`by must be one of ${names.join(', ')}`, metric);
   const rule = `gridSearch needs one metric for all candidates, and ${metric} changes with ${option}`;
   const other = names.length > 0 ? `set by to one of ${names.join(', ')}, or ` : '';
-  throw new SystemError('ERR_CONFIG', `${rule}\n${other}take ${option} out of the grid`);
+  throw new SystemError('ERR_CONFIG', `${rule}\n${other}remove ${option} from the grid`);
 }

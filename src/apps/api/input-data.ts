@@ -123,8 +123,7 @@ function prepareNumbers(
   if (y === undefined || labels === 'none') {
     return { X: matrix, targets: undefined, classes, notes: [] };
   }
-  if (typeof y === 'string')
-    throw configError('y must have the labels of rows of numbers', `"${y}"`);
+  if (typeof y === 'string') throw configError('a numeric matrix needs its labels in y', `"${y}"`);
   const labelledRows = selectLabelledRows(matrix, y, labels);
   if (labels === 'number')
     return { ...labelledRows, targets: Float64Array.from(labelledRows.y, toNumber), classes };
@@ -239,8 +238,8 @@ export async function loadInput(
 export function checkRowLimit(rows: number): void {
   const { rowsMax = Infinity } = sharedHostPool;
   if (rows <= rowsMax) return;
-  const rule = `a browser trains on up to ${rowsMax} rows, got ${rows}`;
-  throw new SystemError('ERR_LIMIT', `${rule}; take a part of them, or train in Node`);
+  const rule = `training in a browser supports up to ${rowsMax} rows, got ${rows}`;
+  throw new SystemError('ERR_LIMIT', `${rule}; use a subset, or train in Node`);
 }
 
 /**

@@ -46,7 +46,7 @@ export function checkLabel(label: unknown, i: number, labels: 'class' | 'number'
     throw configError(`y[${i}] must be a finite number`, label);
   }
   if (isLabel(toCell(label))) return;
-  throw configError(`y[${i}] must be a text, a number, true or false`, label);
+  throw configError(`y[${i}] must be a string, number or boolean`, label);
 }
 
 /** Selects the rows that have a label. @throws ERR_CONFIG if labels and rows differ in number, or all labels are missing */
@@ -69,9 +69,7 @@ export function selectLabelledRows(
   checkNumbers(X);
   const dropped = count - rows.length;
   const note =
-    dropped === 1
-      ? '1 row has no label and is left out'
-      : `${dropped} rows have no label and are left out`;
+    dropped === 1 ? 'dropped 1 row with no label' : `dropped ${dropped} rows with no label`;
   return { X: takeRows(X, rows), y: rows.map((row) => y[row]), notes: [note] };
 }
 

@@ -53,7 +53,7 @@ const WORDS = 20;
 
 function checkTexts(texts: readonly string[]): void {
   const invalid = Array.isArray(texts) ? texts.findIndex((text) => typeof text !== 'string') : 0;
-  if (invalid >= 0) throw configError(`texts[${invalid}] must be a text`, texts[invalid]);
+  if (invalid >= 0) throw configError(`texts[${invalid}] must be a string`, texts[invalid]);
 }
 
 /** Copies texts into a host as one document each, also empty ones. */

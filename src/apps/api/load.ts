@@ -54,7 +54,7 @@ const findEstimator = ({ model, facts }: Fitted) =>
 /** Opens a model of several targets. @throws ERR_CONFIG unless `type` is `TargetsModel` */
 function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsModel {
   if (type !== TargetsModel) {
-    const rule = `${directory} holds ${fitted.model} of several targets`;
+    const rule = `${directory} contains a multi-target ${fitted.model} model`;
     throw new SystemError('ERR_CONFIG', `${rule}: use load(…, TargetsModel)`);
   }
   const model = new TargetsModel(
@@ -86,17 +86,17 @@ export async function load(directory: string, type?: unknown): Promise<object> {
   await findPackageFiles();
   const fitted = await loadFitted(directory, type === estimators.Mf ? openLazily : openModel);
   if (fitted.facts['program'] !== undefined) {
-    const rule = `${directory} holds ${fitted.model}, a program of your own`;
-    throw new SystemError('ERR_CONFIG', `${rule}: use load(…, program), or name its module`);
+    const rule = `${directory} contains ${fitted.model}, a custom algorithm`;
+    throw new SystemError('ERR_CONFIG', `${rule}: use load(…, program), or pass its module`);
   }
   if (listTargetNames(fitted.facts) !== undefined) return openTargets(directory, fitted, type);
   const estimator = findEstimator(fitted);
   if (estimator === undefined) {
     const remedy = 'use the command line: perpetuum predict';
-    throw new SystemError('ERR_CONFIG', `${directory} holds ${fitted.model}: ${remedy}`);
+    throw new SystemError('ERR_CONFIG', `${directory} contains ${fitted.model}: ${remedy}`);
   }
   if (type === undefined ? estimator.predicts : type === estimator.type)
     return estimator.restoreEstimator(await estimator.open(fitted), fitted);
-  const rule = `${directory} holds ${fitted.model}: use load(…, ${estimator.name})`;
+  const rule = `${directory} contains ${fitted.model}: use load(…, ${estimator.name})`;
   throw new SystemError('ERR_CONFIG', rule);
 }

@@ -113,7 +113,7 @@ function checkDense(row: ArrayLike<number>, i: number, columns: number): void {
     const value: unknown = row[j];
     // Checked one by one, since conversion of an array would turn null into 0.
     if (typeof value !== 'number') {
-      const rule = `X[${i}][${j}] must be a number; rows as objects may have texts and null`;
+      const rule = `X[${i}][${j}] must be a number; for strings and null, pass rows as objects`;
       throw configError(rule, value);
     }
     if (!Number.isFinite(Math.fround(value))) {

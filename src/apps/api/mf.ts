@@ -205,7 +205,7 @@ export class MfModel<Item extends Id | bigint = Id> {
     if (row < 0) {
       const id = toCell(item);
       throw configError(
-        'item must be an item of the training data',
+        'item must be an item in the training set',
         typeof id === 'string' ? `"${id}"` : id,
       );
     }

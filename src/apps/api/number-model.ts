@@ -58,7 +58,7 @@ export class NumberModel {
   weightOf(column: string): number {
     const { coefficients } = this;
     if (coefficients.length === 0) {
-      throw configError('weightOf takes a linear model', this.#predictor.fitted.model);
+      throw configError('weightOf needs a linear model', this.#predictor.fitted.model);
     }
     return coefficients[this.#predictor.findColumn(column)]!;
   }
@@ -141,7 +141,7 @@ export class NumberModel {
   async report<R extends AnyRow>(X: Numbers | readonly R[], y?: NumberList): Promise<NumberReport> {
     const { report } = await this.#predictor.evaluate(X, y);
     if (report?.kind === 'numbers') return report;
-    throw configError('there must be a row with a number, and no ranking', 'none');
+    throw configError('scoring needs a regression model and at least one labeled row', 'none');
   }
 
   /**

@@ -46,7 +46,7 @@ type PredictorSpec<P> = {
 };
 
 /** Remedy in the error of a model that was trained without `interval`. */
-export const missingIntervalRule = 'the model must have been trained with interval, such as 90';
+export const missingIntervalRule = 'the model must be trained with the interval option, such as 90';
 
 /** Makes a model of dates predict days since 1970 instead of text, so that `predictOne` matches `predict`. */
 function dropDateLabel(fitted: Fitted): Fitted {
@@ -200,7 +200,7 @@ export class Predictor<P> {
     return this.#withInput({ X, y }, inputOptions, (session, trained, data) => {
       if (labels !== 'none' && data.unlabelled === true) {
         const rule = isRows(X)
-          ? 'the rows must have the column that is predicted, or y'
+          ? 'the rows must contain the target column, or y must be given'
           : `y must have the ${labels === 'class' ? 'labels' : 'numbers'}`;
         throw configError(rule, 'neither');
       }

@@ -136,7 +136,7 @@ export async function loadProgramData(
     return { data: await loadTexts(session.host, data as readonly string[], options) };
   }
   if (known === undefined && request.target === undefined && model.labels !== 'none') {
-    throw configError('target must have the labels, or the name of their column', 'none');
+    throw configError('target must be the labels, or the name of the label column', 'none');
   }
   const rows = data as Numbers | readonly Row[];
   return loadTable(destination, rows, request);

@@ -50,7 +50,7 @@ export function checkTriples(triples: PlainTriples): void {
   const { users, items, ratings } = triples;
   const count = ratings.length;
   if (count > 0 && users.length === count && items.length === count) return;
-  const rule = 'users, items and ratings must be of one length, at least 1';
+  const rule = 'users, items and ratings must have the same length, at least 1';
   const lengths = `${users.length}, ${items.length}, ${count}`;
   throw new SystemError('ERR_CONFIG', `${rule}, got ${lengths}`);
 }

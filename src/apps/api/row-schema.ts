@@ -42,7 +42,7 @@ function readRowMetadata(model: object): RowMetadata {
   const metadata = findFitted(model)?.facts;
   if (metadata !== undefined && typeof metadata['features'] === 'number')
     return metadata as RowMetadata;
-  throw configError('the model must be one of rows, as fit and load return it', model);
+  throw configError('the model must be a tabular model returned by fit or load', model);
 }
 
 const categoriesShown = 20;

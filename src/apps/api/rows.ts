@@ -56,7 +56,7 @@ export function isEmpty(X: Numbers | readonly object[]): boolean {
 /** Run-time check for callers without types. @throws ERR_CONFIG if `fit` gets nothing to predict */
 export function checkTarget(y: unknown): void {
   if (typeof y === 'string' || (typeof y === 'object' && y !== null)) return;
-  const rule = 'the second argument must be what to predict, the name of a column or the labels';
+  const rule = 'the second argument must be the target: a column name or the labels';
   throw configError(rule, y);
 }
 
@@ -80,7 +80,7 @@ export type RowsOptions = Pick<
 /** @throws ERR_CONFIG for rows as objects, if the model was trained on numbers */
 export function checkNamed(like: Preprocessing<'samples'> | undefined): void {
   if (like === undefined || like.schema !== undefined) return;
-  const rule = `the model was trained on numbers: X must be rows of ${like.columns} numbers`;
+  const rule = `the model was trained on a numeric matrix: X must be rows of ${like.columns} numbers`;
   throw configError(rule, 'objects');
 }
 

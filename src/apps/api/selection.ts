@@ -81,7 +81,7 @@ function readGroups(X: Data, { group }: FoldOptions): Int32Array | undefined {
   const numbers = new Map<string, number>();
   return Int32Array.from(readValues(X, group, 'group'), (value, row) => {
     if (value === null || value === undefined || !isCell(value)) {
-      throw configError('group must have a text or a number for each row', `none in row ${row}`);
+      throw configError('group must have a string or a number for each row', `none in row ${row}`);
     }
     const name = trimZeroFraction(formatPlainCell(value, '.'));
     numbers.set(name, numbers.get(name) ?? numbers.size);
@@ -249,7 +249,8 @@ export async function gridSearch<
     const folds = await crossValidate(model.clone(params), X, y, options);
     results.push({ params, metrics: averageFolds(folds), folds });
   }
-  if (results.length === 0) throw configError('every option of the grid must have values', 'none');
+  if (results.length === 0)
+    throw configError('every hyperparameter in the grid must have at least one value', 'none');
   const by = chooseGridMetric(
     values,
     results.map(({ metrics }) => metrics),

@@ -53,7 +53,7 @@ async function readImageBytes(file: ImageFile): Promise<Uint8Array> {
   }
   if (file instanceof URL && file.protocol !== 'file:') {
     const next = 'fetch it first: predictOne(await (await fetch(url)).arrayBuffer())';
-    throw configError(`the URL of an image must be that of a file; ${next}`, file.protocol);
+    throw configError(`an image URL must be a file URL; ${next}`, file.protocol);
   }
   return readFile(file).catch((cause: Error) => {
     throw new SystemError('ERR_DATA', `the image cannot be read (${cause.message})`, { cause });

@@ -82,7 +82,7 @@ function createStrictCheck(schema: Schema): RowCheck {
       lookUpColumn(row, name) === null && names.some((column) => column.startsWith(`${name}.`));
     const unknown = listRowColumns(row).find((name) => !known.has(name) && !isNullParent(name));
     if (unknown !== undefined) {
-      const rule = `${path}.${unknown} is no column of the training data`;
+      const rule = `${path}.${unknown} is not a column of the training data`;
       throw new SystemError(
         'ERR_DATA',
         `${rule}, which has ${formatTruncatedList([...known], 50)}`,

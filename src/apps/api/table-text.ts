@@ -43,7 +43,7 @@ export type TableText = {
 /** @throws ERR_CONFIG unless `row` is an object other than an array */
 function checkRow(row: unknown, path: string): void {
   if (typeof row === 'object' && row !== null && !Array.isArray(row)) return;
-  throw configError(`${path} must be an object, as the first one is`, row);
+  throw configError(`${path} must be an object, like the first row`, row);
 }
 
 /** Column names of a row. Nested objects are flattened, as in JSON files: `size.width`. */

@@ -59,7 +59,7 @@ export function readExactly(
   length: number,
 ): Buffer {
   const bytes = read(at, length);
-  if (bytes.length < length) throw new RangeError('it is cut off');
+  if (bytes.length < length) throw new RangeError('it is truncated');
   return bytes;
 }
 

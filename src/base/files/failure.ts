@@ -5,19 +5,19 @@ import { SystemError, type ErrorCode } from '../errors.ts';
 type Reason = readonly [code: ErrorCode, why: string, next?: string];
 
 const reasons: Readonly<Record<string, Reason>> = {
-  ENOSPC: ['ERR_LIMIT', 'the disk is full', 'make room there, or'],
-  EDQUOT: ['ERR_LIMIT', 'your share of the disk (quota) is used up', 'make room there, or'],
+  ENOSPC: ['ERR_LIMIT', 'the disk is full', 'free up space, or'],
+  EDQUOT: ['ERR_LIMIT', 'the disk quota is exceeded', 'free up space, or'],
   EFBIG: ['ERR_LIMIT', 'the file would be larger than this system allows', 'see ulimit -f, or'],
   EMFILE: ['ERR_LIMIT', 'this process has too many open files', 'see ulimit -n, or'],
   ENFILE: ['ERR_LIMIT', 'this system has too many open files', 'close other programs, or'],
   EROFS: ['ERR_CONFIG', 'the file system is read-only'],
-  EACCES: ['ERR_CONFIG', 'you have no permission', 'change its permissions, or'],
-  EPERM: ['ERR_CONFIG', 'the system does not permit it', 'is it open elsewhere? or'],
-  EBUSY: ['ERR_CONFIG', 'another program uses it', 'close that program, or'],
-  ENOENT: ['ERR_CONFIG', 'its folder does not exist', 'make the folder first, or'],
+  EACCES: ['ERR_CONFIG', 'permission denied', 'change its permissions, or'],
+  EPERM: ['ERR_CONFIG', 'operation not permitted', 'is it open elsewhere? or'],
+  EBUSY: ['ERR_CONFIG', 'it is in use by another program', 'close that program, or'],
+  ENOENT: ['ERR_CONFIG', 'its folder does not exist', 'create the folder first, or'],
   EEXIST: ['ERR_CONFIG', 'it is a file, not a folder'],
   ENOTDIR: ['ERR_CONFIG', 'a part of its path is a file, not a folder'],
-  EISDIR: ['ERR_CONFIG', 'it is a folder', 'name a file in it, or'],
+  EISDIR: ['ERR_CONFIG', 'it is a folder', 'pass a file in it, or'],
 };
 
 /**
@@ -27,7 +27,7 @@ const reasons: Readonly<Record<string, Reason>> = {
 export function toWriteError(
   what: string,
   cause: unknown,
-  elsewhere = 'name another place',
+  elsewhere = 'choose another location',
 ): SystemError {
   if (cause instanceof SystemError) return cause;
   const error: NodeJS.ErrnoException = cause instanceof Error ? cause : new Error(String(cause));
@@ -38,6 +38,6 @@ export function toWriteError(
 
 /** The error for a temporary file that cannot be written in `folder`, the system's temporary folder. */
 export function toTempFileError(folder: string, cause: unknown): SystemError {
-  const elsewhere = 'name another folder in the environment variable TMPDIR';
+  const elsewhere = 'set the environment variable TMPDIR to another folder';
   return toWriteError(`a temporary file in ${folder}`, cause, elsewhere);
 }

@@ -101,4 +101,4 @@ export function toNumber(value: unknown): number {
 
 /** The error for a value that is used as a cell, but is none. `path`: its place, such as `rows[3].price`. */
 export const invalidCellError = (path: string, value: unknown): SystemError =>
-  configError(`${path} must be a text, a number, true, false, a Date or null`, value);
+  configError(`${path} must be a string, number, boolean, Date or null`, value);

@@ -53,8 +53,8 @@ function describeParts(
     return { headings, partitions, omitsMissing: texts.of(probe.path).was.has('JSON') };
   });
   if (unread.size > 0 && request.purpose !== 'ratings' && request.columns === undefined) {
-    const what = `partition columns in the paths are not read: ${formatTruncatedList([...unread])}`;
-    const rule = 'they are added only to tables of samples that have a header';
+    const what = `ignoring partition columns in the paths: ${formatTruncatedList([...unread])}`;
+    const rule = 'they are only added to sample tables with a header';
     notify({ text: `${probes[0]!.path}: ${what}; ${rule}`, doubt: true });
   }
   return parts;
@@ -69,7 +69,7 @@ function warnOfAbsentColumns(
   const absent = sources.filter(({ name, from }) => from === '' && !partitions.has(name));
   if (absent.length === 0) return;
   const list = formatTruncatedList(absent.map(({ name }) => `"${name}"`));
-  notify({ text: `${path}: no record has ${list}; these cells count as missing`, doubt: true });
+  notify({ text: `${path}: no record has ${list}; treating these values as missing`, doubt: true });
 }
 
 /** Rewrites the files that need it, and returns the inspections of all. */

@@ -126,7 +126,7 @@ function warnOfUnusedFormat(
   const { was, table, isConverted } = session.texts.of(path);
   const what = [...was].at(-1) ?? format;
   const { sheet } = [...was].some((layer) => layer.startsWith('xlsx')) ? {} : session.opening;
-  warnOfNoEffect(session, path, { sheet }, 'this is no workbook');
+  warnOfNoEffect(session, path, { sheet }, 'this is not a workbook');
   // No warning for images, which a table may list, or for in-memory rows, whose format the caller sets.
   if (session.given.has(path) || format === 'images') return;
   const isTable = format === 'csv' || format === 'ratings';
@@ -188,7 +188,10 @@ export async function detectFormat(
       ...(packing && { packing }),
     };
   }
-  throw new SystemError('ERR_DATA', `${path}: more than ${LAYERS_MAX} wrappings; unpack it first`);
+  throw new SystemError(
+    'ERR_DATA',
+    `${path}: more than ${LAYERS_MAX} nested containers; unpack it first`,
+  );
 }
 
 /** Size of the file in bytes, or undefined if it has none. A pipe is first copied to a temporary file. */

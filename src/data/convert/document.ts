@@ -52,13 +52,13 @@ export async function readDocument(
   const task = { kind: 'probe', path, purpose: 'corpus', format: 'text', encoding } as const;
   const wrapping = detectWrapping(head, task);
   if (wrapping === undefined && isBinary(bytes)) {
-    const rule = 'a document is text, this is binary data; take the text out of it first';
+    const rule = 'expected a text document, found binary data; extract its text first';
     throw positionedError(path, 1, 1, rule, quoteExcerpt(bytes.toString('utf8', 0, 20)));
   }
   if (wrapping === undefined) return { text: bytes.toString(), isGuessed: false };
   if (wrapping !== 'text' && !wrapping.startsWith('utf-')) {
     throw unsupportedFormatError(path, {
-      description: `no text but ${wrapping}`,
+      description: `not text but ${wrapping}`,
       remedy: 'unpack the files of a folder',
     });
   }

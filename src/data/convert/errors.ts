@@ -22,6 +22,6 @@ export function unsupportedFormatError(
 export function toDamagedFileError(path: string, error: unknown): unknown {
   if (error instanceof SystemError || (error instanceof Error && 'syscall' in error)) return error;
   const reason = error instanceof Error ? error.message : String(error);
-  const rule = 'the compressed file is damaged or cut off; fetch it again';
+  const rule = 'the compressed file is corrupt or truncated; download it again';
   return new SystemError('ERR_DATA', `${path}: ${rule} (${reason})`, { cause: error });
 }

@@ -37,8 +37,8 @@ export async function withOutput<R>(
     throwIfCancelled(control);
     bytes += chunk.length;
     if (bytes > capacity) {
-      const rule = `${path}: its text needs more than the ${formatBytes(capacity)} that are free`;
-      const remedy = 'name a folder with more room in the environment variable TMPDIR';
+      const rule = `${path}: its text needs more than the ${formatBytes(capacity)} available`;
+      const remedy = 'set the environment variable TMPDIR to a folder with more space';
       throw new SystemError('ERR_LIMIT', `${rule} for temporary files; ${remedy}`);
     }
     try {

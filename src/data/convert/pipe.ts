@@ -46,11 +46,8 @@ async function openPipe(path: string, control: SharedArrayBuffer): Promise<Reada
     if (isAborted || performance.now() - startMs > limits.pipeOpenMs) {
       closeSync(fd);
       if (isAborted) throw abortedError();
-      const remedy = 'start what writes to it first, or name a file';
-      throw new SystemError(
-        'ERR_DATA',
-        `${path}: this is a pipe and nobody writes to it; ${remedy}`,
-      );
+      const remedy = 'start the writing process first, or pass a file';
+      throw new SystemError('ERR_DATA', `${path}: this pipe has no writer; ${remedy}`);
     }
     await sleep(TICK_MS);
   }
@@ -89,7 +86,7 @@ export async function copyPipe(
       notify({ text: `${path}: waiting for data to come through the pipe`, doubt: true });
     }
     if (silentMs < limits.pipeSilenceMs) return;
-    const rule = `${path}: nothing came through the pipe for ${limits.pipeSilenceMs / 1000} s`;
+    const rule = `${path}: no data arrived through the pipe for ${limits.pipeSilenceMs / 1000} s`;
     input.destroy(new SystemError('ERR_DATA', `${rule}; write the data into a file first`));
   }, TICK_MS);
   let bytes = 0;
@@ -105,6 +102,6 @@ export async function copyPipe(
     clearInterval(timer);
   }
   if (bytes > 0) return;
-  const remedy = 'standard input can be read once; name a file to read it again';
-  throw new SystemError('ERR_DATA', `${path}: no data came; ${remedy}`);
+  const remedy = 'standard input can only be read once; pass a file to read it again';
+  throw new SystemError('ERR_DATA', `${path}: no data received; ${remedy}`);
 }

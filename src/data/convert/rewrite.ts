@@ -24,8 +24,8 @@ async function streamText(
     const decoded = attempt(() => (chunk === undefined ? decoder.end() : decoder.decode(chunk)));
     if (decoded === undefined) {
       const rule =
-        'the text must be in the encoding that was named or guessed: --encoding names another';
-      throw positionedError(path, lines + 1, 1, rule, 'bytes that are none of its characters');
+        'the text is not valid in the given or detected encoding: override it with --encoding';
+      throw positionedError(path, lines + 1, 1, rule, 'invalid bytes');
     }
     const text = normalizer.push(decoded);
     for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) lines += 1;
@@ -55,7 +55,7 @@ export async function forEachLine(
   let number = 0;
   const { notes } = await streamText({ ...task, wrapping: 'text' }, delimiter, (text) => {
     const lines = text.split('\n');
-    const rule = `a line has at most ${limits.lineBytesMax} bytes`;
+    const rule = `a line can have at most ${limits.lineBytesMax} bytes`;
     if (lines.pop() !== '') throw positionedError(task.path, number + 1, 1, rule, 'a longer one');
     for (const line of lines) onLine(line, ++number);
   });

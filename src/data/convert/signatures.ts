@@ -21,7 +21,7 @@ const stataMagics = [
 const signatures: readonly Signature[] = [
   ['\x1f\x8b', 'gzip'],
   ['\x93NUMPY', 'npy'],
-  ['PK\x07\x08', { description: 'a zip in several parts', remedy: 'unpack it: 7z x FILE' }],
+  ['PK\x07\x08', { description: 'a multi-part zip', remedy: 'unpack it: 7z x FILE' }],
   ['7z\xbc\xaf\x27\x1c', { description: 'a 7z archive', remedy: 'unpack it: 7z x FILE' }],
   ['Rar!\x1a\x07', { description: 'a rar archive', remedy: 'unpack it: unrar x FILE' }],
   ['\x04\x22\x4d\x18', { description: 'compressed by lz4', remedy: 'unpack it: lz4 -d FILE data' }],
@@ -36,10 +36,10 @@ const signatures: readonly Signature[] = [
   ],
   [
     '\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1',
-    { description: 'an old workbook (xls), or one with a password', remedy: spreadsheetHint },
+    { description: 'a legacy (xls) or password-protected workbook', remedy: spreadsheetHint },
   ],
   ['\x89HDF\r\n\x1a\n', { description: 'an HDF5 file', remedy: pandasHint('read_hdf') }],
-  ['%PDF-', { description: 'a PDF', remedy: 'take its text out: pdftotext -layout FILE data.txt' }],
+  ['%PDF-', { description: 'a PDF', remedy: 'extract its text: pdftotext -layout FILE data.txt' }],
   [
     'SQLite format 3\0',
     {
@@ -71,13 +71,13 @@ const signatures: readonly Signature[] = [
   ...['RDX2\n', 'RDX3\n', 'X\n\0\0\0\x02', 'X\n\0\0\0\x03'].map((magic): Signature => [
     magic,
     {
-      description: 'a file of R',
+      description: 'an R data file',
       remedy: 'write its table as CSV, in R: write.csv(table, "data.csv")',
     },
   ]),
   [
     'version https://git-lfs.github.com/spec/',
-    { description: 'a pointer of Git LFS, not the data', remedy: 'fetch the data: git lfs pull' },
+    { description: 'a Git LFS pointer, not the data', remedy: 'fetch the data: git lfs pull' },
   ],
 ];
 
@@ -101,7 +101,7 @@ export function matchSignature(head: Buffer): Wrapping | UnsupportedFormat | und
   }
   const image = detectUnsupportedImage(head);
   if (image !== undefined) {
-    const description = `an image in the format ${image}, which is not read`;
+    const description = `an image in the unsupported format ${image}`;
     return { description, remedy: 'convert it to PNG: magick FILE image.png' };
   }
   if (text.startsWith('ustar', 257)) return tar;

@@ -103,18 +103,21 @@ export function splitsError({ folder, parts, others }: SplitFolders): SystemErro
   const divided = parts.filter(({ hasClasses }) => hasClasses).map(({ subpath }) => subpath);
   const [first] = divided;
   if (first === undefined) {
-    const rule = `${folder}: ${list(parts.map(({ subpath }) => subpath))} are parts of a data set, not classes`;
-    const remedy = 'put the files of each class into a folder of its own: train/cat/1.jpg';
+    const rule = `${folder}: ${list(parts.map(({ subpath }) => subpath))} are dataset splits, not classes`;
+    const remedy = 'put each class in its own folder: train/cat/1.jpg';
     return new SystemError('ERR_DATA', `${rule}, and have no folder for each class; ${remedy}`);
   }
   const trainSplit =
     parts.find(({ role, hasClasses }) => role === 'train' && hasClasses)?.subpath ?? first;
   const testSplit = divided.find((at) => at !== trainSplit);
-  const rule = `${folder}: ${list(divided)} ${divided.length === 1 ? 'looks like a part' : 'look like parts'} of a data set, not like classes`;
+  const rule =
+    `${folder}: ${list(divided)} ` +
+    `${divided.length === 1 ? 'looks like a dataset split' : 'look like dataset splits'}, not ` +
+    'like classes';
   const mixed = others.length === 0 ? '' : `, and ${list(others.slice(0, 5))} like classes`;
-  const remedy = `name the folder to read: ${join(folder, trainSplit)}`;
+  const remedy = `pass the folder to read: ${join(folder, trainSplit)}`;
   const trial =
-    testSplit === undefined ? '' : ` (train tries a model with --test ${join(folder, testSplit)})`;
+    testSplit === undefined ? '' : ` (to evaluate, add --test ${join(folder, testSplit)})`;
   return new SystemError('ERR_DATA', `${rule}${mixed}; ${remedy}${trial}`);
 }
 

@@ -75,7 +75,7 @@ export async function listTextFiles(
 function checkLength(path: string, text: string): void {
   const bytes = text.length > limits.lineBytesMax / 4 ? Buffer.byteLength(text) : 0;
   if (bytes <= limits.lineBytesMax) return;
-  const rule = `a document has at most ${limits.lineBytesMax} bytes; cut it into parts`;
+  const rule = `a document can have at most ${limits.lineBytesMax} bytes; split it`;
   throw positionedError(path, 1, 1, rule, `${bytes} bytes`);
 }
 
@@ -103,11 +103,11 @@ export async function writeTexts(
       }
     }
   });
-  const each = 'each was read in the encoding that suits its words; --encoding names one';
+  const each = 'the encoding of each was detected; override with --encoding';
   return [
     ...(guessed > 0 ? [`${guessed} documents are not UTF-8; ${each}`] : []),
     ...(skipped.length > 0
-      ? [`left out, for they are no texts: ${formatTruncatedList(skipped)}`]
+      ? [`skipped files that are not text: ${formatTruncatedList(skipped)}`]
       : []),
   ].map((text) => ({ text, doubt: true }));
 }

@@ -18,7 +18,7 @@ function listSiblingNames(path: string): readonly string[] {
 /** The error message: the path and its problem, then advice. */
 export function formatReadError(path: string, error: Error): string {
   if ('code' in error && error.code === 'ENOENT') {
-    return `${path}: there is no such file${didYouMean(basename(path), listSiblingNames(path))}`;
+    return `${path}: no such file${didYouMean(basename(path), listSiblingNames(path))}`;
   }
   return `${path}: cannot be read (${error.message})\ncheck the path and its permissions`;
 }

@@ -26,7 +26,7 @@ const countCorpusDefaults = {
   chosen: false,
   remedies: {
     noWords: 'a document needs a word with a count above 0',
-    noneLeft: 'the vocabulary of the model, and --stop-words, leave out all that there are',
+    noneLeft: "the model's vocabulary and --stop-words exclude all words",
   },
 };
 
@@ -62,7 +62,7 @@ async function removeStopWords(
   shift: number,
 ) {
   if (vocabulary.length === 0) {
-    const rule = '--stop-words of counts needs --vocabulary, which says what the words are';
+    const rule = 'with word counts, --stop-words needs --vocabulary';
     throw new SystemError('ERR_CONFIG', rule);
   }
   const stop = new Set(await resolveStopWords(session, stopWords, []));
@@ -133,8 +133,8 @@ async function buildDocuments(
   return blocks.map(({ rows, value: count, x: _, ...block }): RawBlock => {
     before += rows;
     if (inFile && block.nonzeros > limits.documentEntriesMax) {
-      const limit = `a document that is read into a file has at most ${limits.documentEntriesMax}`;
-      const rule = `${limit} entries; read into memory, or cut it into parts`;
+      const limit = `a document kept on disk can have at most ${limits.documentEntriesMax}`;
+      const rule = `${limit} entries; load it into memory, or split it`;
       const actual = `document ${before} has ${block.nonzeros}`;
       throw new SystemError('ERR_LIMIT', `${probe.path}: ${rule}; found ${actual}`);
     }
@@ -176,7 +176,7 @@ async function resolveDimensions(
   }
   const rows = row + shift.row;
   if (rows > limits.emptyRowsMax + lines) {
-    const rule = 'documents are numbered from 1, and few numbers may be left out';
+    const rule = 'documents must be numbered from 1, with few gaps';
     throw new SystemError('ERR_DATA', `${probe.path}: ${rule}; found ${row} for ${lines} entries`);
   }
   const columns = Math.max(column + shift.column, vocabulary.length);
@@ -198,7 +198,7 @@ async function loadTriples(context: LoadContext): Promise<RawCorpus> {
     throw positionedError(path, 1, 1, rule, 'a symmetric one');
   }
   if (vocabulary.length > 0 && vocabulary.length !== columns) {
-    const rule = `the vocabulary must have the ${columns} words that the size line promises`;
+    const rule = `the vocabulary must have the ${columns} words declared in the size line`;
     throw new SystemError('ERR_DATA', `${path}: ${rule}; found ${vocabulary.length}`);
   }
   return {

@@ -73,7 +73,7 @@ export function selectLocalDocuments(
 ) {
   const { documents, path, blocks } = corpus;
   if (documents > DOCUMENTS_MAX) {
-    const rule = `a corpus has at most ${DOCUMENTS_MAX} documents; train on a part of them`;
+    const rule = `a corpus can have at most ${DOCUMENTS_MAX} documents; train on a subset`;
     throw new SystemError('ERR_LIMIT', `${path}: ${rule}; found ${documents}`);
   }
   const range = localRowRange(session, documents);
@@ -210,13 +210,16 @@ export async function finishCorpus(
     total('empty'),
   ];
   if (tokens === 0) {
-    const rule = originalTokens === 0 ? 'the corpus has no words' : 'no word of the corpus is left';
+    const rule =
+      originalTokens === 0
+        ? 'the corpus has no words'
+        : 'all words of the corpus were filtered out';
     const remedy = originalTokens === 0 ? remedies.noWords : remedies.noneLeft;
     const actual = `${documents} ${documents === 1 ? 'document' : 'documents'}, ${originalTokens} tokens`;
     throw new SystemError('ERR_DATA', `${path}: ${rule}; found ${actual}; ${remedy}`);
   }
   const extras = [...(named ? ['names'] : []), ...(dated ? ['dates'] : [])].join(' and ');
-  const lost = `${originalTokens - tokens} tokens of words that the vocabulary does not have were left out`;
+  const lost = `dropped ${originalTokens - tokens} out-of-vocabulary tokens`;
   return {
     kind: 'corpus',
     format,
@@ -232,10 +235,10 @@ export async function finishCorpus(
       : dated && { dates: readDates(session, local.blocks) }),
     warnings: [
       ...warnings,
-      ...(spill && extras ? [`${extras} of documents that are read into a file are left out`] : []),
+      ...(spill && extras ? [`${extras} are dropped for documents kept on disk`] : []),
       ...(!chosen && originalTokens > tokens ? [lost] : []),
       ...(empty > 0
-        ? [`${empty} of ${documents} documents have no word; they are kept, empty`]
+        ? [`${empty} of ${documents} documents have no words; keeping them as empty documents`]
         : []),
     ],
   };

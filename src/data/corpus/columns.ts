@@ -52,7 +52,7 @@ export function findDocumentColumns(probe: Probe, options: CorpusOptions): Docum
   const byName = named < 0 ? find(undefined, '', textColumnNames) : named;
   const text = byName < 0 ? (shape.longest ?? -1) : byName;
   if (text < 0 || shape.delimiter === 32) {
-    const rule = 'a csv of texts has a column `text`, or --text-column names it';
+    const rule = 'a CSV corpus needs a column named `text`, or --text-column';
     throw new SystemError('ERR_CONFIG', `${probe.path}: ${rule}; found ${shape.names.join(', ')}`);
   }
   const name = find(options.nameColumn, 'name-column', ['name', 'title']);

@@ -17,8 +17,8 @@ const numbers = [form.year, form.compact, form.serial, form.unix] as const;
 const names = {
   [form.year]: 'years',
   [form.compact]: 'dates such as 20010304',
-  [form.serial]: 'days of a spreadsheet such as 36954',
-  [form.unix]: 'seconds since 1970 such as 983664000',
+  [form.serial]: 'spreadsheet serial dates such as 36954',
+  [form.unix]: 'Unix timestamps such as 983664000',
 };
 
 /**
@@ -43,8 +43,8 @@ export function chooseDateForms(notes: number): {
 export function listDateWarnings(notes: number): string[] {
   const order = notes & (form.dayFirst | form.monthFirst);
   const numbered = [form.serial, form.unix].filter((bit) => (notes & bit) !== 0);
-  const unclear = 'dates such as 04/03/2001 are read with the day first; 2001-03-04 is clear';
-  const mixed = 'some dates have the day first, others the month; 2001-03-04 is clear';
+  const unclear = 'dates such as 04/03/2001 are read day first; 2001-03-04 is unambiguous';
+  const mixed = 'some dates are day first, others month first; 2001-03-04 is unambiguous';
   const warning = { 0: unclear, [form.dayFirst | form.monthFirst]: mixed }[order];
   return [
     ...numbered.map((bit) => `dates are read as ${names[bit]}`),

@@ -153,8 +153,8 @@ export async function assignWordIds(
   if (known.length > 0) return { vocabulary: known, documentsWith: [], shift: stops, map: 0 };
   const full = await session.comm.allGather(arena.i32[table / 4 + 2] ?? 0);
   if (full.some((flag) => flag !== 0)) {
-    const rule = `texts have at most ${limits.wordsMax} different words`;
-    const remedy = 'choose them with a vocabulary file, or make them longer with --min-length';
+    const rule = `a corpus can have at most ${limits.wordsMax} distinct words`;
+    const remedy = 'restrict them with a vocabulary file, or increase --min-length';
     throw new SystemError('ERR_LIMIT', `${counted.path}: ${rule}; ${remedy}`);
   }
   await countDocuments(session, counted.blocks, table);

@@ -34,7 +34,7 @@ const areLabelled = ({ label, folderClasses }: CorpusOptions) =>
 async function readKnownWords(session: Session, { like, vocabulary }: CorpusOptions) {
   if (like === undefined) return readVocabulary(session, vocabulary);
   if (like.vocabulary.length > 0) return like.vocabulary;
-  const rule = 'texts need the words of the training data, which has numbers only';
+  const rule = 'raw text needs the training vocabulary, but the model only has word indices';
   throw new SystemError('ERR_CONFIG', `${rule}; train with --vocabulary`);
 }
 
@@ -53,7 +53,7 @@ function warnOfGuessedText(probe: Probe, options: CorpusOptions): readonly strin
   if (options.textColumn !== undefined || textColumnNames.includes(name.toLowerCase())) return [];
   if (fields === 1) return doubts;
   const which = name === '' ? `${text} (counted from 0)` : name;
-  return [`column ${which} has the longest texts and is read; --text-column names another`];
+  return [`using column ${which}, which has the longest text; override with --text-column`];
 }
 
 /** Warns of invalid dates and labels, which count as missing. `isLeftOut`: the whole label column is dropped. */
@@ -67,12 +67,14 @@ function warnOfInvalidCells(
   const { dateField: date, labelField: label } = findDocumentColumns(probe, options);
   const warnIfIgnored = (bit: number, at: number, what: string, option: string) => {
     const name = names[at] ?? String(at);
-    const rule = `column "${name}": some cells are ${what}, and count as missing`;
+    const rule = `column "${name}": some values are ${what}, and are treated as missing`;
     return (notes & (IGNORED_FACTOR * bit)) === 0
       ? []
       : [`${rule}; ${option} ${name} reports the first as an error`];
   };
-  const tooMany = `column "${names[label] ?? label}": left out, as more than ${limits.classesMax} different values are too many for classes`;
+  const tooMany =
+    `column "${names[label] ?? label}": dropped, because more than ${limits.classesMax} ` +
+    'distinct values are too many for classes';
   return [
     ...warnIfIgnored(lenientFlags.dates, date, 'not dates', '--date-column'),
     ...(isLeftOut
@@ -139,7 +141,7 @@ function formatRemedies(options: CorpusOptions, documents: number, known: boolea
     minLength = MIN_WORD_LENGTH,
   } = options;
   const single =
-    '; the input is a single document: --documents says whether each line or each file is one';
+    '; the input is a single document: use --documents to treat each line or each file as one';
   const few = `--min-df (${minDocuments}) and --max-df (${maxShare}) say in how many documents`;
   return {
     noWords: `--min-length (${minLength}) and --stop-words say which words count, numbers do not`,

@@ -18,16 +18,15 @@ async function readWords(path: string, localPath: string): Promise<readonly stri
   const seen = new Map<string, number>();
   for (const [i, word] of words.entries()) {
     const lineError = (rule: string) => positionedError(path, i + 1, 1, rule, quoteExcerpt(word));
-    if (word === '') throw lineError('a vocabulary has a word on each line');
+    if (word === '') throw lineError('a vocabulary must have one word per line');
     const before = seen.get(word);
-    if (before !== undefined)
-      throw lineError(`a word stands once, this one is on line ${before} too`);
+    if (before !== undefined) throw lineError(`duplicate word, also on line ${before}`);
     if (i >= limits.columnsMax)
       throw lineError(`a vocabulary has at most ${limits.columnsMax} words`);
     seen.set(word, i + 1);
   }
   if (words.length > 0) return words;
-  throw new SystemError('ERR_DATA', `${path}:1:1: the vocabulary has no words; found nothing`);
+  throw new SystemError('ERR_DATA', `${path}:1:1: the vocabulary is empty; found nothing`);
 }
 
 /** The file's words, the same on all hosts: rank 0 reads them. */

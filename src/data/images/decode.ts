@@ -47,9 +47,7 @@ async function decodeJpeg(bytes: Uint8Array): Promise<Pixels | string | undefine
   // libjpeg only warns about a truncated file, and fills it up with grey pixels.
   if (decoderMessages.some((text) => /premature end of jpeg/i.test(text))) return undefined;
   const isCmyk = decoderMessages.some((text) => /color conversion/i.test(text));
-  return (
-    pixels ?? (isCmyk ? 'its colours are those of printers (CMYK): save it as RGB' : undefined)
-  );
+  return pixels ?? (isCmyk ? 'it uses CMYK colors: save it as RGB' : undefined);
 }
 
 /** The flag of an animation, in the header of WebP's extended format. */
@@ -57,7 +55,7 @@ const ANIMATED = 2;
 
 function decodeWebp(bytes: Buffer): Promise<Pixels | undefined> | string {
   const isAnimated = bytes.toString('latin1', 12, 16) === 'VP8X' && (bytes[20]! & ANIMATED) !== 0;
-  return isAnimated ? 'it is an animation: save one of its pictures' : readWebp(bytes);
+  return isAnimated ? 'it is animated: save a single frame' : readWebp(bytes);
 }
 
 type Decode = (
@@ -84,4 +82,4 @@ export async function decodeImage(bytes: Buffer, deep: boolean): Promise<Pixels 
   }
 }
 
-const DAMAGED = 'it is damaged or cut off';
+const DAMAGED = 'it is corrupt or truncated';

@@ -70,12 +70,12 @@ function requireTrainedShape(
   requested: ShapeOptions['imageSize'],
 ): ImageShape {
   if (image === undefined || (image.channels !== 1 && image.channels !== 3)) {
-    const rule = 'the model was not trained on images in grey or colour';
-    throw new SystemError('ERR_DATA', `${rule}; give it data like that it was trained on`);
+    const rule = 'the model was not trained on grayscale or color images';
+    throw new SystemError('ERR_DATA', `${rule}; use data like its training set`);
   }
   if (requested === undefined || isSameSize(requested, image)) return image;
   const rule = `the model was trained on images of ${image.width} × ${image.height} pixels`;
-  throw new SystemError('ERR_CONFIG', `${rule}; leave out --image-size`);
+  throw new SystemError('ERR_CONFIG', `${rule}; remove --image-size`);
 }
 
 /** Describes the conversion of the images. */
@@ -87,7 +87,7 @@ function describeShapes(
   const { width, height, channels, depth } = image;
   const scaled = images.filter((one) => !isSameSize(one, image)).length;
   const option =
-    like === undefined && imageSize === undefined ? '; --image-size names another size' : '';
+    like === undefined && imageSize === undefined ? '; override with --image-size' : '';
   const bits = depth === undefined ? '' : ` of ${depth} bits`;
   const colours = channels === 1 ? 'grey' : 'colour';
   const what = `images of ${width} × ${height} pixels in ${colours}${bits}`;
@@ -165,7 +165,7 @@ function describeUnsupported(files: readonly NamedFile[]): string | undefined {
   }
   if (globs.size === 0) return undefined;
   const shown = [...globs.values()].join(' ');
-  return `${[...globs.keys()].join(' and ')} images are not read, ${formatConvertHint(shown)}`;
+  return `${[...globs.keys()].join(' and ')} images are not supported, ${formatConvertHint(shown)}`;
 }
 
 /** Lists all files, each labelled with its subfolder. @throws ERR_DATA */
@@ -240,19 +240,19 @@ async function scanImages(
   const convert = unsupported === undefined ? '' : `; ${unsupported}`;
   const named = others.find(({ folder }) => folder === undefined);
   if (named !== undefined) {
-    const rule = `this is no image that can be read (${imageFormats})${convert}`;
+    const rule = `not a supported image (${imageFormats})${convert}`;
     throw new SystemError('ERR_DATA', `${named.path}: ${rule}`);
   }
   if (images.length === 0) {
     const what = others.length === 0 ? 'no files' : names;
-    const rule = `a folder; name the data files themselves: it has no ${imageFormats} images`;
+    const rule = `a folder with no ${imageFormats} images; pass the data files themselves`;
     throw new SystemError('ERR_DATA', `${paths[0]}: ${rule}; found ${what}${convert}`);
   }
   const depth = options.like === undefined ? await detectBitDepth(session, images, shapes) : 0;
   const image = chooseShape(shapes, depth, options);
-  const skipWarning = `left out, for they are no images (${imageFormats}): ${names}${convert}`;
+  const skipWarning = `skipped files that are not images (${imageFormats}): ${names}${convert}`;
   const classes = formatTruncatedList([...new Set(images.map(({ label = '' }) => label))]);
-  const byNames = `${paths[0]}: the names of the files have the classes: ${classes}`;
+  const byNames = `${paths[0]}: classes taken from the file names: ${classes}`;
   return {
     images,
     image,
@@ -331,11 +331,11 @@ function requireLabels(images: readonly ListedImage[], options: SamplesOptions):
   const unlabelled = images.find((image) => !hasLabel(image, isNumeric));
   if (!isForTraining(options) || labels === 'none' || unlabelled === undefined) return;
   const rule = isNumeric
-    ? 'images to learn numbers from are in folders, or have names, that are numbers: ages/34/1.jpg'
-    : 'images to learn classes from are in a subfolder for each class: photos/cat/1.jpg';
+    ? 'for regression, the folder or file names of the images must be numbers: ages/34/1.jpg'
+    : 'for classification, images must be in one subfolder per class: photos/cat/1.jpg';
   const remedy = isNumeric
-    ? '--task classification predicts the folders as classes'
-    : 'name the folder above these subfolders, or a table with the class beside the name of each image';
+    ? '--task classification treats the folders as classes'
+    : 'pass the parent folder of these subfolders, or a table of image names and classes';
   throw new SystemError('ERR_DATA', `${unlabelled.path}: ${rule}; ${remedy}`);
 }
 
@@ -349,7 +349,7 @@ function reportFailures(
   if (named !== undefined) throw new SystemError('ERR_DATA', `${named.path}: ${named.reason}`);
   if (failed.length === 0) return [];
   const list = formatTruncatedList(failed.map(({ name, reason }) => `${name} (${reason})`));
-  return [`${failed.length} of ${total} images are left out: ${list}`];
+  return [`skipped ${failed.length} of ${total} images: ${list}`];
 }
 
 export async function loadImages(

@@ -141,7 +141,7 @@ function createLabelReader(
   if (label !== 'last') {
     const at = names.includes(label) || !/^\d+$/.test(label) ? names.indexOf(label) : Number(label);
     if (others.includes(at)) return cellReader(at);
-    const rule = `--label must be one of the columns beside the images, got "${label}"`;
+    const rule = `--label must be one of the non-image columns, got "${label}"`;
     throwConfigError(`${rule}; they are ${others.map((i) => names[i] ?? i).join(', ')}`);
   }
   if (others.length < 2) return others.length === 0 ? null : cellReader(others[0]!);
@@ -179,7 +179,7 @@ export async function readImageList(
   const file = findFileColumn(rows, find);
   if (file < 0) {
     if (folder === undefined) return undefined;
-    const rule = `${path}: no column has the names of images in ${folder}`;
+    const rule = `${path}: no column contains the names of images in ${folder}`;
     throw new SystemError('ERR_DATA', `${rule}; found ${rows[1]?.cells.join(', ') ?? 'no rows'}`);
   }
   // A first row that contains 1.png is data, not a header, even if that image is missing.
@@ -196,12 +196,12 @@ export async function readImageList(
   if (readLabel === undefined) {
     // If no image folder is given, a table with several other columns is read as an ordinary table.
     if (folder === undefined && options.like?.image === undefined) {
-      const problem = `${path}: the images that "${names[file] ?? file}" names are left out`;
-      const remedy = '--label with one of them predicts it from the images';
+      const problem = `${path}: ignoring the images listed in "${names[file] ?? file}"`;
+      const remedy = 'pass one of them to --label to predict it from the images';
       return void warn(`${problem}: the table has several other columns; ${remedy}`);
     }
-    const rule = `${path}: one column is predicted from images, and it has several`;
-    throw new SystemError('ERR_DATA', `${rule} (${names.join(', ')}); --label names it`);
+    const rule = `${path}: an image model has one target, but the table has several candidates`;
+    throw new SystemError('ERR_DATA', `${rule} (${names.join(', ')}); choose one with --label`);
   }
   return listed.flatMap((row): ListedImage[] => {
     const name = row.cells[file] ?? '';
@@ -209,8 +209,8 @@ export async function readImageList(
     if (image === undefined || other !== undefined) {
       const rule =
         image === undefined
-          ? `there is no image of this name in ${folder ?? dirname(path)}`
-          : `it may be ${image.path} or ${other?.path}: name the folder that has the images`;
+          ? `no image with this name in ${folder ?? dirname(path)}`
+          : `it could be ${image.path} or ${other?.path}: pass the folder that contains the images`;
       throw positionedError(path, row.line, 1, rule, `"${name}"`);
     }
     const label = readLabel?.(row);

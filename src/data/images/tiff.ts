@@ -120,14 +120,14 @@ function checkSupported(tags: TiffTags, layout: Layout): string | undefined {
   const [colours = 0, compression = 1] = [tags(262)[0], tags(259)[0]];
   const advice = 'save it as PNG';
   if (decompressors[compression] === undefined)
-    return `its compression ${compression} is not read: ${advice}`;
-  if (colours > palette) return `its colours are of another kind than RGB: ${advice}`;
-  if ((tags(339)[0] ?? 1) !== 1) return `its pixels are no positive whole numbers: ${advice}`;
+    return `its compression ${compression} is not supported: ${advice}`;
+  if (colours > palette) return `its color space is not RGB: ${advice}`;
+  if ((tags(339)[0] ?? 1) !== 1) return `its pixels are not unsigned integers: ${advice}`;
   if (![1, 2, 4, 8, 16].includes(bits)) return `its pixels have ${bits} bits: ${advice}`;
   const isEmpty = samples < (colours === 2 ? 3 : 1) || tileWidth * tileHeight === 0;
   const cells = Math.max(width * height, tileWidth * tileHeight) * samples;
-  if (isEmpty || cells > cellsMax) return `its sizes are not those of a picture: ${advice}`;
-  return (tags(274)[0] ?? 1) === 1 ? undefined : `it is stored turned: ${advice}`;
+  if (isEmpty || cells > cellsMax) return `its dimensions are invalid: ${advice}`;
+  return (tags(274)[0] ?? 1) === 1 ? undefined : `it is stored rotated: ${advice}`;
 }
 
 function readLayout(bytes: Buffer, tags: TiffTags): Layout {

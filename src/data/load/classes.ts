@@ -40,9 +40,7 @@ export function buildClassMap(
   }
   const toTarget = (text: string | undefined) => targetByLabel.get(text) ?? -1;
   const warnings =
-    unknown.length === 0
-      ? []
-      : [`labels that the training data does not have: ${formatTruncatedList(unknown)}`];
+    unknown.length === 0 ? [] : [`labels not in the training set: ${formatTruncatedList(unknown)}`];
   return { classes: known ?? classes, toTarget, unknown, unknownClasses, warnings };
 }
 
@@ -147,8 +145,8 @@ export function describeSimilarLabels(
   const isShort = variants.some(([first = '', ...others]) => {
     return first.trim().length === 1 && others.some((text) => text.trim().length > 1);
   });
-  const difference = isShort ? 'capitals and short forms' : 'capitals';
-  const rule = `labels differ by ${difference} alone (${list}) and are ${labels.length} classes`;
+  const difference = isShort ? 'case and abbreviation' : 'capitals';
+  const rule = `labels differ only in ${difference} (${list}) and count as ${labels.length} classes`;
   return `${rule}; ${remedy} them ${groups.length}`;
 }
 
@@ -236,7 +234,7 @@ export async function assignGroupIds(
       if (name === '')
         throw new SystemError(
           'ERR_DATA',
-          `${missingMessage} in row ${row + 1}: each needs its group`,
+          `${missingMessage} in row ${row + 1}: every row needs a group`,
         );
       if (number === numbers.size) numbers.set(name, number);
       groups[row++] = number;

@@ -87,7 +87,7 @@ function createRangeFetcher(
       const bytes = Math.min(limits.chunkBytes, last - from);
       const chunk = await world.readRemote(remotePath, from, bytes);
       if (chunk.length !== bytes) {
-        const rule = `${path}: the file changed while it was read`;
+        const rule = `${path}: the file changed while it was being read`;
         throw new SystemError('ERR_DATA', `${rule}; found ${chunk.length} bytes at ${from}`);
       }
       await file.write(chunk, 0, chunk.length, from);

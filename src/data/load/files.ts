@@ -111,7 +111,7 @@ async function probeOnAllHosts(
     for (const [rank, host] of all.entries()) {
       const other = host.sizes[i];
       if (typeof other !== 'number' || size === undefined || other === size) continue;
-      const rule = `${path}: all hosts must have the same file, or only rank 0 have it`;
+      const rule = `${path}: the file must be identical on all hosts, or exist only on rank 0`;
       const actual = `it has ${size} bytes on rank 0 and ${other} on rank ${rank}`;
       throw new SystemError('ERR_DATA', `${rule}; ${actual}`);
     }
@@ -133,12 +133,12 @@ export async function probeFiles(
   paths: readonly string[],
   request: ProbeRequest,
 ): Promise<Probes> {
-  if (paths.length === 0) throw new SystemError('ERR_CONFIG', 'no data file was named');
+  if (paths.length === 0) throw new SystemError('ERR_CONFIG', 'no data file was given');
   const [first, ...others] = await probeOnAllHosts(session, paths, request);
   assert(first !== undefined, 'every path has a probe');
   for (const other of others) {
     if (other.format === first.format) continue;
-    const rule = `${other.path}: all files must have one format`;
+    const rule = `${other.path}: all files must have the same format`;
     const actual = `${first.path} is ${first.format}, this is ${other.format}`;
     throw new SystemError('ERR_DATA', `${rule}; ${actual}; force it with the format option`);
   }
@@ -237,7 +237,7 @@ async function checkEntryCount(
     last = result.pieces.at(-1)?.highest ?? last;
   }
   if (rows === rules.promised) return;
-  const rule = `the size line promises ${rules.promised} entries, there are ${rows}`;
+  const rule = `the size line declares ${rules.promised} entries, but there are ${rows}`;
   const line = plan.probe.dataLine + lines;
   throw positionedError(plan.probe.path, line, 1, rule, 'the end of the file');
 }

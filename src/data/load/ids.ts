@@ -135,7 +135,7 @@ export async function assignIdIndices(
 export function allocateIds(arena: Arena, ids: readonly string[]): IdTexts {
   for (const id of ids) {
     if (id !== '' && !/[\r\n]/.test(id)) continue;
-    const rule = 'an id is a text without line breaks, not empty';
+    const rule = 'an id must be a non-empty string without line breaks';
     throw new SystemError('ERR_CONFIG', `${rule}, got ${JSON.stringify(id)}`);
   }
   const text = Buffer.from(ids.map((id) => `${id}\n`).join(''));

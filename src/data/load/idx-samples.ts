@@ -28,7 +28,7 @@ const valueBytes = (probe: Probe) =>
 
 function describeHeader(probe: Probe): string {
   const unit = asIdxShape(probe).floats ? 'floats' : 'bytes';
-  return `the header promises ${readDimensions(probe).join(' × ')} ${unit}`;
+  return `the header declares ${readDimensions(probe).join(' × ')} ${unit}`;
 }
 
 /** The image shape of a row with two or three dimensions: height, width and optionally channels. */
@@ -48,7 +48,7 @@ function checkShapes(probes: readonly Probe[], { like, labels: labelling }: Samp
     throw new SystemError('ERR_CONFIG', `${rule}, got ${probes.length}: ${images?.path}`);
   }
   const [rows = 0, ...inner] = readDimensions(images);
-  const swapped = 'name the images first, then the labels';
+  const swapped = 'pass the images first, then the labels';
   if (inner.length === 0) throw sizeError(images, 4, swapped, 'one dimension, so labels');
   const columns = inner.reduce((product, n) => product * n, 1);
   const rowBytes = columns * valueBytes(images);

@@ -76,11 +76,8 @@ async function readCoordinates(session: Session, probe: Probe, keep: number): Pr
       // A symmetric matrix stores only its lower triangle, so report the entry with row ≥ column.
       if (asMtxShape(probe).mirror !== undefined) position.sort((a, b) => b - a);
       const rule = `the entry of row ${position[0]} and column ${position[1]}`;
-      const remedy = 'add the two up or remove one';
-      throw new SystemError(
-        'ERR_DATA',
-        `${probe.path}: ${rule} stands in the file twice; ${remedy}`,
-      );
+      const remedy = 'sum them or remove one';
+      throw new SystemError('ERR_DATA', `${probe.path}: ${rule} occurs twice; ${remedy}`);
     }
     before += block.rows;
   }
@@ -158,7 +155,7 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
 }
 
 function noLabels({ arena }: Session, rows: number, { labels, like }: SamplesOptions) {
-  const warnings = labels === 'none' ? [] : ['there is no file of labels'];
+  const warnings = labels === 'none' ? [] : ['there is no label file'];
   return {
     target: allocateFilled(arena, rows, -1),
     exact: undefined,

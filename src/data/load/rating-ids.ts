@@ -118,6 +118,6 @@ export async function unknownIdWarnings(
   const [users, items] = [await count('user'), await count('item')];
   if (users === 0 && items === 0) return [];
   const what = values === 'ignored' ? 'pairs' : 'ratings';
-  const unknown = `${what} have a user and ${items} an item that the training data does not have`;
-  return [`${users} ${unknown}; the mean and the other one's bias stand in for them`];
+  const unknown = `${what} have a user and ${items} an item not in the training set`;
+  return [`${users} ${unknown}; using the global mean plus the known bias for them`];
 }

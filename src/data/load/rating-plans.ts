@@ -34,9 +34,9 @@ function findRatingField(probe: Probe, { values = 'needed', like }: RatingsOptio
   if (rating >= 0 || values === 'optional') return rating;
   const rule =
     like === undefined
-      ? 'pairs of users and items without a rating are implicit feedback: train on them with ' +
-        '--implicit, or name the column of ratings with --rating'
-      : 'ratings are needed to compare predictions with: name their column with --rating';
+      ? 'user-item pairs without ratings are implicit feedback: add --implicit, or choose the ' +
+        'rating column with --rating'
+      : 'evaluation needs ratings: choose their column with --rating';
   const { names, fields } = asRatingsShape(probe);
   const actual = names.length > 0 ? quoteExcerpt(names.join(', ')) : `${fields} columns`;
   throw positionedError(probe.path, probe.dataLine, 1, rule, actual);
@@ -158,7 +158,7 @@ export function reportSkippedLines(
   const [all, invalid] = [rows + dropped, dropped - incompleteRows];
   const maxInvalid = Math.max(all >= MIN_LINES_TO_TOLERATE ? 1 : 0, MAX_INVALID_SHARE * all);
   if (invalid > maxInvalid || incompleteRows >= MAX_MISSING_SHARE * all) throw error;
-  const count = (n: number) => (n === 1 ? '1 line is left out' : `${n} lines are left out`);
+  const count = (n: number) => (n === 1 ? 'dropped 1 line' : `dropped ${n} lines`);
   const missingWarning = `${plans[0]?.probe.path}: ${count(incompleteRows)}: a user, an item or a rating is missing`;
   const invalidWarning = `${count(invalid)}${invalid === 1 ? '' : ', the first'}: ${error.message}`;
   return [

@@ -35,7 +35,7 @@ function describeInvalid(
   const row = values.findIndex((value) => !isValid(value));
   if (row < 0) return undefined;
   const actual = Number.isNaN(values[row]) ? 'has none' : `has ${values[row]}`;
-  const rule = `each row needs a number ${option === 'weights' ? 'from 0 on' : 'above 0'}`;
+  const rule = `each row needs a ${option === 'weights' ? 'non-negative' : 'positive'} number`;
   return `--${option} ${name}: row ${(rowNumbers?.[row] ?? first + row) + 1} ${actual}; ${rule}`;
 }
 
@@ -63,10 +63,10 @@ export async function checkWeights(
   }
   const positive = sumBy(hosts, (host) => host.rows);
   if (positive === 0) {
-    const rule = 'all rows weigh 0; some need a weight above 0';
+    const rule = 'all sample weights are 0; at least one must be positive';
     throw new SystemError('ERR_DATA', `--weights ${name}: ${rule}`);
   }
-  const warnings = message === undefined ? [] : [`${message}, and such rows are left out`];
+  const warnings = message === undefined ? [] : [`${message}, and such rows are dropped`];
   return { rows, dropped: data.rows - positive, warnings };
 }
 
@@ -75,9 +75,11 @@ export function describeWeights({ weights }: Samples, dropped: number): string[]
   if (weights === undefined) return [];
   const { unit = 1 } = weights;
   return [
-    ...(dropped === 0 ? [] : [`${dropped} ${dropped === 1 ? 'row' : 'rows'} of weight 0 left out`]),
+    ...(dropped === 0
+      ? []
+      : [`dropped ${dropped} ${dropped === 1 ? 'row' : 'rows'} with weight 0`]),
     ...(unit === 1 ? [] : [`a weight of ${Number(unit.toPrecision(3))} counts as one row`]),
-    'scores count every row once, whatever it weighs',
+    'the metrics ignore sample weights',
   ];
 }
 

@@ -60,7 +60,7 @@ async function fetchRows(session: Session, parsed: ParsedFiles): Promise<ParsedF
     if (result.kind === 'failure') throw fromFault(result);
     const reparsed = result.pieces[block.indexInTask];
     if (reparsed?.rows !== block.rows || reparsed.nonzeros !== block.nonzeros) {
-      throw new SystemError('ERR_DATA', `${block.path}: the file changed while it was read`);
+      throw new SystemError('ERR_DATA', `${block.path}: the file changed while it was being read`);
     }
     return reparsed.isStored ? { ...block, ...reparsed, isLocal: true } : block;
   });

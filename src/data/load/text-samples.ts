@@ -46,16 +46,14 @@ export function requireStorage(path: string, sparse: boolean, options: SamplesOp
 }
 
 export const warnOfDroppedEntries = (dropped: number, columns: number): string[] =>
-  dropped === 0
-    ? []
-    : [`${dropped} entries beyond the training data's ${columns} columns were left out`];
+  dropped === 0 ? [] : [`dropped ${dropped} entries beyond the training set's ${columns} columns`];
 
 /** Warnings for the flags of the libsvm kernel. A warning applies if all bits of its mask are set. */
 const notes = [
-  [1, 'qid: entries, the groups of a ranking, are ignored'],
-  [2, 'indices that do not ascend in their line are sorted'],
+  [1, 'ignoring qid: entries (ranking groups)'],
+  [2, 'sorted indices that were out of order in their line'],
   [4, 'there are lines without a label'],
-  [4 | 8, 'empty lines are passed over; write a sample of zeros as 1:0'],
+  [4 | 8, 'skipped empty lines; write an all-zero sample as 1:0'],
 ] as const;
 
 /** The warning about ignored `qid` entries is only given in training. */

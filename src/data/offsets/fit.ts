@@ -77,5 +77,5 @@ export const losesDigits = (range: Interval): boolean =>
 /** The warning for a column far from zero that gets no offset. `reason`: why it gets none. */
 export function describeLostDigits(column: string, range: Interval, reason: string): string {
   const rule = `${column} has numbers near ${range.least} that differ only in their last digits, which 32-bit floats lose`;
-  return `${rule}; ${reason}: subtract a constant from the column, if that keeps its meaning`;
+  return `${rule}; ${reason}: subtract a constant from the column, if its meaning allows`;
 }

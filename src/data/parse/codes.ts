@@ -78,11 +78,11 @@ function describeBadNumber(found: string): string {
 }
 
 export const tooManyClassesRule =
-  `there are at most ${limits.classesMax} classes; ` +
-  'to predict numbers, train lasso, or boosting with --task regression';
+  `at most ${limits.classesMax} classes are supported; for regression, train lasso, or ` +
+  'boosting with --task regression';
 
 function describeBadLabel(found: string): string {
-  if (!found.includes(',')) return 'a label must be a number, alone before the first blank';
+  if (!found.includes(',')) return 'a label must be a number, followed by a space';
   const remedy = 'train one model per label, on files whose label is 1 where a line has it, else 0';
   return `a line must have one label, without a comma; for multi-label data, ${remedy}`;
 }
@@ -100,16 +100,14 @@ const idWords = ['a user id', 'an item id', 'a rating'];
 function describeIdRange(field: number, { format, rows, columns }: ErrorContext): string {
   const names = format === 'bow' ? ['document', 'word'] : ['row', 'column'];
   const last = field === 0 ? rows : columns;
-  return `the ${names[field]} must be between 1 and the ${last} that the size line promises`;
+  return `the ${names[field]} must be between 1 and the ${last} declared in the size line`;
 }
 
 function describeBadField(found: string, field: number, context: ErrorContext): string {
   const what = describeBadNumber(found);
   if (context.format !== 'csv') return what;
   const isText = what.endsWith('number');
-  const remedy = isText
-    ? '; features are numbers: encode the text as numbers or drop the column'
-    : '';
+  const remedy = isText ? '; features must be numeric: encode the text or drop the column' : '';
   return `column ${formatFieldName(context, field)}: ${what}${remedy}`;
 }
 
@@ -117,10 +115,12 @@ const formatFieldCount = (count = 0) => `${count} field${count === 1 ? '' : 's'}
 
 function describeBadDate(context: ErrorContext, field: number): string {
   const { dates } = context;
-  const defaultRule = 'a date is a year, YYYY-MM-DD, 4 Mar 2001 or another usual form';
+  const defaultRule = 'a date must be a year, YYYY-MM-DD, 4 Mar 2001 or another common format';
   const rule =
-    dates === undefined ? defaultRule : `a date is as the others of the column, ${dates}`;
-  return `column ${formatFieldName(context, field)}: ${rule}; where there is none, leave the field empty`;
+    dates === undefined
+      ? defaultRule
+      : `a date must have the same format as the rest of the column, ${dates}`;
+  return `column ${formatFieldName(context, field)}: ${rule}; leave the field empty for a missing date`;
 }
 
 type Describer = (violation: Violation, context: ErrorContext) => string;
@@ -145,16 +145,15 @@ const describers: Readonly<Record<number, Describer>> = {
     describeBadField(found, field, context),
   [parseErrorCode.largeNumber]: () => 'a value must fit a 32-bit float (below 3.4e38)',
   [parseErrorCode.indexTwice]: ({ field }) =>
-    `an index stands once in a line, ${field} is there twice; add the two up or remove one`,
+    `index ${field} occurs twice in the line; sum the values or remove one`,
   [parseErrorCode.lowIndex]: () => 'indices start at 1, as in the training data',
   [parseErrorCode.highIndex]: () => `an index is at most ${limits.columnsMax}`,
-  [parseErrorCode.noLabel]: () =>
-    'a line begins with its label, this one has none; to predict, none is needed',
+  [parseErrorCode.noLabel]: () => 'a line must start with its label, except for prediction',
   [parseErrorCode.badId]: ({ field }, context) =>
     isMatrix(context)
-      ? 'row and column must be integers, separated by blanks'
-      : `${idWords[field]} must be a non-negative integer; a tab, comma, blank or :: separates`,
-  [parseErrorCode.largeId]: () => 'an id is below 2147483647',
+      ? 'row and column must be integers, separated by spaces'
+      : `${idWords[field]} must be a non-negative integer, separated by a tab, comma, space or ::`,
+  [parseErrorCode.largeId]: () => 'an id must be below 2147483647',
   [parseErrorCode.idRange]: ({ field }, context) => describeIdRange(field, context),
   [parseErrorCode.emptyField]: describeEmptyField,
   [parseErrorCode.fewFields]: ({ field }, { fields }) =>
@@ -166,7 +165,7 @@ const describers: Readonly<Record<number, Describer>> = {
   [parseErrorCode.openQuote]: () => 'a quoted field must be closed on its line',
   [parseErrorCode.afterQuote]: () => 'a delimiter or the line end must follow a closing quote',
   [parseErrorCode.manyEntries]: (_, { entries }) =>
-    `the size line promises ${entries} entries, there are more`,
+    `the size line declares ${entries} entries, but there are more`,
   [parseErrorCode.badCount]: ({ found, field }, context) =>
     context.format === 'csv'
       ? `column ${formatFieldName(context, field)}: ${describeBadCount(found)}`
@@ -180,9 +179,9 @@ const describers: Readonly<Record<number, Describer>> = {
     `document numbers must ascend when the data is kept on disk; the previous one is ${field}: ` +
     'sort the lines by document, or read them into memory, where any order works',
   [parseErrorCode.twoReadings]: () =>
-    'a comma may separate decimals or thousands here; write 1250 or 1.250',
-  [parseErrorCode.other]: () => 'the file changed while it was read',
-  [parseErrorCode.longLine]: () => `a line has at most ${limits.lineBytesMax} bytes`,
+    'the comma could be a decimal or a thousands separator; write 1250 or 1.250',
+  [parseErrorCode.other]: () => 'the file changed while it was being read',
+  [parseErrorCode.longLine]: () => `a line can have at most ${limits.lineBytesMax} bytes`,
 };
 
 /** The violated rule and advice. */

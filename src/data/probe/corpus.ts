@@ -69,7 +69,7 @@ export function detectCorpus(head: FileHead, task: ProbeTask): DetectedFormat | 
     return { format: 'libsvm', evidence: 'its lines have word:count' };
   const evidence = detectDocumentTable(head, task);
   return evidence === undefined
-    ? { format: 'text', evidence: 'its lines are no table and no counts' }
+    ? { format: 'text', evidence: 'its lines are neither a table nor word counts' }
     : { format: 'csv', evidence };
 }
 

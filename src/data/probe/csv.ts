@@ -48,7 +48,7 @@ function describeDuplicateNames(
   const heading = headings[names.indexOf(first)] ?? '';
   const count = headings.filter((other) => other === heading).length;
   const list = formatTruncatedList(renamed);
-  return `${count} columns are named "${heading}": all but the first get a number (${list})`;
+  return `${count} columns are named "${heading}": all but the first get a numeric suffix (${list})`;
 }
 
 /** Maximum fields per row. The parser's scratch must hold a chunk's rows plus one more, at 4 bytes per field. */

@@ -141,7 +141,7 @@ export function readDialect(all: readonly HeadLine[], hints: TableHints): Dialec
   if (titles > 0) {
     const what = titles === 1 ? 'line 1 is' : `${titles} lines are`;
     const text = rows[0]?.line.text.trim().slice(0, 40) ?? '';
-    warnings.push(`${what} above the table and left out ("${text}")`);
+    warnings.push(`${what} above the table and skipped ("${text}")`);
   }
   const cells = table.map((row) => row.cells);
   const commented =
@@ -160,8 +160,8 @@ export function readDialect(all: readonly HeadLine[], hints: TableHints): Dialec
     const [line, last] = [header.skip, skip - 1].map((at) => table[at]?.line.number);
     warnings.push(
       unitLines === 1
-        ? `line ${line} has units (${list}) and is left out`
-        : `lines ${line} and ${last} say more of the columns (${list}) and are left out`,
+        ? `skipped line ${line}, which has units (${list})`
+        : `skipped lines ${line} and ${last}, which describe the columns (${list})`,
     );
   }
   // Empty cells after the last name come from a trailing delimiter.

@@ -130,13 +130,13 @@ export function findFooter(
   const footerRows = first < 0 ? [] : rows.slice(first).filter((row) => !isBlank(row));
   const isOne = footerRows.length === 1;
   const what = isOne ? '1 line is' : `${footerRows.length} lines are`;
-  const becomes = everyLine ? `${isOne ? 'counts as a row' : 'count as rows'}, too` : 'left out';
+  const becomes = everyLine ? `${isOne ? 'counts as a row' : 'count as rows'}, too` : 'dropped';
   const warnings = footerRows
     .slice(0, 1)
     .map((row) => `${what} below the table and ${becomes} (${formatRow(row)})`);
   if (other >= 0 && !everyLine) {
-    const message = `another table begins below (${formatRow(all[other]!)}) and is left out`;
-    warnings.push(`${message}; save it as a file of its own`);
+    const message = `ignoring a second table below the first (${formatRow(all[other]!)})`;
+    warnings.push(`${message}; save it as a separate file`);
   }
   return { endsAt: all[begin]!.line.at, warnings };
 }

@@ -16,7 +16,7 @@ export function describeDetection({
   evidence,
 }: Pick<Probe, 'format' | 'evidence'>): string {
   if (evidence === undefined) return '';
-  return ` (read as ${format} because ${evidence}; --format forces another)`;
+  return ` (read as ${format} because ${evidence}; override with --format)`;
 }
 
 /** The first bytes of the file, without a byte order mark. */

@@ -64,7 +64,7 @@ function findPeriodColumns([first = [], ...body]: CellRows): ReadonlySet<number>
 }
 
 function guessHeader(sample: string, what = 'names'): HeaderGuess {
-  const warning = `the first line (${sample}) is taken for ${what}; --no-header makes it a row`;
+  const warning = `the first line (${sample}) is read as ${what}; use --no-header to read it as data`;
   return { header: true, warning };
 }
 
@@ -75,8 +75,8 @@ function inferSingleHeader(name: string, below: readonly string[]): HeaderGuess 
   const similar = below.filter(isSimilar).length;
   const looksLikeRow = /\s/.test(name) || below.includes(name) || 2 * similar >= below.length;
   if (looksLikeRow && !isQuestion(name, below)) {
-    const warning = `the first line (${name.slice(0, 40)}) is read as a row`;
-    return { header: false, warning: `${warning}; --header takes it for the name` };
+    const warning = `the first line (${name.slice(0, 40)}) is read as data`;
+    return { header: false, warning: `${warning}; use --header to read it as the column name` };
   }
   return guessHeader(name, 'a name');
 }
@@ -122,10 +122,10 @@ export function inferHeader(
   // Text above numbers suggests a header, unless more cells of the line look like values.
   if (named > 0) {
     if (values <= named) return { header: true };
-    const warning = 'the first line has texts where the others have numbers';
+    const warning = 'the first line has strings where the others have numbers';
     return {
       header: false,
-      warning: `${warning}: it is read as a row; --header takes it for names`,
+      warning: `${warning}: it is read as data; use --header to read it as column names`,
     };
   }
   // Lines may end with a delimiter.
@@ -275,7 +275,7 @@ export function findHeader(rows: CellRows, hints: TableHints, others: readonly s
     [names, skip] = [grouped.names, grouped.lines];
     const list = formatTruncatedList(names, 4);
     const lines = skip === 2 ? 'two' : 'three';
-    warnings.push(`${lines} lines have the names of the columns, which are read as ${list}`);
+    warnings.push(`the header spans ${lines} lines; the column names are ${list}`);
   } else {
     const guess = inferHeader(rows, likely, hints.isUnnamed);
     if (header ?? guess.header) [names, skip] = [rows[0] ?? [], 1];

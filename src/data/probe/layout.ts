@@ -74,8 +74,8 @@ function detectListLayout({ names, rows, columns, first }: Dialect): TableRewrit
   const others = upTo(columns).filter((i) => i !== column && i !== splitColumn);
   const columnName = (at: number) => names[at] ?? String(at);
   const numbered = upTo(count).map((i) => `${columnName(column)}.${i}`);
-  const splitNote = `"${columnName(splitColumn)}" says the part of the data set and is left out`;
-  const listNote = `the ${count} numbers in each cell of "${columnName(column)}" are a column each`;
+  const splitNote = `"${columnName(splitColumn)}" marks the dataset split and is dropped`;
+  const listNote = `the ${count} numbers in each cell of "${columnName(column)}" become one column each`;
   return {
     was: 'a table of lists',
     names: [...numbered, ...others.map(columnName)],
@@ -137,7 +137,7 @@ export function detectPivotLayout({ rows: all, names, first }: Dialect): TableRe
     was: 'a pivot table',
     names,
     notes: [
-      `${columns.join(', ')}: blanks below a value are read as that value, as in a pivot table`,
+      `${columns.join(', ')}: empty cells are filled with the value above, as in a pivot table`,
     ],
     doubt: true,
     firstLine: first.number,
@@ -189,15 +189,15 @@ function detectTransposedLayout(
   return {
     was: 'a table on its side',
     names: 'first',
-    notes: ['its columns are the samples: it is read with rows and columns exchanged'],
+    notes: ['its columns are the samples, so it is transposed'],
     doubt: true,
     firstLine: top.line.number,
     take(cells) {
       buffered.push(cells);
       characters += sumBy(cells, (cell) => cell.length + 1);
       if (characters <= MAX_TRANSPOSED_CHARS) return;
-      const rule = `${path}: its columns are the samples, and it is too large to be turned here`;
-      throw new SystemError('ERR_LIMIT', `${rule}; write a row for each sample`);
+      const rule = `${path}: its columns are the samples, and it is too large to transpose`;
+      throw new SystemError('ERR_LIMIT', `${rule}; write one row per sample`);
     },
     end(write) {
       // Move the classes to the end, so that they become the last column: the default label.

@@ -112,7 +112,7 @@ function findBeginning(head: FileHead) {
   const sizes = findSizeLine(head);
   if (sizes === undefined) return { dataAt: head.mark, dataLine: 1 };
   const text = quoteExcerpt(sizes.text.trim());
-  const note = `${head.path}:${sizes.number}: the line of sizes ${text} is passed over`;
+  const note = `${head.path}:${sizes.number}: skipped the size line ${text}`;
   return { dataAt: sizes.next, dataLine: sizes.number + 1, notes: [note] };
 }
 

@@ -43,7 +43,7 @@ function readBanner(head: FileHead, line: HeadLine) {
   if (layout !== 'coordinate' && layout !== 'array')
     throw headerError(2, 'the layout is coordinate or array');
   const parts = 'save their real parts, or their absolute values';
-  if (field === 'complex') throw headerError(3, `complex numbers are no data; ${parts}`);
+  if (field === 'complex') throw headerError(3, `complex numbers are not supported; ${parts}`);
   if (!FIELDS.includes(field))
     throw headerError(3, 'the values are real, integer, unsigned-integer or pattern');
   if (symmetry === 'hermitian') throw headerError(4, `a hermitian matrix is complex; ${parts}`);
@@ -81,14 +81,14 @@ export function createSizedShape(
   const maxEntries = Math.floor((head.bytes - size.next + 1) / entryBytes);
   if (entries > maxEntries + MISSING_MAX) {
     throw headerError(
-      `the size line promises ${entries} entries, the file has room for ${maxEntries}`,
+      `the size line declares ${entries} entries, but the file only has room for ${maxEntries}`,
     );
   }
   const longer = head.purpose === 'ratings' ? Math.max(rows, columns) : rows;
   if (layout !== 'array' && longer > limits.emptyRowsMax + EMPTY_SHARE * entries) {
-    const rule = `the size line promises ${longer} ${longer === rows ? 'rows' : 'columns'}`;
+    const rule = `the size line declares ${longer} ${longer === rows ? 'rows' : 'columns'}`;
     throw headerError(
-      `${rule}, at most ${entries} of them have an entry; number them without gaps`,
+      `${rule}, but at most ${entries} of them have an entry; number them consecutively`,
     );
   }
   return { ...dataStartAfter(head, size), shape };

@@ -41,7 +41,7 @@ function statImageBytes({ path, text, place = path, purpose, format = 'images' }
   }
   if (mayBeImages && stat.isDirectory()) return 0;
   const what = stat.isDirectory() ? 'a folder' : 'not a regular file';
-  throw new SystemError('ERR_DATA', `${path}: ${what}; name the data files themselves`);
+  throw new SystemError('ERR_DATA', `${path}: ${what}; pass the data files themselves`);
 }
 
 function readHead(
@@ -174,7 +174,7 @@ export function probeWithLayout(task: ProbeTask): ProbeWithLayout | Wrapped {
     }
     if (head.whole) break;
   }
-  const rule = `a line has at most ${limits.lineBytesMax} bytes`;
+  const rule = `a line can have at most ${limits.lineBytesMax} bytes`;
   throw positionedError(path, 1, 1, rule, 'a longer one');
 }
 

@@ -79,11 +79,11 @@ function requireUnambiguousZeros({ path }: FileHead, cells: readonly string[]): 
   if (zeros === 0 || cells.some((cell) => classifyCell(cell) === 'missing' || Number(cell) < 0))
     return;
   const share = Math.round((100 * zeros) / cells.length);
-  const what = `${path}: a table with a row for each user and a column for each item has no blank cell`;
+  const what = `${path}: this user-item matrix has no empty cells`;
   const rule = `${what}, and ${share || 'under 1'}% of its cells are 0`;
   const next =
-    '--missing-values 0 says that a 0 is not rated, --missing-values none that it is a rating; ' +
-    'where each row is one rating, --user, --item and --rating name its columns';
+    'use --missing-values 0 if 0 means unrated, or --missing-values none if it is a rating; ' +
+    'if each row is one rating, choose its columns with --user, --item and --rating';
   throw new SystemError('ERR_DATA', `${rule}; ${next}`);
 }
 
@@ -144,7 +144,7 @@ function unpivot(
     },
     end() {
       if (first !== undefined && invalid > MAX_INVALID_SHARE * (ratings + invalid)) throw first;
-      return first && [`${invalid} cells are left out, the first: ${first.message}`];
+      return first && [`dropped ${invalid} cells, the first: ${first.message}`];
     },
   };
 }
@@ -183,8 +183,8 @@ export function detectRatingMatrix(
   const id = areIds || isFirst ? left : -1;
   const unknown = missingCodes ?? (code === undefined ? [] : [code]);
   const other = side === 'user' ? 'item' : 'user';
-  const layout = `read as a table with a row for each ${side} and a column for each ${other}`;
-  const codeNote = `${code} is taken for "not rated", --missing-values names another`;
+  const layout = `read as a matrix with one row per ${side} and one column per ${other}`;
+  const codeNote = `${code} is treated as unrated; override with --missing-values`;
   return {
     was: 'a table of ratings',
     names: ['user', 'item', 'rating'],

@@ -129,7 +129,7 @@ export function warnOfUnratedCode(cells: readonly string[]): readonly string[] {
     const share = 1 - others.length / ratings.length;
     if (!isScale || share < MIN_UNRATED_SHARE) continue;
     const what = `${Math.round(100 * share)}% of the first ratings are ${code}, the others ${min} to ${max}`;
-    return [`${what}: --missing-values ${code} says that these are not rated`];
+    return [`${what}: use --missing-values ${code} if these are unrated`];
   }
   return [];
 }

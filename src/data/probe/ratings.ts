@@ -159,7 +159,8 @@ function buildRatingsShape(head: FileHead, read: RatingLines, task: ProbeTask): 
   const fields = names.length > 0 ? names.length : dialect.columns;
   const line = lines[0]?.number ?? 1;
   if (fields < 2) {
-    const rule = 'a line has a user and an item; a comma, tab, semicolon, |, blank or :: separates';
+    const rule =
+      'a line must have a user and an item, separated by a comma, tab, semicolon, |, space or ::';
     throw headError(head, lines[0], 1, rule, quoteExcerpt(rows[0]?.[0] ?? names[0] ?? ''));
   }
   const table = { path: head.path, line, columns: fields, names, rows };
@@ -170,7 +171,7 @@ function buildRatingsShape(head: FileHead, read: RatingLines, task: ProbeTask): 
   const unratedWarnings = unknown !== undefined || task.counts ? [] : warnOfUnratedCode(ratings);
   const rating = names[columns.rating] ?? '';
   const areCounts = !task.counts && trainedNames.length === 0 && isCountName(rating);
-  const implicitHint = `${quoteExcerpt(rating)} counts purchases or visits, and is no opinion: add --implicit`;
+  const implicitHint = `${quoteExcerpt(rating)} looks like counts of purchases or visits, not ratings: add --implicit`;
   const warnings = [...doubts, ...unratedWarnings, ...(areCounts ? [implicitHint] : [])];
   const sign = findCommentSign(read);
   return {

@@ -48,7 +48,7 @@ function rejectNul(head: FileHead): void {
   const line = readHeadLines(head, Infinity).find(({ text }) => text.includes('\0'));
   if (line === undefined) return;
   const [before = ''] = line.text.split('\0', 1);
-  const rule = "a NUL character is no text; remove it, as with tr -d '\\0'";
+  const rule = "NUL characters are not valid text; remove them, as with tr -d '\\0'";
   throw headError(head, line, Buffer.byteLength(before) + 1, rule, quoteExcerpt(line.text));
 }
 
@@ -64,7 +64,7 @@ export function rejectUnknownFormat(head: FileHead): void {
     throw formatError('this is binary data of an unknown format; save it as text, such as csv');
   }
   if (isMarkup(head.text)) {
-    throw formatError('this is HTML or XML; save what is in it as csv or as plain text');
+    throw formatError('this is HTML or XML; save its content as csv or as plain text');
   }
   if (SQL.test(head.text.toString('latin1', 0, 200))) {
     throw formatError('this is SQL; export the table as csv, as psql --csv and sqlite3 -csv do');
@@ -103,7 +103,7 @@ const foreignFormats = [
     "Vowpal Wabbit's format",
     'write a table with a column for each feature, or libsvm, `label number:value …`, with a number for each',
   ],
-  [isLatex, 'a table of LaTeX', 'save it as csv'],
+  [isLatex, 'a LaTeX table', 'save it as csv'],
   [
     areKeyValueLines,
     'a record of several lines',
@@ -118,7 +118,7 @@ export function rejectForeignFormat(head: FileHead): void {
   const match = texts.length > 0 && foreignFormats.find(([matches]) => matches(texts));
   if (!match) return;
   const [, what, remedy] = match;
-  const rule = `this is ${what}, which is not read; ${remedy}`;
+  const rule = `this is ${what}, which is not supported; ${remedy}`;
   throw headError(head, lines[0], 1, rule, quoteExcerpt(texts[0] ?? ''));
 }
 
@@ -156,10 +156,10 @@ export function detectTable(head: FileHead, task: ProbeTask): DetectedFormat {
   }
   if (texts.slice(1).every((text) => isNumber(text.trim()))) return csv('its lines are numbers');
   if (delimiter !== undefined || header !== undefined)
-    return csv('its delimiter or its header was named');
-  if (texts.length < FEW_LINES) return csv('nothing speaks for another format');
+    return csv('its delimiter or header was specified');
+  if (texts.length < FEW_LINES) return csv('no other format matches');
   const rule =
-    'the format is not known: its lines have neither index:value nor equally many fields';
-  const remedy = '--format names it, and --delimiter what separates the fields of csv';
+    'unknown format: its lines have neither index:value pairs nor a constant number of fields';
+  const remedy = 'set it with --format, and the CSV delimiter with --delimiter';
   throw headError(head, lines[0], 1, `${rule}; ${remedy}`, quoteExcerpt(lines[0]?.text ?? ''));
 }

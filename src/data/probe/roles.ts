@@ -136,7 +136,7 @@ export function hasUserAndItem(cells: readonly string[]): boolean {
   );
 }
 
-const remedy = 'say which with --user COLUMN --item COLUMN --rating COLUMN, by name or number';
+const remedy = 'choose them with --user COLUMN --item COLUMN --rating COLUMN, by name or number';
 
 function ambiguityError({ path, line, names, columns }: TableHead, rule: string): SystemError {
   const list = formatTruncatedList(names, 12);
@@ -160,7 +160,7 @@ function resolveRequestedColumn(head: TableHead, role: Role, requested: string):
   );
   if (loose >= 0) return loose;
   if (/^\d+$/.test(requested) && Number(requested) < columns) return Number(requested);
-  const known = names.length > 0 ? `its columns are ${names.join(', ')}` : 'it has no names';
+  const known = names.length > 0 ? `its columns are ${names.join(', ')}` : 'it has no header';
   const rule = `--${role} must be the name of a column, or a number from 0 to ${columns - 1}`;
   throw new SystemError('ERR_CONFIG', `${rule}, got ${quoteExcerpt(requested)}\n${path}: ${known}`);
 }
@@ -207,7 +207,7 @@ function assignByName(head: TableHead, assigned: Map<Role, number>, notes: strin
     const free =
       role === 'rating' ? narrowRatingColumns(head, open) : single.length === 1 ? single : open;
     if (free.length > 1) {
-      throw ambiguityError(head, `${formatColumnList(head, free)} may both be the ${role}`);
+      throw ambiguityError(head, `${formatColumnList(head, free)} could both be the ${role}`);
     }
     const [column] = free;
     if (column === undefined) continue;
@@ -215,7 +215,7 @@ function assignByName(head: TableHead, assigned: Map<Role, number>, notes: strin
     const ignored = others.filter((other) => !taken().has(other) && isNumeric(head, other));
     if (role === 'rating' && ignored.length > 0) {
       const chosen = `${formatColumnList(head, [column])} is the rating, not ${formatColumnList(head, ignored)}`;
-      notes.push(`${path}: ${chosen}; --rating names another`);
+      notes.push(`${path}: ${chosen}; override with --rating`);
     }
   }
   const unassigned = findIndices(
@@ -244,7 +244,7 @@ function assignByName(head: TableHead, assigned: Map<Role, number>, notes: strin
     }
   }
   if (guessed.length > 0) {
-    notes.push(`${path}: ${guessed.join(', ')} is a guess; --user, --item, --rating name columns`);
+    notes.push(`${path}: guessed ${guessed.join(', ')}; override with --user, --item and --rating`);
   }
 }
 
@@ -315,7 +315,7 @@ export function findRoles(
   const [user, item, rating = -1] = roles.map((role) => assigned.get(role));
   if (user === undefined || item === undefined) {
     const missing = user === undefined ? 'user' : 'item';
-    throw ambiguityError(head, `no column is the ${missing} for sure`);
+    throw ambiguityError(head, `cannot tell which column is the ${missing}`);
   }
   if (new Set([user, item, rating]).size < 3) {
     const rule = '--user, --item and --rating must name different columns';

@@ -29,7 +29,7 @@ const foreignVariable = /^(AWS_S3|S3|AWS)_ENDPOINT(_?URL)?(_S3)?$/i;
 const foreignKey = /^(s3[._-])?(aws_)?endpoint([_-]?url)?(_s3)?$/;
 
 function endpointError(problem: string): SystemError {
-  const own = 'name the server in AWS_ENDPOINT_URL_S3, as in https://minio.example:9000';
+  const own = 'set the server in AWS_ENDPOINT_URL_S3, as in https://minio.example:9000';
   const amazon = 'for Amazon S3, set AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=true';
   return new SystemError('ERR_CONFIG', `${problem}\n${own}; ${amazon}`);
 }
@@ -51,7 +51,7 @@ function rejectForeignSettings({ env, profile, services = {} }: EndpointSettings
     (inProfile && `${inProfile} in the AWS profile`) ??
     (inServices && `${inServices} in [services ${profile['services']}]`) ??
     (services['s3'] ? `s3 in [services ${profile['services']}]` : undefined);
-  if (setting) throw endpointError(`${setting} is not understood as the endpoint of S3`);
+  if (setting) throw endpointError(`${setting} is not a valid S3 endpoint`);
 }
 
 function findCustomEndpoint(settings: EndpointSettings): string | undefined {

@@ -8,7 +8,7 @@ export class ResponseError extends Error {
   readonly retryAfterMs: number;
 
   constructor(status: number, code: string, retryAfterMs: number) {
-    super(`the server answers ${status}${code === '' ? '' : ` ${code}`}`);
+    super(`the server returned ${status}${code === '' ? '' : ` ${code}`}`);
     this.status = status;
     this.code = code;
     this.retryAfterMs = retryAfterMs;

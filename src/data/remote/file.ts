@@ -84,8 +84,8 @@ function fetchBytes({ from, to, version }: Download, first: number, last = Infin
   const store = async (reply: HttpReply, retry: RetryPolicy): Promise<number> => {
     const extent = parseExtent(reply);
     if (identifyVersion(reply, extent) !== version) {
-      const rule = `${from.name}: the file changed while it was read`;
-      throw new SystemError('ERR_DATA', `${rule}\nstart again when it is complete`);
+      const rule = `${from.name}: the file changed while it was being read`;
+      throw new SystemError('ERR_DATA', `${rule}\nretry once it is complete`);
     }
     // The response may start too early (a server without ranges restarts at 0). Starting too late leaves a gap.
     if (extent.first > at()) {

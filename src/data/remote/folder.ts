@@ -119,7 +119,7 @@ export async function listFiles(address: string): Promise<readonly string[] | un
 export function requirePlainAddress(address: string, what: string): void {
   if (redactAddress(address) === address) return;
   const rule = `${redactAddress(address)}: the address of ${what} has no password and no query`;
-  throw new SystemError('ERR_CONFIG', `${rule}\ndownload its folder, and name that`);
+  throw new SystemError('ERR_CONFIG', `${rule}\ndownload its folder, and pass that`);
 }
 
 /** Sends a request, and discards the response body. */

@@ -34,8 +34,8 @@ export type RemoteTarget = {
 function requireSecureUrl(url: URL, name: string): void {
   const isLocalhost = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/.test(url.hostname);
   if (url.protocol === 'https:' || (url.protocol === 'http:' && isLocalhost)) return;
-  const rule = `${name}: http:// is for servers on this machine`;
-  const remedy = `use https://, or hand the data on: curl -s ${name} | perpetuum train mlr -`;
+  const rule = `${name}: http:// is only allowed for servers on this machine`;
+  const remedy = `use https://, or pipe the data in: curl -s ${name} | perpetuum train mlr -`;
   throw new SystemError('ERR_CONFIG', `${rule}\n${remedy}`);
 }
 
@@ -55,7 +55,7 @@ function createWebTarget(address: string): RemoteTarget {
         const next = new URL(location, url);
         if (next.protocol !== 'https:' && url.protocol === 'https:') {
           const rule = `${name}: the server redirects to an address without TLS`;
-          throw new SystemError('ERR_DATA', `${rule}\ndownload the file, and name that`);
+          throw new SystemError('ERR_DATA', `${rule}\ndownload the file, and pass that`);
         }
         requireSecureUrl(next, redactAddress(next.href));
         url = next;
@@ -66,7 +66,7 @@ function createWebTarget(address: string): RemoteTarget {
       url = original;
       return wasRedirected && status >= 400 && status < 500;
     },
-    remedy: 'a file behind a login needs a signed address; or download it, and name that',
+    remedy: 'a file behind a login needs a signed URL; or download it first',
   };
 }
 
@@ -122,7 +122,7 @@ export function objectUrl(
 }
 
 function formatRemedy({ keys, exportCommand }: AwsAccount): string {
-  if (keys !== undefined) return 'check that these credentials may do that, and their region';
+  if (keys !== undefined) return 'check the permissions and the region of these credentials';
   const rule = 'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
   return `${rule}, name a profile in AWS_PROFILE, or run ${exportCommand}`;
 }
@@ -178,5 +178,5 @@ export function resolveTarget(address: string, account: () => AwsAccount): Remot
   if (isS3(address)) return createS3Target(address, account());
   if (/^https?:/i.test(address) && URL.canParse(address)) return createWebTarget(address);
   const rule = `${redactAddress(address)}: an address begins with https:// or s3://`;
-  throw new SystemError('ERR_CONFIG', `${rule}\ndownload the file, and name that`);
+  throw new SystemError('ERR_CONFIG', `${rule}\ndownload the file, and pass that`);
 }

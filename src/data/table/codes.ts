@@ -10,8 +10,11 @@ export const MISSING = -2;
 export function parseMissingCodes(option: readonly (string | number)[] = []): readonly string[] {
   const codes = option.flatMap((code) => String(code).split(',')).map((code) => code.trim());
   if (codes.includes('')) {
-    const rule = '--missing-values must be codes that stand for missing values, as 99,-999';
-    throw new SystemError('ERR_CONFIG', `${rule}; got an empty one, which is missing anyway`);
+    const rule = '--missing-values must list the codes for missing values, as in 99,-999';
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${rule}; got an empty one, which always counts as missing`,
+    );
   }
   return [...new Set(codes)];
 }

@@ -48,8 +48,8 @@ export function findGroupColumn(
   if (group === undefined) return -1;
   const at = findColumn(columns, group, 'group');
   if (at !== label) return at;
-  const rule = `--group ${group} names the column to predict`;
-  throw new SystemError('ERR_CONFIG', `${rule}: --label names another one`);
+  const rule = `--group ${group} is the target column`;
+  throw new SystemError('ERR_CONFIG', `${rule}: choose another target with --label`);
 }
 
 /** @throws ERR_CONFIG for a column that the table does not have */

@@ -32,13 +32,13 @@ export type DefaultLabel = {
 };
 
 const reasons = {
-  index: 'counts the rows',
-  identifier: 'names the rows',
+  index: 'is a row index',
+  identifier: 'is a row ID',
   text: 'has free text',
-  part: 'says the part of the data set',
+  part: 'marks the dataset split',
   empty: 'is empty',
-  constant: 'has a single value',
-  asked: 'is left out',
+  constant: 'is constant',
+  asked: 'is dropped',
 } as const;
 
 /**
@@ -90,7 +90,7 @@ function explainUnusable(column: ColumnStats, table: LabelContext): string | und
   if (inferred.kind === 'date') return 'has dates';
   if (hasYearFractions(column)) return 'has times';
   if (inferred.kind === 'category' && hasPersonIds(column, countPresent(column)))
-    return 'names people';
+    return 'has personal names';
   const { heading, many, numbers } = column;
   const isRemark = numbers === 0 && isRemarkName(heading);
   if (inferred.kind !== 'out') return isRemark ? 'has remarks' : undefined;
@@ -133,11 +133,11 @@ export function chooseDefaultLabel(
     return inferred.kind !== 'out' || isProse(other, inferred);
   });
   if (column === undefined || !hasFeature) return { column: last };
-  const remedy = `--label ${formatColumnArgument(last)} predicts it all the same`;
+  const remedy = `override with --label ${formatColumnArgument(last)}`;
   const [lastName, chosenName] = [last, column].map(({ name, at }) =>
     name === '' ? `${at}` : `"${name}"`,
   );
-  const warning = `the last column, ${lastName}, ${reason}, so ${chosenName} is predicted; ${remedy}`;
+  const warning = `the last column, ${lastName}, ${reason}, so the target is ${chosenName}; ${remedy}`;
   return { column, doubt: warning };
 }
 

@@ -18,8 +18,8 @@ function unknownColumnError(
   const known = formatTruncatedList(names, 12);
   const several = text.split(',').map((name) => name.trim());
   if (option === 'label' && several.length > 1 && several.every((name) => names.includes(name))) {
-    const single = '--label names one column, and a model predicts that alone';
-    return new SystemError('ERR_CONFIG', `${single}, got "${text}": train a model for each`);
+    const single = '--label must name a single column for this model';
+    return new SystemError('ERR_CONFIG', `${single}, got "${text}": train one model per target`);
   }
   const rule = `--${option} must name columns of the data, or their numbers from 0`;
   const suggestion = didYouMean(text, names);
@@ -62,7 +62,7 @@ export function findColumn(columns: readonly NamedColumn[], text: string, option
   if (named.length === 1) return first.at;
   const numbers = named.map(({ at }) => `--${option} ${at}`);
   const rule = `--${option}: ${named.length} columns are named ${quoteExcerpt(text)}`;
-  throwConfigError(`${rule}\ntheir numbers tell them apart: ${numbers.join(', ')}`);
+  throwConfigError(`${rule}\nuse a column number instead: ${numbers.join(', ')}`);
 }
 
 export function listNamedColumns({ names, headings, fields }: CsvShape): readonly NamedColumn[] {

@@ -73,7 +73,8 @@ function warnOfSimilarCategories(
   if (one === undefined) return [];
   const pair = `${quoteExcerpt(one)} and ${quoteExcerpt(other!)}`;
   return [
-    `${formatColumnName(column)} has ${pair}, which count as two; write them alike to make them one`,
+    `${formatColumnName(column)} has ${pair}, which count as two categories; spell them the ` +
+      'same to merge them',
   ];
 }
 
@@ -90,7 +91,7 @@ function warnOfMixedUnits({ texts, ...column }: ColumnStats): readonly string[] 
   if (isKnown ? units.size >= texts.size : 2 * units.size > texts.size) return [];
   const sample = [...units].slice(0, 3).join(' and in ');
   return [
-    `${formatColumnName(column)} has numbers in ${sample}; write all in one unit to make them numbers`,
+    `${formatColumnName(column)} has numbers in ${sample}; convert them to one unit to make it numeric`,
   ];
 }
 
@@ -158,9 +159,9 @@ function inferIdentifier(column: ColumnStats): TypeInference | undefined {
     if (couldBeRowIndex(column)) return dropColumn('identifier');
   }
   if (isRowIndexWithGaps(column) && !isMeasureName(name)) {
-    const remedy = `--numeric ${formatColumnArgument(column)} takes it in`;
+    const remedy = `keep it with --numeric ${formatColumnArgument(column)}`;
     return dropColumn('index', [
-      `${formatColumnName(column)} counts the rows and is left out; ${remedy}`,
+      `${formatColumnName(column)} is a row index and is dropped; ${remedy}`,
     ]);
   }
   const all = countPresent(column);
@@ -251,20 +252,21 @@ function inferDate(
   const warnings: string[] = [];
   if (day === month && day > 0 && requested === undefined) {
     const order = dayFirst ? 'day, month, year' : 'month, day, year';
-    const remedy = `--${dayFirst ? 'no-' : ''}day-first reads them the other way`;
+    const remedy = `override with --${dayFirst ? 'no-' : ''}day-first`;
     warnings.push(`${formatColumnName(column)}: dates are read as ${order}; ${remedy}`);
   }
   if (column.daysFirst.largest === FOREVER) {
-    const rule = 'has 9999-12-31, which stands for no date in databases';
+    const rule = 'has 9999-12-31, a common placeholder for a missing date';
     warnings.push(
-      `${formatColumnName(column)} ${rule}; --missing-values 9999-12-31 counts it as missing`,
+      `${formatColumnName(column)} ${rule}; use --missing-values 9999-12-31 to treat it as missing`,
     );
   }
   const sample = column.odd?.text ?? '';
   if (SHORT_YEAR.test(sample)) {
-    const rule = 'a year of two digits behind the day and the month, from 1930 to 2029';
+    const rule = 'a two-digit year after the day and month, read as 1930 to 2029';
     warnings.push(
-      `${formatColumnName(column)}: ${quoteExcerpt(sample)} has ${rule}; write four digits if it is another one`,
+      `${formatColumnName(column)}: ${quoteExcerpt(sample)} has ${rule}; use four digits ` +
+        'for other years',
     );
   }
   return { type: { kind: 'date', form: { dayFirst, ...missing } }, doubts: warnings, notes };
@@ -299,14 +301,14 @@ export function inferColumnType(
   }
   const number = inferNumberType(column, locale, options);
   if (number !== undefined && column.codes > 0 && hasIntegers(column)) {
-    const warning = `${formatColumnName(column)} has numbers with a zero in front, such as those of a postal code`;
+    const warning = `${formatColumnName(column)} has numbers with leading zeros, like postal codes`;
     return toInference(unlistedCategories, [
-      `${warning}, and is read as texts; --numeric reads numbers`,
+      `${warning}, and is read as strings; override with --numeric`,
     ]);
   }
   if (number !== undefined) {
     if (named || !isRowIndex(column)) return number;
-    const warning = `${formatColumnName(column)} counts the rows; --drop ${column.at} leaves it out`;
+    const warning = `${formatColumnName(column)} is a row index; exclude it with --drop ${column.at}`;
     return { ...number, doubts: [...number.doubts, warning] };
   }
   const date = inferDate(column, locale, options);

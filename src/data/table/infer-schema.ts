@@ -86,8 +86,8 @@ function planLabel(column: ColumnStats, kind: Labelling, hints: LabelHints): Lab
   const { path = hints.path, line = 1, text } = column.odd ?? {};
   const problem =
     numbers > all / 2 ? `${all - numbers} of its ${all} values are not numbers` : 'it has none';
-  const rule = `${formatColumnName(column)} is to be predicted and must have numbers, ${problem}`;
-  const remedy = '--label names another column; classes need a model such as logistic or mlr';
+  const rule = `the target ${formatColumnName(column)} must be numeric, ${problem}`;
+  const remedy = 'choose another target with --label, or use a classifier such as logistic or mlr';
   const value = text === undefined ? 'empty cells' : quoteExcerpt(text);
   throw positionedError(path, line, 1, rule, `${value}; ${remedy}`);
 }
@@ -103,7 +103,7 @@ async function inferTargets(
   if (targets.length === 0) return schema;
   const { labels = 'class', table = {}, inferTargetKind } = options;
   if (table.joinCase === true) {
-    const rule = '--join-case is for one column to predict';
+    const rule = '--join-case supports only one target';
     throw new SystemError('ERR_CONFIG', `${rule}, and --label names ${targets.length}`);
   }
   const profileOptions = { asTexts: targets, distinctMax: CATEGORIES_MAX, codes };
@@ -207,8 +207,10 @@ export async function applySchema(
   const labelAt = isLabelOfSchema ? matched.label : findColumn(columns, labelName, 'label');
   const labelColumn = columns[labelAt];
   if (options.extend === true && labelColumn && matched.fields.includes(labelAt)) {
-    const rule = `warm start: the model learns from ${formatColumnName(labelColumn)}, so it cannot predict it`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nname the label of the model, or train a new one`);
+    const rule =
+      `warm start: ${formatColumnName(labelColumn)} is a feature of the model, so it cannot ` +
+      'be the target';
+    throw new SystemError('ERR_CONFIG', `${rule}\nuse the model's target, or train a new model`);
   }
   // New rows may have an empty column where the training data had the labels.
   const target =

@@ -103,7 +103,7 @@ function finalizeCategories(
   if (why !== undefined) return { kind: 'out', why };
   if (!column.many) return { kind: 'category', categories: [...column.texts.keys()].sort() };
   const rule = `${formatColumnName(column)} has more than ${maxCategories} categories`;
-  throw new SystemError('ERR_DATA', `${path}: ${rule}; --drop leaves it out`);
+  throw new SystemError('ERR_DATA', `${path}: ${rule}; exclude it with --drop`);
 }
 
 /** Indices of the numeric features that may hold codes too long for float64. */

@@ -179,7 +179,7 @@ async function labelRows(
     new SystemError('ERR_DATA', `${parsed.pieces[0]?.path}: ${what}`);
   // Numbers with a leading zero are codes, not quantities.
   if (plain && like === undefined && parsed.notes & CODES && columns <= SCHEMA_COLUMNS) {
-    throw needsFullScan('numbers have a zero in front');
+    throw needsFullScan('numbers have leading zeros');
   }
   const classMap = await assignClasses(session, parsed.pieces, options);
   // Rows without a label must be dropped, which the plain-number kernel cannot do.

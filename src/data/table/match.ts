@@ -66,7 +66,7 @@ function matchDuplicates(duplicates: readonly SavedColumn[], fileFields: readonl
     return { fields: inOrder(needed), doubt: warning };
   }
   if (fileFields.length < duplicates.length || heading === '') return undefined;
-  const warning = `${had}, this file has ${fileFields.length}: the first ${duplicates.length === 1 ? 'is' : 'are'} taken`;
+  const warning = `${had}, this file has ${fileFields.length}: the first ${duplicates.length === 1 ? 'is' : 'are'} used`;
   return { fields: inOrder(duplicates), doubt: warning };
 }
 
@@ -104,11 +104,7 @@ function matchByName(probe: Probe, shape: CsvShape, known: readonly SavedColumn[
       const paired = matchDuplicates(columns, fileFields);
       if (paired === undefined) {
         const rule = `the model was trained on ${formatHeadingCount(heading, columns.length)}, this file has ${fileFields.length}`;
-        throw missingColumnError(
-          probe,
-          shape,
-          `${rule}: give each a name of its own, in both files`,
-        );
+        throw missingColumnError(probe, shape, `${rule}: give them unique names in both files`);
       }
       for (const [{ at }, field] of paired.fields) fields.set(at, field);
       if (paired.doubt !== undefined) warnings.push(`${probe.path}: ${paired.doubt}`);
@@ -135,8 +131,8 @@ function warnOfOrderChange(
   const matched = known.map(({ at }) => fields.get(at) ?? -1).filter((field) => field >= 0);
   if (matched.every((field, i) => i === 0 || field > (matched[i - 1] ?? -1))) return undefined;
   const which = equal === '' ? 'columns without a name' : `columns named ${quoteExcerpt(equal)}`;
-  const rule = 'its columns have another order than in the training data';
-  return `${path}: ${rule}; ${which} are taken in the order in which they stand`;
+  const rule = 'its columns are in a different order than in the training data';
+  return `${path}: ${rule}; ${which} are matched by position`;
 }
 
 /** Matches columns whose names an imported model's library has rewritten. @throws ERR_DATA if ambiguous */
@@ -152,7 +148,7 @@ function addRewritten(
   const matched = known.map(({ at }) => fields.get(at) ?? -1);
   const { places, doubt: warning } = findRewritten(columns, shape.names, matched);
   if (warning !== undefined) {
-    throw missingColumnError(probe, shape, `${warning}; name it as the model does`);
+    throw missingColumnError(probe, shape, `${warning}; rename it to match the model`);
   }
   for (const [i, { at }] of known.entries()) fields.set(at, places[i]!);
 }
@@ -173,7 +169,7 @@ function matchNames(probe: Probe, shape: CsvShape, schema: Schema) {
   const used = new Set(fields.values());
   const extra = shape.names.filter((name, field) => name !== '' && !used.has(field));
   const list = formatTruncatedList(extra);
-  const ignored = `${probe.path}: columns that the model does not know are ignored: ${list}`;
+  const ignored = `${probe.path}: ignoring columns that are not in the model: ${list}`;
   return {
     fields: listSchemaColumns(schema).map(({ at }) => fields.get(at) ?? -1),
     label: schema.label === null ? -1 : (fields.get(schema.label.at) ?? -1),
@@ -191,7 +187,7 @@ export function matchSchema(probe: Probe, schema: Schema): ReturnType<typeof mat
   const shape = probe.shape as CsvShape;
   if (schema.named && shape.hasHeader) return matchNames(probe, shape, schema);
   const { features, label, targets = [] } = schema;
-  const unnamed = `${probe.path} has no line of names: its columns are taken in the order of the training data`;
+  const unnamed = `${probe.path} has no header: its columns are matched by position`;
   const notes = schema.named ? [unnamed] : [];
   const extra = shape.fields - schema.fields;
   if (extra >= 0) {

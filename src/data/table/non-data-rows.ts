@@ -113,7 +113,7 @@ export function dropNonDataRows(all: readonly ColumnStats[]) {
   const { columns, shows } = dropRepeatedHeaders(all);
   if (shows !== undefined) {
     noRows.set(shows.at, [shows.heading]);
-    warnings.push('the line of names stands between the rows, too, and is left out there');
+    warnings.push('dropped copies of the header line between the rows');
   }
   let rows = 0;
   const adjusted = columns.map((column) => {
@@ -130,9 +130,8 @@ export function dropNonDataRows(all: readonly ColumnStats[]) {
     noRows.set(at, [...(noRows.get(at) ?? []), ...sums]);
     const cells = sumBy(sums, (text) => texts.get(text) ?? 0);
     rows = Math.max(rows, cells);
-    const which =
-      cells === 1 ? '1 row sums up others and is' : `${cells} rows sum up others and are`;
-    warnings.push(`${formatColumnName(column)}: ${which} left out, such as "${sums[0]}"`);
+    const which = cells === 1 ? '1 row is a total and is' : `${cells} rows are totals and are`;
+    warnings.push(`${formatColumnName(column)}: ${which} dropped, such as "${sums[0]}"`);
     return { ...column, texts: new Map([...texts].filter(([text]) => !sums.includes(text))) };
   });
   // If a column has as many missing cells as there are subtotal rows, assume that they are in those rows.
@@ -155,7 +154,7 @@ export function skipNonDataRows(
     const total = findTotal(columns[at]!, decimal);
     if (total === undefined) continue;
     noLabels.set(at, listNumberSpellings(total, decimal));
-    const rule = `${total} is the sum of all others, so its row has totals and is left out`;
+    const rule = `${total} is the sum of all others, so its row is dropped as a total`;
     warnings.push(`${formatColumnName(columns[at]!)}: ${rule}`);
   }
   const { label } = placing;

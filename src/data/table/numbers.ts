@@ -69,9 +69,10 @@ export function warnOfThousands(
     const isRead = type?.kind === 'number' && type.form.decimal === ',';
     if (!isRead || column.grouped.largest === -Infinity) return [];
     const sample = (column.grouped.largest % 1000).toFixed(3);
-    const remedy = '--decimal "." reads it the other way';
+    const remedy = 'override with --decimal "."';
     return [
-      `${formatColumnName(column)}: ${quoteExcerpt(sample)} is read so that a point separates thousands; ${remedy}`,
+      `${formatColumnName(column)}: in ${quoteExcerpt(sample)}, the point is read as a ` +
+        `thousands separator; ${remedy}`,
     ];
   });
 }
@@ -83,7 +84,7 @@ export function warnOfDroppedNumbers(column: ColumnStats, type: ColumnType | und
   if (cells === all || 2 * cells < all) return [];
   const example = column.odd === undefined ? '' : `, such as ${quoteExcerpt(column.odd.text)}`;
   const rule = `${cells} of ${all} cells are numbers, others are not${example}`;
-  const remedy = `it is left out; --numeric ${formatColumnArgument(column)} reads the numbers`;
+  const remedy = `it is dropped; keep its numbers with --numeric ${formatColumnArgument(column)}`;
   return [`${formatColumnName(column)}: ${rule}: ${remedy}`];
 }
 
@@ -246,9 +247,12 @@ function warnOfAmbiguousDecimal(column: ColumnStats, { decimal }: CellFormat): s
   const sample = column.odd?.text.split(/["\t;|]/).find((text) => /\d/.test(text)) ?? '';
   const other = decimal === '.' ? ',' : '.';
   const sign = /[.,]/.exec(sample)?.[0] ?? ',';
-  const role = sign === decimal ? 'is the decimal sign' : 'separates thousands';
-  const remedy = `--decimal "${other}" reads it the other way`;
-  return `${formatColumnName(column)}: ${quoteExcerpt(sample)} is read so that a ${sign === ',' ? 'comma' : 'point'} ${role}; ${remedy}`;
+  const role = sign === decimal ? 'the decimal separator' : 'a thousands separator';
+  const remedy = `override with --decimal "${other}"`;
+  return (
+    `${formatColumnName(column)}: in ${quoteExcerpt(sample)}, the ` +
+    `${sign === ',' ? 'comma' : 'point'} is read as ${role}; ${remedy}`
+  );
 }
 
 /** True if < and > mark categories (<=50K, >50K), not detection limits (<0.1), which occur among ordinary numbers. */
@@ -297,7 +301,7 @@ export function inferNumberType(
   const { form, cells } = inferNumberFormat(column, all, locale);
   if (isForced && cells === 0) {
     const { path = '', line = 1, text = '' } = column.odd ?? {};
-    const rule = `--numeric: ${formatColumnName(column)} must have numbers, it has none`;
+    const rule = `--numeric: ${formatColumnName(column)} has no numeric values`;
     throw positionedError(path, line, 1, rule, quoteExcerpt(text));
   }
   const areNumbers = coversColumn(cells, all) || isMostlyNumeric(column, cells, all);
@@ -308,7 +312,7 @@ export function inferNumberType(
   const isUncertain =
     form.times === undefined && isAmbiguous(column, all) && options.decimal === undefined;
   const missing = markers.texts.length > 0 && { missing: markers.texts };
-  const limits = `${formatColumnName(column)}: limits such as <0.1 count as their number (${column.limits} cells)`;
+  const limits = `${formatColumnName(column)}: censored values such as <0.1 are read as their limit (${column.limits} cells)`;
   return {
     type: { kind: 'number', form: { ...form, ...missing } },
     doubts: isUncertain ? [warnOfAmbiguousDecimal(column, form)] : [],

@@ -133,9 +133,7 @@ export function inferPlainSchema(
     codes: [],
   };
   const surplus = positions.length - featureFields.length;
-  const warnings = [
-    `${surplus} columns beyond the training data's ${featureFields.length} were left out`,
-  ];
+  const warnings = [`dropped ${surplus} columns beyond the training set's ${featureFields.length}`];
   // The plain-number kernel subtracts no offsets.
   const plain = offsets.size === 0 && { plain: { label } };
   return { schema, mapping, notes: [], doubts: surplus > 0 ? warnings : [], ...plain };

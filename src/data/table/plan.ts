@@ -170,7 +170,7 @@ export function buildSchema(
     else features.push(...createFeatures(column, type, features, encoding));
   }
   if (features.length === 0) {
-    const rule = 'there must be a column to learn from besides the label';
+    const rule = 'there must be at least one feature column besides the label';
     const why =
       describeDroppedColumns(probe.path, leftOut, columns)[0]?.replace(`${probe.path}: `, '') ??
       `it has ${shape.fields} column${shape.fields === 1 ? '' : 's'}`;

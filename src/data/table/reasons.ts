@@ -18,13 +18,13 @@ function formatSamples({ texts, first }: ColumnStats, maxCount: number): string 
 const garbledPatterns: readonly (readonly [form: RegExp, what: string])[] = [
   [
     /^\[[-+\d.e,\s]*\.\.\.[-+\d.e,\s]*\]?$/i,
-    'lists that NumPy has shortened; write them whole: tolist()',
+    'arrays truncated by NumPy; write them in full with tolist()',
   ],
   [
     /^(data:image|iVBORw0KGgo|\/9j\/|b["']\\x89PNG|b["']\\xff\\xd8)/,
-    'images as texts; save each as a file',
+    'images encoded as strings; save each as a file',
   ],
-  [/^(b["']|bytearray\()/, 'bytes as Python prints them; write their numbers: list()'],
+  [/^(b["']|bytearray\()/, 'Python bytes literals; write them as numbers with list()'],
 ];
 
 /** Explains a column whose cells were garbled on export; undefined for other columns. */
@@ -46,7 +46,7 @@ export function isProse(column: ColumnStats, type: ColumnType | undefined): bool
 export function describeDropReason(column: ColumnStats, why: IgnoreReason): string {
   switch (why) {
     case 'index':
-      return `counts the rows from ${column.first}`;
+      return `row index from ${column.first}`;
     case 'identifier': {
       const sample = formatSamples(column, 1);
       const garbled = explainGarbled(column);
@@ -55,22 +55,22 @@ export function describeDropReason(column: ColumnStats, why: IgnoreReason): stri
       const isDay =
         /\D/.test(sample) &&
         ['-', ' ', ''].some((separator) => isDate(`${sample}${separator}2000`));
-      return `${isDay ? 'dates without a year' : 'few rows share a value'} (${sample})`;
+      return `${isDay ? 'dates without a year' : 'ID-like'} (${sample})`;
     }
     case 'text':
       return `${explainGarbled(column) ?? 'free text'} (${formatSamples(column, 1)})`;
     case 'part':
-      return `parts of the data set (${formatSamples(column, 2)})`;
+      return `dataset splits (${formatSamples(column, 2)})`;
     case 'constant':
-      return `always ${formatSamples(column, 1)}`;
+      return `constant ${formatSamples(column, 1)}`;
     case 'empty':
       return 'empty';
     case 'asked':
-      return 'as asked';
+      return 'as requested';
   }
 }
 
-/** Lists the dropped columns, if any: `left out: id: few rows share a value (C17); notes: free text (…)`. */
+/** Lists the dropped columns, if any: `dropped id: ID-like (C17); notes: free text (…)`. */
 export function describeDroppedColumns(
   path: string,
   leftOut: readonly IgnoredColumn[],
@@ -86,6 +86,6 @@ export function describeDroppedColumns(
   });
   const more = reported.length > 8 ? `; and ${reported.length - 8} more` : '';
   const texts = reported.some(({ why }) => why !== 'empty' && why !== 'constant');
-  const hint = texts ? '; --numeric, --categorical or --text takes a column in' : '';
-  return [`${path}: left out: ${lines.join('; ')}${more}${hint}`];
+  const hint = texts ? '; override with --numeric, --categorical or --text' : '';
+  return [`${path}: dropped ${lines.join('; ')}${more}${hint}`];
 }

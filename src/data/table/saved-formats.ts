@@ -63,7 +63,7 @@ export function adaptFeatureToFile(
       path,
       line,
       1,
-      `${formatColumnName(column)} had numbers in the training data`,
+      `${formatColumnName(column)} was numeric in the training data`,
       quoteExcerpt(text),
     );
   }
@@ -99,7 +99,7 @@ function warnOfDecimalChange(
   const sample = decimal === '.' && hasPoints ? '1.234 counts as 1.234, not as 1234' : thousand;
   const has = columnDiffers ? `${formatColumnName(column)} has` : 'other columns have';
   const evidence = `${has} decimal ${decimal === ',' ? 'points' : 'commas'}`;
-  const remedy = `--decimal "${other}" reads it as the others`;
+  const remedy = `use --decimal "${other}" to match them`;
   return [
     `${formatColumnName(column)} is read with decimal ${used}, as in the training data: ${sample}; but ${evidence}; ${remedy}`,
   ];

@@ -80,9 +80,7 @@ export async function warnOfSentinels(
     const [column, rest] = [counted[columnIndex], others[columnIndex]];
     if (column === undefined || rest === undefined) return [];
     if (!isFar(Number(text), rest, column.many ? Infinity : column.texts.size)) return [];
-    const remedy = `--missing-values=${text} counts them as missing`;
-    return [
-      `${formatColumnName(column)}: ${cells} cells have ${text}, far from all others; ${remedy}`,
-    ];
+    const remedy = `use --missing-values=${text} to treat them as missing`;
+    return [`${formatColumnName(column)}: ${cells} cells have the outlier ${text}; ${remedy}`];
   });
 }

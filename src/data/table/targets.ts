@@ -57,8 +57,8 @@ export function checkTargets(
     (at) => columns[at]!.name || String(at),
   );
   if (named.length > 0 && named.every((name) => known.includes(name))) return;
-  const rule = `--label must name columns that the model predicts, ${known.join(',')}`;
-  throwConfigError(`${rule}; got "${label}"\nit finds them by itself: leave --label out`);
+  const rule = `--label must name targets of the model, ${known.join(',')}`;
+  throwConfigError(`${rule}; got "${label}"\nthe targets are found automatically: remove --label`);
 }
 
 export type TargetProfiles = {
@@ -86,14 +86,14 @@ export function inferTarget(
 ): TargetColumn {
   const position = { ...toColumnRef(column), to };
   const decision = listed.many
-    ? { kind: 'number' as const, why: 'there are too many values for classes' }
+    ? { kind: 'number' as const, why: 'there are too many distinct values for classification' }
     : inferTargetKind(column.name, listed.texts);
   const why = decision.why === '' ? {} : { why: decision.why };
   const classes = classNames(new Set(listed.texts.keys()));
   const isClass = decision.kind === 'class';
   if (isClass && listed.many) {
     const rule = `${formatColumnName(column)} has more than ${CATEGORIES_MAX} classes`;
-    throw new SystemError('ERR_DATA', `${rule}; --task regression learns numbers`);
+    throw new SystemError('ERR_DATA', `${rule}; for a numeric target, use --task regression`);
   }
   if (isClass && !areNumbers(classes))
     return { kind: 'code', ...position, categories: classes, ...why };
@@ -102,8 +102,8 @@ export function inferTarget(
     const { form } = type;
     return { kind: 'number', ...position, form, ...(isClass && { categories: classes }), ...why };
   }
-  const rule = `${formatColumnName(column)} is to be predicted as a number, and has texts`;
-  throw new SystemError('ERR_DATA', `${rule}; --task classification learns classes`);
+  const rule = `the regression target ${formatColumnName(column)} has strings`;
+  throw new SystemError('ERR_DATA', `${rule}; for a categorical target, use --task classification`);
 }
 
 export const listSchemaColumns = ({ features, targets = [] }: Schema): readonly FeatureColumn[] => [

@@ -86,7 +86,9 @@ export function addTimeZone(
   const zone = isCalendar ? 'UTC' : (requested ?? found ?? 'UTC');
   const form = { ...type.form, zone, ...(isCalendar && { calendar: true as const }) };
   const problem = `${formatColumnName(column)} has times of several zones, and its weekday and hour are taken in UTC`;
-  const warning = `${problem}; --time-zone names another zone, and --time-zone ${AS_WRITTEN} takes the local time of each`;
+  const warning =
+    `${problem}; choose another zone with --time-zone, or keep each local time with ` +
+    `--time-zone ${AS_WRITTEN}`;
   const isMixed = found === undefined && requested === undefined;
   return { ...inferred, type: { ...type, form }, doubts: isMixed ? [...doubts, warning] : doubts };
 }

@@ -67,7 +67,7 @@ export async function fitVocabularies(
   const wordOption = tfIdf === true ? '--tf-idf' : pairs ? '--phrases' : undefined;
   if (fields.length === 0 && wordOption !== undefined) {
     throwConfigError(
-      `${wordOption} is about words, and no column of texts was named: --text names them`,
+      `${wordOption} applies to text columns, but there are none: select them with --text`,
     );
   }
   const words = new Map<number, Pick<WordsColumn, 'words' | 'rarity' | 'cut'>>();
@@ -78,8 +78,8 @@ export async function fitVocabularies(
     const counted = await countColumnWords(session, probes, { field, rows, pairs });
     const { words: vocabulary, rarity, isCut: isSegmented, numbering } = counted;
     if (vocabulary.length === 0) {
-      const rule = `column ${formatFieldName(asCsvShape(first), field)} has no word that two rows have`;
-      throw new SystemError('ERR_DATA', `${first.path}: ${rule}; leave it out with --drop`);
+      const rule = `column ${formatFieldName(asCsvShape(first), field)} has no word that occurs in two rows`;
+      throw new SystemError('ERR_DATA', `${first.path}: ${rule}; exclude it with --drop`);
     }
     const cut = isSegmented && { cut: true as const };
     words.set(field, { words: vocabulary, ...(tfIdf && { rarity }), ...cut });

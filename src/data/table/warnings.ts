@@ -47,7 +47,7 @@ export function sumTallies(
   return [...all.values()];
 }
 
-const asDays = 'train with "days ago", as of the day when each table was written';
+const asDays = "convert dates to elapsed days, as of each table's date";
 
 /** Notes on date columns: future rows will have dates beyond the training range. */
 export function describeDateDrift(
@@ -62,7 +62,7 @@ export function describeDateDrift(
     }
     if (feature.last === undefined || !(largest > feature.last)) return [];
     const problem = `has dates up to ${formatDay(largest)}, the training data ends on ${formatDay(feature.last)}`;
-    return [`${formatColumnName(feature)} ${problem}: predictions may be far off; ${asDays}`];
+    return [`${formatColumnName(feature)} ${problem}: predictions may be unreliable; ${asDays}`];
   });
 }
 
@@ -81,23 +81,23 @@ export function warnOfUnreadCells(
     if (feature.kind === 'number' || feature.kind === 'date') {
       const { kind } = feature;
       const missing = describe(
-        `is no ${kind} and counts as missing`,
-        `are no ${kind}s and count as missing`,
+        `is not a ${kind} and is treated as missing`,
+        `are not ${kind}s and are treated as missing`,
       );
-      const remedy = `; --categorical ${formatColumnArgument(feature)} takes the column as texts`;
+      const remedy = `; use --categorical ${formatColumnArgument(feature)} to read the column as categories`;
       return [like === undefined ? missing + remedy : missing];
     }
     // With `coded`, training omits rare categories on purpose, so do not warn about them.
     if (!('categories' in feature) || feature.aside || (like === undefined && coded === true))
       return [];
-    const lacks = 'that the training data does not have';
+    const lacks = 'not seen in training';
     return [describe(`has a value ${lacks}`, `have values ${lacks}`)];
   });
 }
 
 function formatDroppedRows(rows: number, lacking: string): string {
-  if (rows === 1) return `1 row has no ${lacking} and is left out`;
-  return `${rows} rows have no ${lacking} and are left out`;
+  if (rows === 1) return `dropped 1 row with no ${lacking}`;
+  return `dropped ${rows} rows with no ${lacking}`;
 }
 
 /** Warnings about dropped rows. `lacking`: the word for the missing label; undefined if rows need no label. */
@@ -109,9 +109,7 @@ export const warnOfDroppedRows = (
   ...(dropped > 0 && lacking !== undefined
     ? [`${path}: ${formatDroppedRows(dropped, lacking)}`]
     : []),
-  ...(incompleteRows > 0
-    ? [`${path}: ${incompleteRows} rows with missing cells are left out`]
-    : []),
+  ...(incompleteRows > 0 ? [`${path}: dropped ${incompleteRows} rows with missing values`] : []),
 ];
 
 const CURRENCIES = /[$€£¥]/g;
@@ -125,20 +123,20 @@ function detectMixedPercentages(column: ColumnStats): string | undefined {
   const percent = findSampleText(column, /%$/);
   const areShares = column.fractions > 0 && least >= 0 && largest <= 1;
   if (percent === undefined || !areShares || column.pointed.largest <= 1) return undefined;
-  return `"${percent}" stands beside shares up to ${largest}, and counts as the number before its sign`;
+  return `"${percent}" appears next to fractions up to ${largest}, and is read without its percent sign`;
 }
 
 function detectMixedCurrencies({ texts }: ColumnStats): string | undefined {
   const symbols = new Set([...texts.keys()].flatMap((text) => text.match(CURRENCIES) ?? []));
   if (symbols.size < 2) return undefined;
-  return `amounts in ${[...symbols].join(' and ')} count alike`;
+  return `amounts in ${[...symbols].join(' and ')} are read without currency conversion`;
 }
 
 /** Detects mixed decimal separators, such as 0,125 and 0.125, which make 1,234 ambiguous. */
 function detectMixedDecimals({ points, commas, eithers, fractions, ...column }: ColumnStats) {
   const areUnclear = points + commas > eithers && column.pointed.largest > column.comma.largest;
   if (eithers === points || fractions === 0 || !areUnclear) return undefined;
-  return 'some cells have a decimal point and others a decimal comma, and "1,234" counts as thousands';
+  return 'some cells have a decimal point and others a decimal comma, and "1,234" is read as 1234';
 }
 
 /** Warnings about columns whose numbers are all readable but mix units or notations. */
@@ -151,7 +149,7 @@ export function warnOfMixedNotation(columns: readonly ColumnStats[]): readonly s
     ].flatMap((problem) =>
       problem === undefined
         ? []
-        : [`${formatColumnName(column)}: ${problem}; write all cells in one way`],
+        : [`${formatColumnName(column)}: ${problem}; use one format for all cells`],
     ),
   );
 }

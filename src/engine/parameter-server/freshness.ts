@@ -26,7 +26,7 @@ export function createPolicy(consistency: Consistency = 'essp', staleness?: numb
   const clocks = staleness ?? defaultStaleness(consistency);
   if (consistency === 'bsp' && clocks !== 0) {
     const rule = '--staleness must be 0 with --consistency bsp';
-    const remedy = 'leave it out, or use --consistency ssp or essp';
+    const remedy = 'remove it, or use --consistency ssp or essp';
     throw new SystemError('ERR_CONFIG', `${rule}, got ${clocks}\n${remedy}`);
   }
   if (Number.isInteger(clocks) && clocks >= 0) return { consistency, staleness: clocks };

@@ -120,7 +120,7 @@ export function createContext(
     poll: () => control.poll(thread),
     report(values) {
       if (typeof values !== 'object' || values === null) {
-        const rule = 'report takes names with numbers, as in ctx.report({ objective: 0.5 })';
+        const rule = 'report takes an object of numbers, as in ctx.report({ objective: 0.5 })';
         throw new SystemError('ERR_PROGRAM', `${rule}, got ${String(values)}`);
       }
       events.offer({ kind: 'progress', clock: currentClock(), values: toProgress(values) });

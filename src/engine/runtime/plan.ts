@@ -299,9 +299,12 @@ function choosePartitions(
   if (resume === undefined || resume.partitions === partitions) return partitions;
   if (program.anyPartitions?.(setup) === true) return partitions;
   if (!isSharded) return resume.partitions;
-  const rule = `the run that goes on had ${resume.partitions} partitions`;
-  const actual = `these hosts share the rows out by ${partitions}`;
-  throw new SystemError('ERR_CONFIG', `${rule}, and ${actual}: go on with as many hosts as before`);
+  const rule = `the checkpointed run had ${resume.partitions} partitions`;
+  const actual = `these hosts split the rows into ${partitions}`;
+  throw new SystemError(
+    'ERR_CONFIG',
+    `${rule}, and ${actual}: resume with the same number of hosts`,
+  );
 }
 
 /** @throws ERR_CONFIG if there are too few partitions for the workers of all hosts, or too many */

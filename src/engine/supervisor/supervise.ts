@@ -130,7 +130,7 @@ function createTimeoutCheck(
     const { name, threadId } = actors[stuck.thread]!;
     const clock = control.clock(stuck.thread);
     const what = `${name} is ${stuck.now} at clock ${clock} since ${Math.round(stuck.durationMs)} ms`;
-    const remedy = 'a push must return within the push timeout: cut its work into more clocks';
+    const remedy = 'a push must return within the push timeout: split its work into more clocks';
     void locateStuckThread(threadId, plan.program).then((location) =>
       fail({ code: 'ERR_TIMEOUT', message: `${what}; ${remedy}${location}` }),
     );

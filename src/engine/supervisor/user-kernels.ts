@@ -25,7 +25,7 @@ export async function adoptKernels(bytes: Uint8Array, file: string): Promise<Uin
   const createError = (problem: string, cause: unknown) =>
     new SystemError('ERR_CONFIG', `kernel module ${file}: ${problem}`, { cause });
   await WebAssembly.compile(bytes).catch((cause: unknown) => {
-    throw createError(`is no WebAssembly module: ${String(cause)}`, cause);
+    throw createError(`is not a WebAssembly module: ${String(cause)}`, cause);
   });
   const { adoptModule } = await import('../wasm/adopt.ts');
   try {

@@ -146,7 +146,7 @@ export class Rendezvous {
     const missing = [...this.#slots.keys()].filter((rank) => this.#slots[rank] === undefined);
     const ranks = missing.length === 1 ? 'rank' : 'ranks';
     const who = `${ranks} ${missing.join(', ')} of ${this.#slots.length} hosts did not join`;
-    const remedy = 'see their output, and whether they reach the address of rank 0';
+    const remedy = 'check their output, and that they can reach rank 0';
     return [
       { kind: 'failed', fault: { code: 'ERR_PEER_LOST', message: `${who} in time; ${remedy}` } },
     ];

@@ -184,7 +184,7 @@ export class Session {
     this.#refusedAtMs ??= this.#nowMs;
     const refusedMs = this.#nowMs - this.#refusedAtMs;
     if (refusedMs < this.#config.refusedMs) return;
-    this.#markLost('its process has ended: nobody listens at its port any more');
+    this.#markLost('its process has exited: its port is closed');
   }
 
   #goDown(reason: string): void {

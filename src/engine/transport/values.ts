@@ -75,7 +75,10 @@ codec.register({
     if (Object.keys(value).length > 0) return null;
     const rule = 'what push returns and schedule hands out must be plain data';
     const actual = type.constructor?.name ?? 'an object';
-    throw new SystemError('ERR_PROGRAM', `${rule}: numbers, texts, arrays, objects; got ${actual}`);
+    throw new SystemError(
+      'ERR_PROGRAM',
+      `${rule}: numbers, strings, arrays, objects; got ${actual}`,
+    );
   },
   decode: () => undefined,
 });

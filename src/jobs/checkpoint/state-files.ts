@@ -125,10 +125,10 @@ const isBadFile = (thrown: unknown) =>
 
 /** Says whether an unusable file is missing or damaged. */
 async function describeBadFile(folder: string, { file }: StateFile): Promise<string> {
-  if (isS3(folder)) return `${folder}/${file} is missing or damaged`;
+  if (isS3(folder)) return `${folder}/${file} is missing or corrupt`;
   const path = join(folder, file);
   const stats = await stat(path).catch(() => undefined);
-  return `${path} is ${stats ? 'damaged' : 'missing'}`;
+  return `${path} is ${stats ? 'corrupt' : 'missing'}`;
 }
 
 /** Reads the requested byte ranges of parts, one file at a time. @throws ERR_CHECKPOINT */

@@ -21,7 +21,7 @@ export const lossOptions = {
     max: 1e30,
     defaultText: 'half the interquartile range of the target',
   }),
-  exposure: text('exposure column, such as time at risk: the model learns rates', {
+  exposure: text('exposure column, such as time at risk: the model predicts rates', {
     placeholder: 'COLUMN',
   }),
 };

@@ -49,7 +49,11 @@ const trainingOptions = {
     max: 1e9,
     defaultText: '16 to 128, by the number of rows; at most 64 for an autoencoder',
   }),
-  lambda: number('weight decay: λ of the L2 penalty λ/2 ‖W‖²', { default: 1e-5, min: 0, max: 1e6 }),
+  lambda: number('L2 regularization strength (weight decay): λ in λ/2 ‖W‖²', {
+    default: 1e-5,
+    min: 0,
+    max: 1e6,
+  }),
   dropout: number('dropout rate of hidden units', {
     default: 0,
     min: 0,

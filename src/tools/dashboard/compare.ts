@@ -52,12 +52,12 @@ export const diffSettings = (runs: readonly LoggedRun[]): readonly ComparisonRow
   listDifferingRows(runs.map(listSettings));
 
 function describeEnding({ run: { end, at }, isRunning }: LoggedRun): string {
-  if (isRunning) return `still runs, for ${formatTimeSpan(at)} so far`;
+  if (isRunning) return `still running after ${formatTimeSpan(at)}`;
   if (end === undefined) return `was killed after ${formatTimeSpan(at)}`;
   const { done, fault, exitCode } = end;
   if (done === undefined)
     return `${fault?.code ?? `exit code ${exitCode}`} after ${formatTimeSpan(at)}`;
-  if (done.stoppedEarly !== undefined) return `ended early by ${done.stoppedEarly}`;
+  if (done.stoppedEarly !== undefined) return `stopped early by ${done.stoppedEarly}`;
   return done.converged === null ? 'done' : done.converged ? 'converged' : 'did not converge';
 }
 

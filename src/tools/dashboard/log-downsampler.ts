@@ -36,7 +36,9 @@ export class LogDownsampler {
     if (this.#characters > limits.logTextMax) return [];
     this.#characters += JSON.stringify(line).length;
     if (this.#characters <= limits.logTextMax) return [line];
-    const text = `the log has reached its limit of ${limits.logTextMax} characters of messages: further ones are dropped`;
+    const text =
+      `the log has reached its limit of ${limits.logTextMax} characters of messages: dropping ` +
+      'further ones';
     return [{ at: line.at, rank: line.rank, kind: 'warning', text }];
   }
 

@@ -43,7 +43,7 @@ function isLine(value: unknown): value is LogLine {
 
 function damagedLineError(location: string, text: string): SystemError {
   const got = printable(text.length > 60 ? `${text.slice(0, 60)}…` : text);
-  const next = 'name a folder that perpetuum train --log wrote with this version';
+  const next = 'pass a log folder written by this version of perpetuum train --log';
   return new SystemError('ERR_DATA', `${location}: must be a line of a run, got "${got}"\n${next}`);
 }
 
@@ -53,7 +53,7 @@ function parseLog(text: string, path: string): readonly [RunStartLine, ...LogLin
   // The last line is incomplete if the run was killed while writing it.
   texts.pop();
   if (texts.length === 0) {
-    const rule = `${path}: the run was killed at once, before it wrote a whole line`;
+    const rule = `${path}: the run was killed before it wrote a complete line`;
     throw new SystemError('ERR_DATA', `${rule}\nstart it again`);
   }
   const lines = texts.map((one, i) => {
@@ -87,11 +87,8 @@ export async function readLog(directory: string): Promise<readonly LogLine[]> {
       (a, b) => Number(logNamePattern.exec(a)![2] ?? 0) - Number(logNamePattern.exec(b)![2] ?? 0),
     );
   if (logs.length === 0) {
-    const next = 'name a folder that perpetuum train --log wrote';
-    throw new SystemError(
-      'ERR_DATA',
-      `${directory} must have the log of a run, it has none\n${next}`,
-    );
+    const next = 'pass a log folder written by perpetuum train --log';
+    throw new SystemError('ERR_DATA', `${directory} contains no run log\n${next}`);
   }
   const texts = logs.map(async (name) => {
     const path = join(directory, name);

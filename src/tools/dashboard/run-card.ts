@@ -90,17 +90,17 @@ export function createRunStartLine({ job, hosts, startedAt, ...info }: RunInfo):
 /** Reads the card from the folder of a run. @throws ERR_DATA if it has none that this version can read */
 export async function readCard(directory: string): Promise<RunCard> {
   const path = join(directory, cardName);
-  const next = 'name a folder that perpetuum train --log wrote';
+  const next = 'pass a log folder written by perpetuum train --log';
   const refuse = (why: string, cause?: unknown) =>
     new SystemError('ERR_DATA', `${path} ${why}\n${next}`, { cause });
   const text = await readFile(path, 'utf8').catch((cause: unknown) => {
-    throw refuse('is not there', cause);
+    throw refuse('does not exist', cause);
   });
   let card: Partial<RunCard> | null;
   try {
     card = JSON.parse(text) as Partial<RunCard> | null;
   } catch (cause) {
-    throw refuse('is damaged: it must be JSON', cause);
+    throw refuse('is corrupt: invalid JSON', cause);
   }
   if (card?.format !== cardFormat) {
     throw refuse(`must have format ${cardFormat}, got ${String(card?.format)}`);

@@ -78,7 +78,7 @@ const trainingKinds = new Set<LogLine['kind']>(['progress', 'schedule', 'status'
 /** Begins the log of a run. @throws ERR_CONFIG, ERR_LIMIT if it cannot be written */
 export async function openRunLog(options: RunLogOptions): Promise<LineListener> {
   const { directory, facts, rank, warn } = options;
-  const remedy = 'name a folder, and copy it when the run has ended';
+  const remedy = 'use a local folder, and copy it after the run';
   requireLocalPath(directory, `--log ${directory}`, remedy);
   const folder = resolve(directory);
   const what = `--log ${directory}`;
@@ -86,7 +86,7 @@ export async function openRunLog(options: RunLogOptions): Promise<LineListener> 
     throw toWriteError(what, cause);
   });
   const onFailure = (cause: unknown) =>
-    warn(`${toWriteError(what, cause).message.split('\n')[0]}; the run goes on`);
+    warn(`${toWriteError(what, cause).message.split('\n')[0]}; continuing`);
   const card = await writeCard(folder, what, options);
   const names = [eventsName(rank), `${tensorBoardName}.${Date.parse(facts.startedAt)}.${rank}`];
   const paths = names.map((name) => join(folder, name));

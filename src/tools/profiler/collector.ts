@@ -83,7 +83,7 @@ export async function createProfileCollector(options: CollectorOptions): Promise
     },
     fault: () => undefined,
     async end() {
-      if (threads.length === 0) return warn('no profile: the run did not come to its end');
+      if (threads.length === 0) return warn('no profile: the run did not finish');
       const profile = buildProfile(threads, hosts, machine);
       print(profileText(profile), profile);
       await writeFiles(options, profile, threads);

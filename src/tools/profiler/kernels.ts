@@ -33,8 +33,8 @@ export function chooseKernels(words: readonly string[]): readonly KernelName[] {
     const next = 'perpetuum profile kernels --list names all kernels';
     const rule =
       matching.length > 0
-        ? `there is no case yet that times ${matching.join(', ')}`
-        : `there is no kernel "${word}"${didYouMean(word, allKernels)}`;
+        ? `there is no benchmark case for ${matching.join(', ')}`
+        : `unknown kernel "${word}"${didYouMean(word, allKernels)}`;
     throw new SystemError('ERR_CONFIG', `${rule}\n${next}`);
   });
   return [...new Set(chosen)];
@@ -70,7 +70,7 @@ export function kernelsHead(): string {
     '   vectors',
     '   of the limit, in a cache and in memory',
   ]);
-  return `Nanoseconds a step on one thread, by the size of the data\n\n${head}`;
+  return `Nanoseconds per step on one thread, by data size\n\n${head}`;
 }
 
 export function kernelLine({ name, per, sizes }: KernelTimes): string {

@@ -45,7 +45,7 @@ function timeShare({ ms, rows }: TimeColumn, name: string): number {
   return (rows.find((row) => row.name === name)?.ms ?? 0) / ms;
 }
 
-export const timeHeads = ({ times }: Profile) => ['time of each thread', ...times.map(columnName)];
+export const timeHeads = ({ times }: Profile) => ['time per thread', ...times.map(columnName)];
 
 export function timeCells({ times }: Profile): readonly (readonly string[])[] {
   return timeNames(times).map((name) => [

@@ -106,7 +106,7 @@ test('defaults: texts get tf-idf weights and their penalty if a trial is better'
   const options = await compareSources(Logistic as Estimator, posts);
   assert.is(options['lambda'], 0.01 / posts.length);
   const { summary } = await new Logistic(run).fit(posts, 'y');
-  assert.match(summary.notes.join('\n'), /tf-idf.*table\.tfIdf: false counts all alike/);
+  assert.match(summary.notes.join('\n'), /TF-IDF.*table\.tfIdf: false disables it/);
 });
 
 test('defaults: options that a program names keep their meaning', async () => {

@@ -63,7 +63,7 @@ test('bundled without the copies: says how to leave the package out', async () =
     await build({ stdin, outfile, external, format: 'esm', bundle: true, platform: 'node' });
     const { code, err } = await startScript(outfile, [], folder).ended;
     assert.is(code, 1);
-    assert.match(err, 'SystemError: a file of the package perpetuum is not beside its code');
+    assert.match(err, 'SystemError: a file of the perpetuum package is missing');
     assert.match(err, '--external:perpetuum');
   });
 });

@@ -46,7 +46,7 @@ for (const [name, gap] of Object.entries(missingValues)) {
     ]);
     for (const model of [ofRows, beside, ofNumbers]) {
       assert.equal(model.classes, ['high', 'low']);
-      assert.match(model.summary.notes.join(), /12 rows have no label and are left out/);
+      assert.match(model.summary.notes.join(), /12 rows with no label/);
       assert.equal(model.weights, alone.weights);
     }
     const scores = await alone.score(known);

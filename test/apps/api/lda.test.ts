@@ -67,7 +67,7 @@ test('Lda: values other than texts, and texts without words, are refused', async
     }
     return 'nothing';
   };
-  assert.is(await refused(['a', null]), 'ERR_CONFIG texts[1] must be a text, got null');
+  assert.is(await refused(['a', null]), 'ERR_CONFIG texts[1] must be a string, got null');
   assert.match(await refused(['', '']), /^ERR_DATA /);
 });
 

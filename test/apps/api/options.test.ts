@@ -82,8 +82,8 @@ test('messages spell options as the program does', () => {
       "use solver: 'als', or a depth or a larger minLeaf",
     'train it with --no-standardize': 'train it with standardize: false',
     '--solver batch needs --lambda > 0': "solver: 'batch' needs lambda > 0",
-    '; --numeric, --categorical or --text takes a column in':
-      '; table.numeric, table.categorical or table.text takes a column in',
+    '; override with --numeric, --categorical or --text':
+      '; override with table.numeric, table.categorical or table.text',
     '--out model cannot be written': 'model cannot be written',
     'perpetuum launch --local 2 -- train …': 'perpetuum launch --local 2 -- train …',
     'a -- b and x--y': 'a -- b and x--y',

@@ -30,7 +30,7 @@ const anything: readonly (readonly [unknown, RegExp])[] = [
   ['{}', /^ERR_CONFIG the row must be/],
   [7, /^ERR_CONFIG the row must be/],
   [{}, /^ERR_CONFIG the row must have "age" \(use null for a missing value\)/],
-  [{ ...given, age: { x: 1 } }, /^ERR_CONFIG row\.age must be a text, a number, .* got { x: 1 }$/],
+  [{ ...given, age: { x: 1 } }, /^ERR_CONFIG row\.age must be a string, number, .* got { x: 1 }$/],
   [{ ...given, city: ['Oslo'] }, /^ERR_CONFIG row\.city must be/],
   [{ ...given, age: () => 1 }, /^ERR_CONFIG row\.age must be/],
   [{ ...given, age: Symbol('x') }, /^ERR_CONFIG row\.age must be/],
@@ -82,7 +82,7 @@ test('names such as __proto__ and constructor are columns and classes like any o
 test('strict: unknown columns, unknown categories and texts in place of numbers are refused', async () => {
   const strict = { strict: true };
   const cases: readonly (readonly [object, RegExp])[] = [
-    [{ ...given, zip: 1 }, /ERR_DATA (row|rows\[0\])\.zip is no column of the training data/],
+    [{ ...given, zip: 1 }, /ERR_DATA (row|rows\[0\])\.zip is not a column of the training data/],
     [{ ...given, city: 'Rome' }, /ERR_DATA (row|rows\[0\])\.city must be one of .*, got "Rome"$/],
     [{ ...given, age: '30' }, /ERR_DATA (row|rows\[0\])\.age must be a number, got "30"$/],
     [{ ...given, member: 'maybe' }, /ERR_DATA (row|rows\[0\])\.member must be true or false/],

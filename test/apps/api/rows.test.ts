@@ -90,12 +90,12 @@ const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] =
   [
     'null among numbers',
     () => new Mlr().fit([[1, null] as unknown as number[], [2, 3]], ['a', 'b']),
-    /^ERR_CONFIG X\[0\]\[1\] must be a number; rows as objects may have texts and null, got null$/,
+    /^ERR_CONFIG X\[0\]\[1\] must be a number; for strings and null, pass rows as objects, got null$/,
   ],
   [
     'a label that is none',
     () => new Mlr().fit(X, ['a', {} as string]),
-    /^ERR_CONFIG y\[1\] must be a text, a number, true or false, got {}$/,
+    /^ERR_CONFIG y\[1\] must be a string, number or boolean, got {}$/,
   ],
   [
     'a shape that does not fit',
@@ -110,7 +110,7 @@ const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] =
   [
     'a cell that is none',
     () => new Mlr().fit([{ a: [1] as unknown as number, b: 1 }], 'b'),
-    /^ERR_CONFIG rows\[0\]\.a must be a text, a number, true, false, a Date or null, got \[ 1 \]$/,
+    /^ERR_CONFIG rows\[0\]\.a must be a string, number, boolean, Date or null, got \[ 1 \]$/,
   ],
   [
     'a number to predict that is none',
@@ -141,7 +141,7 @@ test('a model asked for what it was not trained on says what it needs', async ()
   const ofNumbers = await new Mlr(options).fit(X, ['a', 'b']);
   assert.match(
     await captureRefusal(() => ofNumbers.predict([{ a: 1, b: 2 }])),
-    /^ERR_CONFIG the model was trained on numbers: X must be rows of 2 numbers, got objects$/,
+    /^ERR_CONFIG the model was trained on a numeric matrix: X must be rows of 2 numbers, got objects$/,
   );
   const ofRows = await new Mlr(options).fit(rows, 'rich');
   assert.match(await captureRefusal(() => ofRows.predict([{ age: 3 }])), /^ERR_DATA rows: .*city/);

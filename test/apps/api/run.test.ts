@@ -50,7 +50,7 @@ test('run: a program object learns from numbers and rows, and predicts', async (
 test('run: data without labels is refused, unless the program wants none', async () => {
   for (const data of [X, table]) {
     const error = await run(line, { data }).then(() => 'none', String);
-    assert.match(error, /target must have the labels, or the name of their column, got none/);
+    assert.match(error, /target must be the labels, or the name of the label column, got none/);
   }
 });
 

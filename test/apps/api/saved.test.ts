@@ -65,7 +65,7 @@ test('models that are not linear have no weights of columns', async () => {
     const fitted = await model.fit(sizes, 'kind');
     assert.is(fitted.weights.length, 0);
     const refused = await captureRefusal(() => fitted.weightOf('size'));
-    assert.match(refused, /^ERR_CONFIG weightOf takes a linear model, got/);
+    assert.match(refused, /^ERR_CONFIG weightOf needs a linear model, got/);
   }
 });
 
@@ -208,7 +208,7 @@ test('ratings with texts as ids, and topics', async () => {
   assert.equal(await again.transform(texts), await topics.transform(texts));
   assert.match(
     await captureRefusal(() => load(inFolder('topics'))),
-    /^ERR_CONFIG .*topics holds lda: use load\(…, Lda\)$/,
+    /^ERR_CONFIG .*topics contains lda: use load\(…, Lda\)$/,
   );
   assert.match(await captureRefusal(() => load(inFolder('nothing'))), /^ERR_CHECKPOINT /);
 });

@@ -156,7 +156,7 @@ longTest(
     );
     assert.match(
       await refused(() => gridSearch(model, { lambda: [] }, X, y)),
-      /every option of the grid/,
+      /every hyperparameter in the grid/,
     );
     assert.match(
       await refused(() => gridSearch(model, { lambda: [1] }, X, y, { by: 'beauty', folds: 2 })),

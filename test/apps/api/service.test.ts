@@ -68,7 +68,7 @@ test('rows: a model of lists has a schema of lists', async () => {
   const items = { type: 'number' };
   assert.equal(jsonSchemaOf(model), { type: 'array', items, minItems: 2, maxItems: 2 });
   assert.equal([unusualCells(model, [30, 3]), unusualCells(model, [30, 9])], [[], ['1']]);
-  assert.throws(() => jsonSchemaOf({}), /the model must be one of rows/);
+  assert.throws(() => jsonSchemaOf({}), /the model must be a tabular model returned by/);
 });
 
 for (const [name, fit] of Object.entries({

@@ -71,7 +71,7 @@ test('a loaded model can be trained further; a model of another kind, other obje
     assert.match(columns, /ERR_DATA .*the model needs columns "income"/);
     const copy = { summary: {}, save: () => Promise.resolve() };
     const odd = await code(new Logistic({ ...options, warmStart: copy }).fit(rows, 'old'));
-    assert.match(odd, /ERR_CONFIG warmStart must be a model that fit or load has returned/);
+    assert.match(odd, /ERR_CONFIG warmStart must be a model returned by fit or load/);
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -322,7 +322,7 @@ test('arguments: a file called like a program is loaded only where it is the mod
     String,
     String,
   );
-  assert.match(wrong, /none\.mjs is not there/);
+  assert.match(wrong, /none\.mjs does not exist/);
 });
 
 test('an option of a program that train has, too, is refused when it is loaded', () =>

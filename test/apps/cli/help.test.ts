@@ -14,7 +14,7 @@ const helps: readonly (readonly [string, readonly string[]])[] = [
   ['-h', ['Usage: perpetuum COMMAND']],
   [
     'train --help',
-    ['Classification and regression', 'a program of your own', '--label', 'train --help all'],
+    ['Classification and regression', 'a custom algorithm', '--label', 'train --help all'],
   ],
   ['train --help all', ['--set NAME=VALUE', '--push-timeout SECONDS', '--encoding', '--secret']],
   ['help train', ['Classification and regression']],

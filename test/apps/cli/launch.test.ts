@@ -121,7 +121,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
   [
     'launch --local 2 -- train mlr a --host-rank 1',
     '--host-rank is set by launch itself',
-    'leave out --host-rank',
+    'remove --host-rank',
   ],
   [
     'launch --local 2 -- train mlr a --secret s',

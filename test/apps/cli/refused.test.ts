@@ -155,7 +155,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
   [
     'train mlr a --consistency bsp --staleness 2',
     '--staleness must be 0 with --consistency bsp, got 2',
-    'leave it out, or use --consistency ssp or essp',
+    'remove it, or use --consistency ssp or essp',
   ],
   [
     'train mlr a --consistency esp',
@@ -170,7 +170,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
   ['train mlr a --every 5m', '--every needs --checkpoint DIR', 'add --checkpoint DIR'],
   [
     'train mlr a --checkpoint d --every soon',
-    '--every must be a time such as 60s, 10m or 2h, got "soon"',
+    '--every must be a duration such as 60s, 10m or 2h, got "soon"',
     'for example 5m',
   ],
   [
@@ -214,7 +214,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
   [
     'predict m a --as jsonl --raw',
     '--raw needs --as csv: other formats are not escaped for spreadsheets',
-    'leave it out',
+    'remove it',
   ],
   [
     'evaluate m a --out x',

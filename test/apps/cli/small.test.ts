@@ -187,7 +187,10 @@ test('small: a part that a build has removed meanwhile is named, with what to do
     () => assert.unreachable('there is no such part'),
     (error: Error & { readonly code: string }) => `${error.code} ${error.message}`,
   );
-  assert.match(String(thrown), /^ERR_CONFIG .*part\.0123\.cjs is gone: .*\nrun the command again$/);
+  assert.match(
+    String(thrown),
+    /^ERR_CONFIG .*part\.0123\.cjs no longer exists: .*\nrun the command again$/,
+  );
   rmSync(own, { recursive: true });
 });
 

@@ -20,9 +20,7 @@ const table: Inspection = {
   delimiter: ',',
   names: true,
   facts: [],
-  doubts: [
-    'column "signed_up": dates are read as day, month, year; --no-day-first reads them the other way',
-  ],
+  doubts: ['column "signed_up": dates are read as day, month, year; override with --no-day-first'],
   columns: [
     {
       name: 'customer_id',
@@ -30,7 +28,7 @@ const table: Inspection = {
       missing: 0,
       kind: 'texts',
       role: 'out',
-      use: 'left out: few rows share a value (m17); --numeric or --categorical takes it in',
+      use: 'dropped: ID-like (m17); keep it with --numeric or --categorical',
     },
     {
       name: 'signed_up',
@@ -49,7 +47,7 @@ const table: Inspection = {
       role: 'feature',
       distinct: 6,
       commonest: ['Paris', 'Madrid', 'Rome', 'Berlin'].map((text) => ({ text, cells: 700 })),
-      use: '6 columns of 0 and 1',
+      use: 'one-hot, 6 features',
     },
     {
       name: 'monthly_spend_in_euros',
@@ -58,7 +56,7 @@ const table: Inspection = {
       kind: 'numbers',
       role: 'feature',
       range: { least: 0, largest: 223, mean: 49.812 },
-      use: 'a number, missing cells become its mean',
+      use: 'numeric, missing values imputed with the mean',
     },
     {
       name: 'churned',
@@ -71,7 +69,7 @@ const table: Inspection = {
         { text: 'no', cells: 2750 },
         { text: 'yes', cells: 1250 },
       ],
-      use: 'the label: what is to be predicted; --label names another',
+      use: 'the target; override with --label',
     },
   ],
 };

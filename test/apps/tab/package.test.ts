@@ -74,7 +74,7 @@ const refused = (call: string) =>
 test('tab: tables that are too large, files, and what is no model are refused', async () => {
   const many = "Array.from({ length: 50_001 }, () => ({ a: 1, b: 'x' }))";
   const large = await refused(`new tab.Boosting().fit(${many}, 'b')`);
-  assert.match(large, /^ERR_LIMIT: a browser trains on up to 50000 rows, got 50001;/);
+  assert.match(large, /^ERR_LIMIT: training in a browser supports up to 50000 rows, got 50001;/);
   const few = JSON.stringify(rows.slice(0, 50));
   const saved = await refused(`new tab.Logistic().fit(${few}, 'left').then((m) => m.save('x'))`);
   assert.match(saved, /^ERR_CONFIG: perpetuum\/tab has no files .* filesOf has the files/);

@@ -121,7 +121,7 @@ test('table page: unusable data is reported in the words of the command', async 
   const cases: readonly (readonly [string | Uint8Array, RegExp])[] = [
     ['a,b\n1,"x\n', /^bad:2:3: a quoted field begins here and is not closed/],
     ['a,b\n', /^bad:1:1: the file has no rows/],
-    ['a,b\n'.repeat(50_002), /^a browser trains on up to 50000 rows, got 5000\d;/],
+    ['a,b\n'.repeat(50_002), /^training in a browser supports up to 50000 rows, got 5000\d;/],
     [Uint8Array.of(0x50, 0x4b, 3, 4), /the file ends too early/],
     [
       new TextEncoder().encode('PAR1\x15\x04'),

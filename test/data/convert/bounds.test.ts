@@ -8,7 +8,7 @@ import { openAsText, openFailure } from '../../helpers/opened.ts';
 
 const MiB = 2 ** 20;
 const rule =
-  /^ERR_DATA FILE: its [\d.]+ k?B become [\d.]+ [MG]B or more .*; the limit is 536\.9 MB, or 200 times/;
+  /^ERR_DATA FILE: its [\d.]+ k?B expand to [\d.]+ [MG]B or more; the limit is 536\.9 MB, or 200 times/;
 
 /** A zip file that declares this size of its first entry. */
 function declaring(zip: Buffer, bytes: number): Buffer {
@@ -30,7 +30,7 @@ test('bounds: an archive that declares too much is refused at once', async () =>
   const less = await openFailure(declaring(createZip({ 'a.csv': '1,2\n' }), most), {
     wrapping: 'zip',
   });
-  assert.match(less, /a\.csv is damaged/);
+  assert.match(less, /a\.csv is corrupt/);
 });
 
 test('bounds: an archive that declares too little ends there', async () => {

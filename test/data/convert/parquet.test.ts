@@ -47,7 +47,7 @@ test('parquet: the first value of a delta page may be unsigned, as DuckDB writes
 
 test('parquet: a damaged file is named', async () => {
   const cut = openFailure(typed.subarray(0, 600), { wrapping: 'parquet' });
-  assert.match(await cut, /^ERR_DATA FILE: .*damaged or cut off/);
+  assert.match(await cut, /^ERR_DATA FILE: .*corrupt or truncated/);
 });
 
 test.run();

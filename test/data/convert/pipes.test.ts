@@ -69,13 +69,13 @@ if (hasPipes) {
     const { code, message } = await captureLoadError(host(), () =>
       loadPlainSamples(host(), [path]),
     );
-    assert.match(`${code} ${message}`, /^ERR_DATA pipe\d+: this is a pipe and nobody writes to it/);
+    assert.match(`${code} ${message}`, /^ERR_DATA pipe\d+: this pipe has no writer/);
   });
 }
 
 test('pipes: standard input without data ends with a message', async () => {
   const { code, message } = await captureLoadError(host(), () => loadPlainSamples(host(), ['-']));
-  assert.match(`${code} ${message}`, /^ERR_DATA -: (no data came|standard input is)/);
+  assert.match(`${code} ${message}`, /^ERR_DATA -: (no data received|standard input is)/);
 });
 
 test.run();

@@ -63,7 +63,7 @@ test('records: a warning names the last column if no record decides which one it
     '{"a": 2, "c": 3}',
   );
   assert.is(lines[0], 'a,b,c');
-  assert.match(notes.join(), /"c" is taken as the last column, not "b"; --label names/);
+  assert.match(notes.join(), /"c" as the last column, not "b"; choose the target with --label/);
 });
 
 test('records: keys that are numbers, in the forms that pandas writes', async () => {
@@ -107,7 +107,7 @@ test('records: a dictionary is no table', async () => {
   const text = [0, 60_000].map((from) => `{${keys(from).join()}}`).join('\n');
   assert.match(
     await openFailure(text, json),
-    /^ERR_DATA FILE: records may have 100000 different keys/,
+    /^ERR_DATA FILE: records can have at most 100000 distinct keys/,
   );
 });
 

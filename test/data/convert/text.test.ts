@@ -116,7 +116,7 @@ test('text: rank 0 rewrites the text, and other hosts fetch it from there', asyn
 test('text: a guessed encoding is reported once, and a named one obeyed', async () => {
   const bytes = Buffer.from(plain, 'latin1');
   const guessed = await loadWithNotes(bytes);
-  assert.equal(guessed.notes, ['FILE: read as windows-1252 ("länge"); --encoding names another']);
+  assert.equal(guessed.notes, ['FILE: read as windows-1252 ("länge"); override with --encoding']);
   const named = await loadWithNotes(bytes, { encoding: 'windows-1251' });
   assert.equal(named.notes, []);
   assert.equal(named.data.columnNames, ['lдnge', 'breite']);
@@ -145,7 +145,7 @@ test('text: JSON and ARFF may have their first character beyond ASCII anywhere',
   const json = Array.from({ length: 5004 }, (_, i) => row(pickCity(i), i)).join('');
   const read = await loadWithNotes(Buffer.from(json, 'latin1'));
   assert.equal(read.data.classes, ['Köln', 'Oslo']);
-  assert.equal(read.notes, ['FILE: read as windows-1252 ("Köln"); --encoding names another']);
+  assert.equal(read.notes, ['FILE: read as windows-1252 ("Köln"); override with --encoding']);
   const stray = await loadWithNotes(
     Buffer.concat([Buffer.from(json), Buffer.from(row('Köln', 1), 'latin1')]),
   );

@@ -119,7 +119,7 @@ test('wrappings: a sheet is taken by name or number, and the others are named', 
   assert.equal(named.data.data, wanted);
   assert.equal(named.notes, ['FILE: read from the sheet "Data"']);
   assert.equal((await loadWithNotes(book, { sheet: '2' })).data.data, wanted);
-  const text = 'FILE: read from the sheet "Data"; --sheet takes another one: "Notes"';
+  const text = 'FILE: read from the sheet "Data"; other sheets, for --sheet: "Notes"';
   assert.equal((await loadWithNotes(workbook)).notes, [text]);
 });
 
@@ -170,7 +170,7 @@ async function assertRefused(bytes: Uint8Array, rule: RegExp): Promise<void> {
 const refused: readonly (readonly [name: string, begins: string, rule: RegExp])[] = [
   ['7z', '7z\xbc\xaf\x27\x1c', /a 7z archive; unpack it: 7z x file\d+$/],
   ['rar', 'Rar!\x1a\x07\x01', /a rar archive; unpack it: unrar x/],
-  ['an old workbook', '\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1', /xls.*save it as xlsx or CSV/],
+  ['a legacy workbook', '\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1', /xls.*save it as xlsx or CSV/],
   ['HDF5', '\x89HDF\r\n\x1a\n', /an HDF5 file; .*pandas\.read_hdf\("file\d+"\)/],
   ['a pickle', '\x80\x04\x95\x01\0', /a Python pickle; .*read_pickle/],
   ['Stata 10', 'r\x02\x01\0\x02\0', /a Stata file; .*read_stata/],
@@ -226,15 +226,15 @@ test('wrappings: archives that are no table are named', async () => {
       createZip({ 'a.csv': plain, 'b.csv': plain }),
       /a zip of 2 files \(a\.csv, b\.csv\); .*unzip -p/,
     ],
-    [encryptedZip({ 'a.csv': plain }), /a zip with a password/],
+    [encryptedZip({ 'a.csv': plain }), /a password-protected zip/],
     [createZip({ 'content.xml': '<x/>' }), /an OpenDocument file.*save it as xlsx or CSV/],
     [createZip({ 'a.npy': createNpy("'|O'", [2], Int8Array.of(1)) }), /an array of Python objects/],
     [createWorkbook({ a: '<row><c r="A1"><f>B1*2</f><v></v></c></row>' }), /cell A1: .*formula/],
     [createWorkbook({ a: '' }), /the sheet "a" has no cells/],
-    [createZip({ 'a.csv': plain }).subarray(0, 60), /damaged or cut off/],
-    [xz.subarray(0, 150), /damaged or cut off/],
-    [zstd.subarray(0, 100), /damaged or cut off/],
-    [bzip2.subarray(0, 100), /damaged or cut off/],
+    [createZip({ 'a.csv': plain }).subarray(0, 60), /corrupt or truncated/],
+    [xz.subarray(0, 150), /corrupt or truncated/],
+    [zstd.subarray(0, 100), /corrupt or truncated/],
+    [bzip2.subarray(0, 100), /corrupt or truncated/],
     [
       Buffer.from('{"a": [{"x": 1}], "b": [{"x": 2}]}'),
       /one JSON object, not a list of rows; .*jq/,

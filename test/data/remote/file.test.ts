@@ -106,7 +106,7 @@ test('remote file: a file that the server stores compressed is read as its text'
     await withFile(
       text,
       async ({ open }) =>
-        assert.match(await captureFailure(open()), /^ERR_DATA .*damaged or cut off/),
+        assert.match(await captureFailure(open()), /^ERR_DATA .*corrupt or truncated/),
       named,
     );
   }
@@ -202,7 +202,7 @@ test('remote file: a file that changes is an error', async () => {
     changed.write('other', 8 * part);
     server.files.set('/a', changed);
     const failure = await captureFailure(readWhole(file));
-    assert.match(failure, /^ERR_DATA http:.*\/a: the file changed while it was read\n/);
+    assert.match(failure, /^ERR_DATA http:.*\/a: the file changed while it was being read\n/);
   });
 });
 
@@ -237,7 +237,7 @@ test('remote file: redirects are followed, remembered, and not for ever', async 
     async ({ server, open }) => {
       assert.ok((await readWhole(await open('/moved'))).equals(bytes));
       assert.is(server.requests.filter(({ path }) => path === '/moved').length, 1);
-      assert.match(await captureFailure(open('/circle')), /the server answers 302/);
+      assert.match(await captureFailure(open('/circle')), /the server returned 302/);
       assert.ok(server.requests.length < 20);
     },
     fault,
@@ -255,11 +255,11 @@ test('remote file: a refusal names address and status, and what to do', async ()
     async ({ server, open }) => {
       assert.match(
         await captureFailure(open('/absent')),
-        /absent: the server answers 404 NoSuchKey\n/,
+        /absent: the server returned 404 NoSuchKey\n/,
       );
       assert.match(
         await captureFailure(open()),
-        /a: the server answers 403 AccessDenied\n.*signed/,
+        /a: the server returned 403 AccessDenied\n.*signed/,
       );
       assert.is(server.requests.length, 2, 'a refusal is final');
       await server.close();

@@ -135,7 +135,10 @@ test('addresses: unsupported addresses are refused with advice', () => {
     }
     return 'accepted';
   };
-  assert.match(refused('http://data.example/a.csv?key=1'), /a\.csv: http:\/\/ is for .*\n.*https:/);
+  assert.match(
+    refused('http://data.example/a.csv?key=1'),
+    /a\.csv: http:\/\/ is only allowed for .*\n.*https:/,
+  );
   assert.match(refused('gs://bucket/a.csv'), /begins with https:\/\/ or s3:\/\//);
   assert.match(refused('s3://bucket'), /must name a file/);
   assert.match(refused('s3://bucket/folder/'), /must name a file/);

@@ -43,7 +43,7 @@ test('user kernels: a missing file, other bytes and foreign imports are refused 
   assert.match(await refusal(missing), /^ERR_CONFIG kernel module .*no\.wasm: cannot be read/);
   assert.match(
     await refusal(writeModule('bad.wasm', [1, 2, 3])),
-    /bad\.wasm: is no WebAssembly module/,
+    /bad\.wasm: is not a WebAssembly module/,
   );
   const found = await refusal(writeModule('foreign.wasm', foreign));
   assert.match(found, /may import env\.memory alone, imports env\.abort/);

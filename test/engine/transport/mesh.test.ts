@@ -338,9 +338,9 @@ test('mesh: callers without the secret are refused on plain TCP, too', async () 
     const count = logs.length;
     const found = await captureError(as(changes));
     assert.is(found.code, 'ERR_CONFIG');
-    assert.match(found.message, /it refuses: no proof of belonging to this run/);
+    assert.match(found.message, /it refuses: authentication failed/);
     await until('a log', () => logs.length > count);
-    assert.match(logs.slice(count).join('\n'), /refused a connection .*: no proof of belonging/);
+    assert.match(logs.slice(count).join('\n'), /refused a connection .*: authentication failed/);
   }
   const count = logs.length;
   await new Promise<void>((resolve) => {
@@ -359,7 +359,7 @@ test('mesh: a rank 0 without the secret is not joined', async () => {
   const found = await captureError(
     joinMesh({ ...base, insecure: true, size: 2, port: zero.port, rank: 1 }),
   );
-  assert.match(found.message, /cannot join rank 0 .*: no proof of belonging to this run/);
+  assert.match(found.message, /cannot join rank 0 .*: authentication failed/);
   await (await zero.mesh).close();
 });
 

@@ -59,7 +59,7 @@ test('meeting here: what a rank 0 has left that is dead counts for nothing', () 
       JSON.stringify({ ...createLockHolder(), pid: 2 ** 30, port: 1, secret: '00' }),
     );
     const one = createFileRendezvous({ launch: 'a', timeoutMs: 150, directory });
-    assert.match(await failure(one.find()), /^ERR_PEER_LOST rank 0 of a did not come/);
+    assert.match(await failure(one.find()), /^ERR_PEER_LOST rank 0 of a did not join/);
   }));
 
 test('meeting here: a folder that others can open is not used', () =>
@@ -69,7 +69,7 @@ test('meeting here: a folder that others can open is not used', () =>
     mkdirSync(folder);
     chmodSync(folder, 0o755);
     const open = () => createFileRendezvous({ launch: 'a', timeoutMs: 1, directory });
-    assert.throws(open, /must be a folder that nobody but you can open/);
+    assert.throws(open, /must be a folder that only you can access/);
   }));
 
 test('PMI: answers as MPICH and Slurm write them', () => {

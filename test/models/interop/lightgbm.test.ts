@@ -170,7 +170,8 @@ test('lightgbm: columns are found by the names that they had before it rewrote t
     [1, 2, 3],
   );
   const twice = rows.map((row) => ({ ...row, 'home-town': 'Oslo' }));
-  const doubt = /"home_town", which may be "home town" or "home-town"; name it as the model does/;
+  const doubt =
+    /"home_town", which may be "home town" or "home-town"; rename it to match the model/;
   assert.match(await captureFailure(() => model.predict(twice)), doubt);
   assert.match(await captureFailure(() => model.predictOne(twice[0]!)), doubt);
   const plain = twice.map((row) => ({ ...row, home_town: 'Bern' }));

@@ -44,8 +44,8 @@ test('report: intervals that hold far too few rows are doubted', () => {
     const ends = { percent: 90, low: truth.map(() => 0), high: truth.map(() => inside - 1) };
     return describeCoverage(evaluateNumbers(truth, truth, { ends })!) ?? '';
   };
-  assert.match(textFor(72), 'too few');
-  assert.not.match(textFor(85), 'too few');
+  assert.match(textFor(72), 'Coverage is too low');
+  assert.not.match(textFor(85), 'too low');
 });
 
 test('report: intervals hold the rows whose number lies in them', () => {

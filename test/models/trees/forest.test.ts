@@ -232,7 +232,7 @@ test('labels that are many numbers are predicted as numbers, unless classes were
   const refused = await trainOn('random-forest', { data: many!, options }).catch(
     (error: Error) => error,
   );
-  assert.match((refused as Error).message, 'there are at most 4096 classes');
+  assert.match((refused as Error).message, 'at most 4096 classes are supported');
 });
 
 test('labels of one class are refused', async () => {

@@ -76,7 +76,7 @@ test('intervals stand beside predictions in every form', () => {
 
 test('a model without an interval says so', async () => {
   const model = await new BoostingRegressor({ threads: 1, trees: 2 }).fit(rows.slice(0, 50), 'y');
-  assert.throws(() => model.predictOne(rows[0]!, { interval: true }), /trained with interval/);
+  assert.throws(() => model.predictOne(rows[0]!, { interval: true }), /trained with the interval/);
 });
 
 test.run();

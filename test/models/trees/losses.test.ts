@@ -171,7 +171,7 @@ const refused = [
   [
     { loss: 'poisson', exposure: 'time' },
     { time: 0 },
-    /ERR_DATA exposure time: row 3 has 0; each row needs a number above 0/,
+    /ERR_DATA exposure time: row 3 has 0; each row needs a positive number/,
   ],
   [{ loss: 'huber', exposure: 'time' }, {}, /ERR_CONFIG exposure needs loss: 'poisson' or/],
   [

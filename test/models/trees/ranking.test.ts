@@ -174,7 +174,7 @@ test('what is no ranking is refused with the reason', async () => {
   );
   assert.match(
     await refused(table, { group: 'grade' }, 'grade'),
-    /ERR_CONFIG --group grade names the column to/,
+    /ERR_CONFIG --group grade is the target column/,
   );
   const high = put('high.csv', formatCsv(some.map((row) => ({ ...row, grade: 40 }))));
   assert.match(await refused(high, {}, 'grade'), /ERR_DATA .*grades from 0 to 31, .*got 40/);
@@ -185,7 +185,7 @@ test('what is no ranking is refused with the reason', async () => {
   assert.match(await refused(gap, {}), /ERR_DATA .*query is empty in row 5/);
   const svm = put('none.svm', '1 qid:1 1:2\n0 1:3\n');
   assert.match(await refused(svm, { group: 'qid' }), /ERR_DATA .*no qid: entry in row 2/);
-  assert.match(await refused(svm, {}), /ERR_CONFIG .*leave out --group query/);
+  assert.match(await refused(svm, {}), /ERR_CONFIG .*remove --group query/);
 });
 
 test.run();

@@ -223,7 +223,7 @@ test('a port that is taken is refused in words', () =>
     } catch (error) {
       const { code, message } = error as { code: string; message: string };
       assert.is(code, 'ERR_CONFIG');
-      assert.match(message, `port ${port} cannot be listened on: another program uses it`);
+      assert.match(message, `cannot listen on port ${port}: it is in use by another program`);
     }
   }));
 

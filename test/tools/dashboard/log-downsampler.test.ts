@@ -66,7 +66,7 @@ test('log: a program that prints without end fills no disk', () => {
   }
   const characters = JSON.stringify(written).length;
   assert.ok(characters < 1.01 * limits.logTextMax, `${characters} characters`);
-  assert.match(JSON.stringify(written.at(-1)), /further ones are dropped/);
+  assert.match(JSON.stringify(written.at(-1)), /dropping further ones/);
 });
 
 test.run();

@@ -38,7 +38,7 @@ test('--log: two hosts, from the first line to the result', () =>
 
     const again = await perpetuum([...line]);
     assert.is(again.code, 2);
-    assert.match(again.err, /must be empty, it has the log of another run\n {2}name a new folder/);
+    assert.match(again.err, /must be empty, it has the log of another run\n {2}use a new folder/);
   }));
 
 test('--log: a folder with other files is left alone', () =>

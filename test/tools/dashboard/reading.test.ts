@@ -177,7 +177,7 @@ test('verdict: how a run ended', () => {
   );
   assert.match(
     describeRun(lines, 'unfinished'),
-    /^No end after 10\.0 s: the run was killed, or still/,
+    /^No end after 10\.0 s: the run was killed, or is still/,
   );
   assert.is(describeRun([createBeginLine(even)]), 'Starting; then it reads a9a.gz. ');
   const load: LogLine = { at: 1, rank: 0, kind: 'load', bytesDone: 5e5, bytesTotal: 2e6 };

@@ -76,7 +76,7 @@ test('a killed run says so, and when', () =>
     const running = await perpetuum([...slow, '--passes', '1', '--log', whole]);
     assert.is(running.code, 0, running.err);
     const meanwhile = await runDiff(log, whole);
-    assert.match(meanwhile('end')?.[0] ?? '', /^still runs, for \d+\.\d\u00a0s so far$/);
+    assert.match(meanwhile('end')?.[0] ?? '', /^still running after \d+\.\d\u00a0s$/);
     const hosts = listChildProcesses(child.pid!);
     child.kill('SIGKILL');
     await ended;

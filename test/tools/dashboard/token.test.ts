@@ -31,7 +31,7 @@ test('token file: refused when others can read it, or when it has no token', () 
     const token = loadToken(path);
     if (process.platform !== 'win32') {
       chmodSync(path, 0o644);
-      assert.throws(() => loadToken(path), isRefused(/read by others\nchmod 600/));
+      assert.throws(() => loadToken(path), isRefused(/is readable by other users\nchmod 600/));
       chmodSync(path, 0o600);
     }
     assert.is(loadToken(path), token);

@@ -70,13 +70,13 @@ test('a run that was killed at once is named as such', () =>
   withFolder(async (folder) => {
     for (const text of ['', '{"at":0,"ki']) {
       const { code, message } = await refused(write(folder, text));
-      assert.match(`${code} ${message}`, /^ERR_DATA .*events.jsonl: the run was killed at once/);
+      assert.match(`${code} ${message}`, /^ERR_DATA .*events.jsonl: the run was killed before/);
     }
   }));
 
 test('folders without a run, and damaged or foreign lines, are refused with their place', () =>
   withFolder(async (folder) => {
-    assert.match((await refused(join(folder, 'none'))).message, /must have the log of a run/);
+    assert.match((await refused(join(folder, 'none'))).message, /contains no run log/);
     const faults: readonly (readonly [string, number])[] = [
       ['{"name": "thesis"}\n', 1],
       [formatJsonLines(lines.slice(1)), 1],

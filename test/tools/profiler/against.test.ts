@@ -95,9 +95,9 @@ test('against: people get a table, programs an object, and CI a failure', () => 
 test('against: what is neither a file nor a commit is reported', async () => {
   const asked = { file: join(folder, 'sums.kernel.ts'), names: [], annotations: new Map() };
   const captureError = async (other: string) => compareFiles(asked, other).then(() => '', String);
-  assert.match(await captureError('nothing'), /nothing is no file and no commit/);
-  assert.match(await captureError('--all'), /--all is no file and no commit/);
-  assert.match(await captureError('gone.kernel.ts'), /gone.kernel.ts is not there/);
+  assert.match(await captureError('nothing'), /nothing is neither a file nor a commit/);
+  assert.match(await captureError('--all'), /--all is neither a file nor a commit/);
+  assert.match(await captureError('gone.kernel.ts'), /gone.kernel.ts does not exist/);
 });
 
 test.run();

@@ -48,7 +48,7 @@ test('profile kernel: what is not known or not meant is reported', () => {
   assert.throws(() => inferArgs(wrong), /x of f must be an array such as f32\[rows\].*got "4"/);
   assert.throws(
     () => evaluateAmount('m', new Map([['n', 5]])),
-    /"m" in "m" is no number; arguments are n/,
+    /"m" in "m" is not a number; arguments are n/,
   );
 });
 

@@ -52,7 +52,7 @@ test('profile kernels: a part of a name means all kernels with it that have a ca
   assert.ok(chooseKernels(['mf_']).includes('mf_block'));
   assert.equal(chooseKernels(['f64_dot', 'f64_']).filter((name) => name === 'f64_dot').length, 1);
   assert.throws(() => chooseKernels(['f32_dott']), /did you mean f32_dot\?/);
-  assert.throws(() => chooseKernels(['ids_slots']), /no case yet/);
+  assert.throws(() => chooseKernels(['ids_slots']), /no benchmark case/);
 });
 
 test.run();

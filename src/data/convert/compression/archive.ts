@@ -14,9 +14,13 @@ import { assertUnpackedSize } from './size-limit.ts';
 const documents: readonly (readonly [entry: string, what: string, next: string])[] = [
   ['xl/workbook.bin', 'a binary workbook (xlsb)', spreadsheetHint],
   ['word/document.xml', 'a Word document', 'save it as plain text'],
-  ['ppt/presentation.xml', 'a presentation', 'save its texts as plain text'],
-  ['content.xml', 'an OpenDocument file (ods, odt)', `${spreadsheetHint}; a text as plain text`],
-  ['Index/Document.iwa', 'a document of Numbers or Pages', 'export it as CSV or plain text'],
+  ['ppt/presentation.xml', 'a presentation', 'save its text as plain text'],
+  [
+    'content.xml',
+    'an OpenDocument file (ods, odt)',
+    `${spreadsheetHint}; save a document as plain text`,
+  ],
+  ['Index/Document.iwa', 'a Numbers or Pages document', 'export it as CSV or plain text'],
 ];
 
 /** False for folders and for macOS metadata. */
@@ -36,10 +40,10 @@ async function extractSingleFile(
 ): Promise<ConversionResult> {
   const { path } = task;
   const [entry, ...others] = files;
-  if (entry === undefined) throw new SystemError('ERR_DATA', `${path}: the zip file has no files`);
+  if (entry === undefined) throw new SystemError('ERR_DATA', `${path}: the zip archive is empty`);
   if (others.length > 0) {
     const list = formatTruncatedList(files.map(({ name }) => name));
-    const remedy = 'unpack it, or hand one on: unzip -p FILE NAME | perpetuum … -';
+    const remedy = 'extract it, or pipe one file in: unzip -p FILE NAME | perpetuum … -';
     throw unsupportedFormatError(path, {
       description: `a zip of ${files.length} files (${list})`,
       remedy,
@@ -47,7 +51,7 @@ async function extractSingleFile(
   }
   if (entry.encrypted) {
     throw unsupportedFormatError(path, {
-      description: 'a zip with a password',
+      description: 'a password-protected zip',
       remedy: 'unpack it: 7z x FILE',
     });
   }

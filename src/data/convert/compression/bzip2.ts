@@ -17,7 +17,7 @@ const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {
   return crc;
 });
 
-const damaged = () => new RangeError('bzip2: the data is damaged');
+const damaged = () => new RangeError('bzip2: the data is corrupt');
 
 function createBitReader(nextChunk: () => Uint8Array | undefined) {
   let bytes: Uint8Array = new Uint8Array(0);

@@ -8,8 +8,8 @@ import { limits } from '../../../base/limits.ts';
 export function assertUnpackedSize(path: string, packed: number, bytes: number): void {
   const { unpackedBytes, unpackedRatio } = limits;
   if (bytes <= Math.max(unpackedBytes, packed * unpackedRatio)) return;
-  const actual = `its ${formatBytes(packed)} become ${formatBytes(bytes)} or more when unpacked`;
+  const actual = `its ${formatBytes(packed)} expand to ${formatBytes(bytes)} or more`;
   const rule = `the limit is ${formatBytes(unpackedBytes)}, or ${unpackedRatio} times the size`;
-  const remedy = 'if you trust the file, unpack it first and name what is in it';
+  const remedy = 'if you trust the file, decompress it first and pass its contents';
   throw new SystemError('ERR_DATA', `${path}: ${actual}; ${rule}; ${remedy}`);
 }

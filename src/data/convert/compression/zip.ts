@@ -107,7 +107,9 @@ export async function* readEntry(
 ): AsyncGenerator<Uint8Array> {
   const { method, packed, bytes, crc, at } = entry;
   if (method !== STORED && method !== DEFLATED) {
-    throw damaged(`compression method ${method} of ${entry.name} is not known; unpack it`);
+    throw damaged(
+      `compression method ${method} of ${entry.name} is not supported; extract it first`,
+    );
   }
   if (packed === 0) return;
   // Skip the local header that precedes the entry's data.
@@ -132,7 +134,7 @@ export async function* readEntry(
   } finally {
     stored.destroy();
   }
-  if (received !== bytes || sum !== crc) throw damaged(`${entry.name} is damaged`);
+  if (received !== bytes || sum !== crc) throw damaged(`${entry.name} is corrupt`);
 }
 
 /** Reads a whole entry into memory. @throws RangeError if it has more than `maxBytes` bytes, or is damaged */

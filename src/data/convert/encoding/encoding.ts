@@ -63,12 +63,11 @@ async function detectEncoding(
   const guess = guessEncoding(words);
   const [bestReading, otherReading] = findDifferingWord(guess);
   if (guess.other !== undefined && guess.other.margin < MIN_MARGIN) {
-    const rule =
-      'the text is not UTF-8 and could be in several encodings: name one with --encoding';
+    const rule = 'the text is not UTF-8, and its encoding is ambiguous: set it with --encoding';
     const readings = `${bestReading} in ${guess.encoding}, ${otherReading} in ${guess.other.encoding}`;
     throw positionedError(path, line, column, rule, readings);
   }
-  const text = `${path}: read as ${guess.encoding} (${bestReading}); --encoding names another`;
+  const text = `${path}: read as ${guess.encoding} (${bestReading}); override with --encoding`;
   const notes = [{ text, doubt: true }];
   return { name: guess.encoding, decoder: createDecoder(guess.encoding, true), notes };
 }

@@ -93,14 +93,14 @@ export async function convertArff(task: OpenTask): Promise<ConversionResult> {
     if (isData) {
       const row = parseRow(line, attributes);
       if (row !== undefined) return row;
-      throw lineError(`a row must have ${attributes.length} values, as there are attributes`, line);
+      throw lineError(`a row must have ${attributes.length} values, one per attribute`, line);
     }
     isData = /^@data\b/i.test(line);
     if (isData) return attributes.map(({ name }) => name);
     const attribute = parseAttribute(line);
     if (attribute !== undefined) return void attributes.push(attribute);
     throw lineError(
-      'a line above the rows must be @attribute NAME TYPE, of numbers or texts',
+      'a header line must be @attribute NAME TYPE, with a numeric or string type',
       line,
     );
   };

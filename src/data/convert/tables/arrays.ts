@@ -20,7 +20,7 @@ export async function convertNpy(task: OpenTask, file: ByteReader): Promise<Conv
   }
   if (shape.length === 1 && names.length === 0 && task.arrays !== 'tables') {
     throw unsupportedFormatError(task.path, {
-      description: 'an array of one dimension',
+      description: 'a one-dimensional array',
       remedy: savezHint,
     });
   }
@@ -50,7 +50,7 @@ function pickDataAndLabels(
   const has = (name: string) => arrays.some((array) => array.name === name);
   if (has('indptr') && has('indices')) {
     const remedy = 'write it in Python: sklearn.datasets.dump_svmlight_file(X, y, "data.svm")';
-    throw unsupportedFormatError(path, { description: 'a sparse matrix of SciPy', remedy });
+    throw unsupportedFormatError(path, { description: 'a SciPy sparse matrix', remedy });
   }
   const list = arrays.map(({ name, shape }) => `${name} ${shape.join(' × ')}`).join(', ');
   throw unsupportedFormatError(path, {

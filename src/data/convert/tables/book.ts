@@ -20,7 +20,8 @@ async function* readTags(archive: Archive, name: string | undefined): AsyncGener
   const chunks = async function* () {
     for await (const chunk of archive.read(name)) {
       bytes += chunk.length;
-      if (bytes > limits.workbookTextBytes) throw new RangeError('its texts are too large');
+      if (bytes > limits.workbookTextBytes)
+        throw new RangeError('its shared strings are too large');
       yield chunk;
     }
   };

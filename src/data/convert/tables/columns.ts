@@ -113,8 +113,8 @@ export function createColumnMerger(path: string) {
       if (last !== undefined) last.endCount += 1;
       if (known.size > before) link(record);
       if (known.size <= COLUMNS_MAX) return;
-      const rule = `records may have ${COLUMNS_MAX} different keys, one a column, there are more`;
-      const next = 'write each key and its value as a record of their own';
+      const rule = `records can have at most ${COLUMNS_MAX} distinct keys, one per column`;
+      const next = 'write each key and its value as a separate record';
       throw new SystemError('ERR_DATA', `${path}: ${rule}; ${next}`);
     },
     /** The columns of all records that were seen. */

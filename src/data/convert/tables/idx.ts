@@ -36,9 +36,10 @@ function* readBlocks(path: string, array: NumpyArray, bytes: ArrayBytes, width: 
     for (const cell of row) {
       const value = typeof cell === 'bigint' || typeof cell === 'boolean' ? Number(cell) : cell;
       if (typeof value !== 'number') {
-        const remedy = 'number them, in Python: numpy.unique(y, return_inverse=True)[1]';
+        const remedy =
+          'encode them as integers, in Python: numpy.unique(y, return_inverse=True)[1]';
         throw unsupportedFormatError(path, {
-          description: 'an array of texts or dates beside one of numbers',
+          description: 'an array of strings or dates next to a numeric one',
           remedy,
         });
       }
@@ -106,7 +107,7 @@ export function writeIdx(
         const description = `an array with ${values[invalid]} in row ${row + Math.floor(invalid / width)}`;
         throw unsupportedFormatError(path, {
           description,
-          remedy: 'fill in what is missing, in Python: numpy.nan_to_num(X)',
+          remedy: 'impute the missing values, in Python: numpy.nan_to_num(X)',
         });
       }
       const cells = Buffer.from(values.buffer);

@@ -195,7 +195,7 @@ export function readNumpyArray(path: string, bytes: ArrayBytes): NumpyArray {
   const size = fields.reduce((sum, field) => sum + field.size, 0);
   const { step, places: offsets } = computeLayout(shape, fortran_order);
   const rows = shape[0] ?? 0;
-  if (bytes.size < start + rows * offsets.length * size) throw new RangeError('it is cut off');
+  if (bytes.size < start + rows * offsets.length * size) throw new RangeError('it is truncated');
   const isRaw = descr === '|u1' || descr === '<f4';
   const isByRow = step === offsets.length || offsets.length === 1;
   const readCells = (view: DataView, at: number) => {

@@ -108,8 +108,8 @@ export function assertShallow(path: string, { schema }: FileMetaData): void {
     open.push(num_children ?? 0);
     names.push(name);
     if (open.length - 1 <= limits.nestingMax) continue;
-    const rule = `values of a column may stand ${limits.nestingMax} levels deep`;
-    const actual = `"${names[1]}" has more; bring its values to the top of the table`;
+    const rule = `a column can be nested at most ${limits.nestingMax} levels deep`;
+    const actual = `"${names[1]}" is nested deeper; flatten it`;
     throw new SystemError('ERR_DATA', `${path}: ${rule}; ${actual}`);
   }
 }

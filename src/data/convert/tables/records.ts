@@ -38,7 +38,7 @@ function invalidRecordError(path: string, { text, line }: RecordText): SystemErr
 /** The error for a value that is nested too deeply. `text`: the record up to that value. */
 function nestingError(path: string, { text, line }: RecordText): SystemError {
   const [last = '', ...above] = text.split('\n').reverse();
-  const rule = `values of a record may stand ${limits.nestingMax} levels deep; bring them to its top`;
+  const rule = `a record can be nested at most ${limits.nestingMax} levels deep; flatten it`;
   const actual = `a value at level ${limits.nestingMax + 1}`;
   const column = new TextEncoder().encode(last).length + 1;
   return positionedError(path, line + above.length, column, rule, actual);

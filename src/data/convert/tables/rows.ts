@@ -52,6 +52,6 @@ export function warnOfAmbiguousLabel(
 ): readonly LoadNote[] {
   if (rival === undefined) return [];
   const [last, other] = [names.at(-1) ?? '', rival].map((name) => `"${name}"`);
-  const text = `${path}: the records order their keys differently: ${last} is taken as the last column, not ${other}`;
-  return [{ text: `${text}; --label names the one to predict`, doubt: true }];
+  const text = `${path}: the records order their keys differently: using ${last} as the last column, not ${other}`;
+  return [{ text: `${text}; choose the target with --label`, doubt: true }];
 }

@@ -47,7 +47,7 @@ type Cell = {
 function formatCell({ path, texts, styles, date1904 }: Book, cell: Cell): string {
   const { type, value, style, formula, reference } = cell;
   if (value === '' && formula && type !== 'str') {
-    const rule = 'the file has a formula here and not its value';
+    const rule = 'this cell has a formula but no cached value';
     const next = 'open it in a spreadsheet and save it';
     throw new SystemError('ERR_DATA', `${path}: cell ${reference}: ${rule}; ${next}`);
   }

@@ -14,7 +14,7 @@ function selectSheet(path: string, sheets: readonly Sheet[], requested: string |
       : (sheets.find(({ name }) => name === requested) ?? sheets[Number(requested) - 1]);
   if (sheet !== undefined) return sheet;
   const names = sheets.map(({ name }) => `"${name}"`).join(', ');
-  const rule = `--sheet is the name of a sheet or its number, from 1, got "${requested}"`;
+  const rule = `--sheet must be a sheet name or a number from 1, got "${requested}"`;
   throw new SystemError('ERR_CONFIG', `${path}: ${rule}; it has ${names}`);
 }
 
@@ -27,7 +27,7 @@ export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<Convers
   const sheet = selectSheet(path, sheets, task.sheet);
   const rows = await openSheet(archive, sheet, book);
   if (rows === undefined) {
-    const next = 'name another one with --sheet';
+    const next = 'choose another with --sheet';
     throw new SystemError('ERR_DATA', `${path}: the sheet "${sheet.name}" has no cells; ${next}`);
   }
   await withOutput(task, async (output) => {
@@ -42,7 +42,7 @@ export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<Convers
   const others = sheets.filter(({ name, hidden }) => !hidden && name !== sheet.name);
   const isAmbiguous = others.length > 0 && task.sheet === undefined;
   const names = others.map(({ name }) => `"${name}"`).join(', ');
-  const more = isAmbiguous ? `; --sheet takes another one: ${names}` : '';
+  const more = isAmbiguous ? `; other sheets, for --sheet: ${names}` : '';
   const text = `${path}: read from the sheet "${sheet.name}"${more}`;
   return {
     content: 'table',

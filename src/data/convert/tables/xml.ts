@@ -63,7 +63,8 @@ export async function* tokenizeXml(
     const text = rest + decoder.decode(chunk, { stream: true });
     const end = Math.max(text.lastIndexOf('<'), 0);
     rest = text.slice(end);
-    if (rest.length > limits.lineBytesMax) throw new RangeError('a text in it is too long');
+    if (rest.length > limits.lineBytesMax)
+      throw new RangeError('it contains a string that is too long');
     yield tags(text.slice(0, end));
   }
   yield tags(rest);

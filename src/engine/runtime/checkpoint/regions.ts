@@ -128,10 +128,10 @@ export function snapshotMismatchError(
   { cluster }: Pick<RunPlan, 'cluster'>,
 ): SystemError {
   const size = cluster?.size ?? 1;
-  const rule = `the state is from a run on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
+  const rule = `the checkpoint is from a run on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
   const detail =
     size === hosts
-      ? 'and does not fit this training: begin anew with --fresh'
+      ? 'and does not match this run: start over with --fresh'
       : `and ${size} would train differently: resume with the same number of hosts`;
   return new SystemError('ERR_CONFIG', `${rule}, ${detail}`);
 }

@@ -25,7 +25,7 @@ export function planLockOrder(arena: Arena, program: AnyProgram, plan: RunPlan):
   if (cached !== undefined || program.prefetch !== undefined) {
     const what = cached ? `a row cache (table "${cached.name}")` : 'prefetch';
     const rule = `--record works without row caches and prefetch, and ${program.name} has ${what}`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nleave --record out, or train with bsp`);
+    throw new SystemError('ERR_CONFIG', `${rule}\nremove --record, or train with bsp`);
   }
   const bytes = limits.recordBytes;
   return { ...plan, tickets: { at: arena.allocate(bytes), bytes } };
@@ -35,5 +35,5 @@ export function planLockOrder(arena: Arena, program: AnyProgram, plan: RunPlan):
 export function checkRecorded(plan: RunPlan): void {
   if (plan.tickets === undefined || plan.tables.length === plan.planned) return;
   const rule = '--record works without tables that are created while running';
-  throw new SystemError('ERR_CONFIG', `${rule}\nleave --record out, or declare them before`);
+  throw new SystemError('ERR_CONFIG', `${rule}\nremove --record, or declare them in advance`);
 }

@@ -42,7 +42,7 @@ function decodeFields(frame: Frame): Readonly<Record<string, unknown>> {
 const isNonce = (value: unknown): value is Uint8Array =>
   value instanceof Uint8Array && value.length === NONCE_BYTES;
 
-const noProof = 'no proof of belonging to this run: do both ends have the same secret?';
+const noProof = 'authentication failed: do both ends have the same secret?';
 
 const isSameNonce = (a: unknown, b: Buffer) => isNonce(a) && b.equals(a);
 

@@ -339,12 +339,12 @@ class TcpMesh implements Mesh {
     };
     if (peer === undefined || join.rank < this.rank)
       return reject('only ranks above call this one');
-    if (peer.isLost) return reject('it was reported lost, and this run goes on without it');
+    if (peer.isLost) return reject('it was reported lost, and this run continues without it');
     if (join.incarnation !== peer.incarnation) {
       // A second process of the same rank was started by mistake: the first one is not affected.
       if (peer.isConnected)
         return reject(`rank ${join.rank} is already connected: give each host its own rank`);
-      reject(`rank ${join.rank} is another process, and this run goes on without it`);
+      reject(`rank ${join.rank} is another process, and this run continues without it`);
       return peer.restarted(join.incarnation);
     }
     welcome(members);

@@ -48,7 +48,7 @@ export function deriveKey({ secret, insecure, runId, addresses }: SecurityOption
   }
   if (psk !== undefined) return { kind: 'tls', psk, checksums: false };
   if (remote === undefined) return { kind: 'plain', checksums: false };
-  const rule = `without a secret hosts speak on the loopback address only, got ${remote}`;
+  const rule = `without a secret, hosts can only use the loopback address, got ${remote}`;
   throw new SystemError('ERR_CONFIG', `${rule}: give all hosts a secret, or --insecure`);
 }
 

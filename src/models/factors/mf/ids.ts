@@ -22,7 +22,7 @@ export type IdMap = {
 export function checkId(id: unknown, what: string): asserts id is Id | bigint {
   if (typeof id === 'bigint') return;
   if (typeof id === 'string' ? id !== '' : Number.isSafeInteger(id) && Number(id) >= 0) return;
-  throw configError(`${what} must be a text or an integer >= 0`, id === '' ? '""' : id);
+  throw configError(`${what} must be a string or an integer >= 0`, id === '' ? '""' : id);
 }
 
 /** Integer ids. Every id in [base, base + size) has a row, whether or not it occurs in the data. */

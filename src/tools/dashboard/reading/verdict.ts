@@ -207,7 +207,7 @@ function goneSentence({ at }: Run, silence: Silence, trend: Trend | undefined): 
   const last = trend === undefined ? '' : ` Last reported: ${valueText(trend)}.`;
   const [head, why] = {
     lost: ['Connection lost', 'the run was killed, or cannot be reached from here'],
-    unfinished: ['No end', 'the run was killed, or still goes on'],
+    unfinished: ['No end', 'the run was killed, or is still running'],
   }[silence] as [string, string];
   return [bad(head), ` after ${formatTimeSpan(at)}: ${why}.${last}`];
 }

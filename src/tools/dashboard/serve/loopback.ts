@@ -58,9 +58,9 @@ const headers = {
 } as const;
 
 function portError(port: number, { code, message }: NodeJS.ErrnoException): SystemError {
-  const why = code === 'EADDRINUSE' ? 'another program uses it' : message;
-  const next = 'name another port, or none: then a free one is taken';
-  return new SystemError('ERR_CONFIG', `port ${port} cannot be listened on: ${why}\n${next}`);
+  const why = code === 'EADDRINUSE' ? 'it is in use by another program' : message;
+  const next = 'choose another port, or omit it to get a free one';
+  return new SystemError('ERR_CONFIG', `cannot listen on port ${port}: ${why}\n${next}`);
 }
 
 function refuse(response: ServerResponse, { status, text }: Refusal): void {

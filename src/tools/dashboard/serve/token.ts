@@ -34,7 +34,7 @@ export function loadToken(path: string): string {
     file = openSync(path, 'r');
     const { mode, size } = fstatSync(file);
     if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
-      throw tokenFileError(path, 'can be read by others', `chmod 600 ${path}`);
+      throw tokenFileError(path, 'is readable by other users', `chmod 600 ${path}`);
     }
     const token = size > 1024 ? '' : readFileSync(file, 'utf8').trim();
     if (tokenPattern.test(token)) return token;

@@ -74,7 +74,7 @@ export type FileComparison = {
 async function loadBaseline(file: string, against: string): Promise<CompiledKernels> {
   if (existsSync(against)) return loadKernelFile(against);
   if (/\.(ts|wasm)$/.test(against)) {
-    throw new SystemError('ERR_CONFIG', `${against} is not there\nname a file or a commit`);
+    throw new SystemError('ERR_CONFIG', `${against} does not exist\npass a file or a commit`);
   }
   if (file.endsWith('.wasm')) {
     const rule = `a compiled module is compared with another file, got --against ${against}`;

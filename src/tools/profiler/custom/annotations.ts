@@ -179,7 +179,7 @@ export function evaluateAmount(amount: Amount, numbers: ReadonlyMap<string, numb
     const value = numbers.get(word) ?? (isNumber(word) ? Number(word) : undefined);
     if (value !== undefined) return value;
     const names = [...numbers.keys()].join(', ');
-    throwConfigError(`"${word}" in "${amount}" is no number; arguments are ${names}`);
+    throwConfigError(`"${word}" in "${amount}" is not a number; arguments are ${names}`);
   };
   return amount
     .split('+')

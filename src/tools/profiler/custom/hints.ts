@@ -88,7 +88,9 @@ function reuseHint({ line, names, accesses }: HotLoop): Hint | undefined {
     return undefined;
   }
   const name = mostReused.region ?? 'memory';
-  const text = `${name} is loaded anew for each row: work on four rows at a time, so that a vector of ${name} is loaded once for all four`;
+  const text =
+    `${name} is reloaded for each row: process four rows at a time, so that a vector of ` +
+    `${name} is loaded once for all four`;
   return { line, text };
 }
 

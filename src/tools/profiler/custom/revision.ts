@@ -25,7 +25,10 @@ export async function createCommitReader(revision: string, file: string): Promis
   const commit = (await git(top, 'rev-parse', ...name))?.trim();
   if (commit === undefined) {
     const next = 'name a file that ends in .ts, or a commit of the repository that has the kernel';
-    throw new SystemError('ERR_CONFIG', `--against ${revision} is no file and no commit\n${next}`);
+    throw new SystemError(
+      'ERR_CONFIG',
+      `--against ${revision} is neither a file nor a commit\n${next}`,
+    );
   }
   return async (path, folder) => {
     const absolute = resolve(folder, path);
