@@ -49,8 +49,8 @@ const cases: readonly Case[] = [
   ['bow: no sizes', '3\n4\nx\n', '3:1', 'begins with D, W and NNZ', '"x"', bow],
   ['bow: sizes are missing', '3\n4\n', '3:1', 'begins with D, W and NNZ', 'the end', bow],
   ['bow: no documents', '0\n4\n0\n', '1:1', 'documents D is an integer from 1', '"0"', bow],
-  ['bow: fewer entries', '2\n4\n3\n1 1 1\n2 1 1\n', '6:1', 'promises 3 entries', 'the end', bow],
-  ['bow: more entries', '2\n4\n1\n1 1 1\n2 1 1\n', '5:1', 'promises 1 entries', '"2"', bow],
+  ['bow: fewer entries', '2\n4\n3\n1 1 1\n2 1 1\n', '6:1', 'declares 3 entries', 'the end', bow],
+  ['bow: more entries', '2\n4\n1\n1 1 1\n2 1 1\n', '5:1', 'declares 1 entries', '"2"', bow],
   ['bow: a word is too high', '2\n4\n1\n1 5 1\n', '4:3', 'the word must be between 1', '"5"', bow],
   ['bow: document 0', '2\n4\n1\n0 1 1\n', '4:1', 'the document must be between 1', '"0"', bow],
   ['bow: a word without sizes is 0.5', '1 1 1\n2 1.5 2\n', '2:3', 'must be integers', '"1.5"', bow],
@@ -130,7 +130,7 @@ test('corpus: files that are no vocabulary are refused', async () => {
     const vocabulary = put(getTestHost(), content, 'words');
     return failed('0:1\n', { vocabulary });
   };
-  assert.match(await load('a\nb\na\n'), /words:3:1: duplicate word.*line 1 too; found "a"/);
+  assert.match(await load('a\nb\na\n'), /words:3:1: duplicate word.*line 1; found "a"/);
   assert.match(await load('a\n\nb\n'), /words:2:1: a vocabulary must have one word per line/);
   assert.match(await load('\n'), /words:1:1: the vocabulary is empty/);
   const missing = await failed('0:1\n', { vocabulary: join(getTestHost().folder, 'nowhere') });

@@ -59,7 +59,11 @@ async function chosen(header: string, options: SamplesOptions = {}) {
 
 const passed: readonly (readonly [header: string, label: string, why: RegExp, SamplesOptions?])[] =
   [
-    ['age,churn,city,id', 'churn', /"id", is a row ID, so the target is "churn"; --label id/],
+    [
+      'age,churn,city,id',
+      'churn',
+      /"id", is a row ID, so the target is "churn"; override with --label id/,
+    ],
     ['churn,age,city,customer_id', 'churn', /is a row ID/],
     ['age,price,row', 'price', /is a row ID|is a row index/],
     ['class,age,notes', 'class', /has free text/],
@@ -68,7 +72,7 @@ const passed: readonly (readonly [header: string, label: string, why: RegExp, Sa
     ['age,price,timestamp', 'price', /has dates/],
     ['age,churn,createdAt', 'churn', /has dates/],
     ['age,price,date', 'price', /has times/],
-    ['age,price,subject', 'price', /"subject", has personal names, so "price"/],
+    ['age,price,subject', 'price', /"subject", has personal names, so the target is "price"/],
     ['age,churn,patient_no', 'churn', /has personal names/],
     ['age,price,Kundennummer', 'price', /has personal names/],
     ['Species,age,city,year', 'Species', /has years/],

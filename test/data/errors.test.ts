@@ -211,7 +211,12 @@ test('files that cannot be read are refused by name, options by name, rule and v
       'ERR_CONFIG',
       /--label must name columns of the data.*got "d"\nit has a, b, c/,
     ],
-    [[path], { label: 'a, b' }, 'ERR_CONFIG', /one column.*got "a, b": train one model per target/],
+    [
+      [path],
+      { label: 'a, b' },
+      'ERR_CONFIG',
+      /a single column.*got "a, b": train one model per target/,
+    ],
     [[path], { label: '3' }, 'ERR_CONFIG', /got "3"\nit has a, b, c/],
     [[path], { delimiter: '::' }, 'ERR_CONFIG', /one ASCII character.*got "::"/],
     [

@@ -44,7 +44,7 @@ const cases: Readonly<Record<string, readonly [below: readonly string[], told: R
   ],
   'a total and another table': [
     ['Total,500,5124', ',,', 'month,sold,', 'May,17,'],
-    /1 line.*another/s,
+    /1 line.*a second table/s,
   ],
 };
 

@@ -222,7 +222,7 @@ test('marks of missing values are reported, as are unreadable cells, with their 
   const { warnings } = await read(table(['rain', 'day', 'x'], later), { like: train });
   assert.is(warnings.length, 2);
   assert.match(warnings[0]!, /:3: column "rain": 1 cell is not a number.*, such as "unknown"/);
-  assert.match(warnings[1]!, /:3: column "day": 2 cells are no dates.*, such as "soon"/);
+  assert.match(warnings[1]!, /:3: column "day": 2 cells are not dates.*, such as "soon"/);
 });
 
 test('codes for missing values are missing wherever they stand, in later files and rows, too', async () => {
@@ -263,8 +263,8 @@ test('inspect points at codes far from all other numbers', async () => {
     host,
   );
   assert.is(doubts.length, 2);
-  assert.match(doubts[0]!, /"age": 7 cells have the outlier 999; --missing-values=999/);
-  assert.match(doubts[1]!, /"visits": 9 cells have -1/);
+  assert.match(doubts[0]!, /"age": 7 cells have the outlier 999; use --missing-values=999/);
+  assert.match(doubts[1]!, /"visits": 9 cells have the outlier -1/);
 });
 
 test('a column is looked at again for codes only where one end may be far from all others', () => {
@@ -306,7 +306,10 @@ test('three digits behind a point are thousands only where every number can have
   const text = `size;side\n${rows.join('\n')}\n`;
   const thousands = await read(text);
   assert.is(thousands.data[1]?.values[0], 2101);
-  assert.match(thousands.warnings.join(), /"size": .* a thousands separator; --decimal "."/);
+  assert.match(
+    thousands.warnings.join(),
+    /"size": .* a thousands separator; override with --decimal "."/,
+  );
   const points = await read(text, { table: { decimal: '.' } });
   assert.is(points.data[1]?.values[0], Math.fround(2.101));
   assert.equal(points.warnings, []);

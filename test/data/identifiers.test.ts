@@ -89,7 +89,7 @@ test('numbers that name customers or orders are identifiers, counts are not', as
 test('a column that is left out though most cells are numbers is reported', async () => {
   const { names, told } = await read('size', (i) => (i % 8 ? 40 + i / 8 : `see ${40 + i}`));
   assert.equal(names, []);
-  assert.match(told, /"size": 78 of 90 cells are numbers.* "see 40".*--numeric size reads/);
+  assert.match(told, /"size": 78 of 90 cells are numbers.* "see 40".*--numeric size/);
 });
 
 test('an identifier that many rows share is a category', async () => {
@@ -104,7 +104,7 @@ test('a column that counts the rows is left out, whatever its name, and the opti
     for (const cell of [(i: number) => i + 1, (i: number) => i + 1000, gaps]) {
       const { names, told } = await read(name, cell);
       assert.equal(names, [], name);
-      assert.match(told, /left out.*--numeric/);
+      assert.match(told, /dropped .*--numeric/);
     }
   }
   const asked = await read('plant', (i) => i, { table: { numeric: ['plant'] } });

@@ -203,7 +203,7 @@ test('images: a folder has a class for each subfolder; what is no image is named
   ]);
   assert.equal(got.warnings, [
     'skipped files that are not images (PNG, JPEG, WebP, BMP, GIF or TIFF): dog/notes.txt',
-    '1 of 6 images: emu/cut.png (it is corrupt or truncated)',
+    'skipped 1 of 6 images: emu/cut.png (it is corrupt or truncated)',
   ]);
 });
 
@@ -580,7 +580,7 @@ test('images: a table that names them may be saved as spreadsheets do', async ()
   writeFileSync(path, `sep=,\n${plain}\nd.png,cat\n`);
   assert.match(
     (await captureLoadError(getTestHost(), () => load(path, {}))).message,
-    /list\.csv:7:1: there is/,
+    /list\.csv:7:1: no image/,
   );
 });
 
@@ -638,7 +638,7 @@ test('images: classes that differ by capitals alone are joined if asked', async 
   });
   const path = join(folder, 'list.csv');
   const plain = await loadPlainSamples(getTestHost(), [path]);
-  assert.match(plain.warnings.join(), /differ only in case \("Cat", "cat"\)/);
+  assert.match(plain.warnings.join(), /differ only in capitals \("Cat", "cat"\)/);
   const joined = await loadPlainSamples(getTestHost(), [path], { table: { joinCase: true } });
   assert.equal([joined.classes, joined.warnings], [['cat', 'dog'], []]);
 });
@@ -655,7 +655,7 @@ test('images: a table that names them is inspected as images, and says if it lea
     const told: string[] = [];
     const onNote = ({ text }: { readonly text: string }) => void told.push(text);
     const found = await inspectFile(join(folder, name), { label, onNote }, getTestHost());
-    return [found.format, found.rows, told.some((text) => text.includes('"file" names'))];
+    return [found.format, found.rows, told.some((text) => text.includes('listed in "file"'))];
   };
   assert.equal(await inspect('two.csv'), ['images', 6, false]);
   assert.equal(await inspect('seen.csv'), ['images', 6, false]);

@@ -32,7 +32,7 @@ test('like: a libsvm test set takes base, columns and classes; what is beyond is
   ]);
   assert.equal([got.columns, got.base, got.classes], [3, 1, ['-1', '1']]);
   assert.equal(got.warnings, [
-    "3 entries beyond the training set's 3 columns",
+    "dropped 3 entries beyond the training set's 3 columns",
     'labels not in the training set: 3',
   ]);
   const low = await captureLoadError(host, () =>

@@ -86,7 +86,7 @@ test('inspect and a training leave the same columns out, for the same reasons', 
       leftOut.map(({ name }) => name),
     );
     for (const { name, use } of out) {
-      const why = use.replace('dropped ', '').split('; --')[0]!;
+      const why = use.replace('dropped: ', '').split('; keep it')[0]!;
       assert.ok(told.includes(`${name}: ${why}`), `${told} says of ${name}: ${why}`);
     }
   }
@@ -113,7 +113,7 @@ test('days of a spreadsheet are dates where their column is named so', async () 
 test('labels that differ by capitals alone are reported before training', async () => {
   const label: Cell = (i) => ['yes', 'no', 'Yes'][i % 3]!;
   const { doubts, train } = await inspectAndLoad({ size: kinds['size']!, churned: label });
-  const said = train.warnings.find((text) => text.includes('differ only in case'));
+  const said = train.warnings.find((text) => text.includes('differ only in capitals'));
   assert.ok(said !== undefined && doubts.includes(said), doubts.join('\n'));
 });
 

@@ -131,7 +131,7 @@ test('a bad cell is left out and named; more than one in a hundred are refused',
     assert.not(got.userNames.includes('nobody'));
     assert.match(
       got.warnings.join(),
-      /: dropped 1 line: a user, an item or a rating is missing,1 line is dropped: \S+:42:11: a value must be/,
+      /: dropped 1 line: a user, an item or a rating is missing,dropped 1 line: \S+:42:11: a value must be/,
     );
   }
   const many = withBad([40, 50, 60, 70].map((k) => [k, 'u1,i1,good'] as const));

@@ -232,7 +232,7 @@ test('codes for "not rated" leave lines out, and a warning names them', async ()
   const text = `user,book,rating\n${ratings.map((r, k) => `u${k % 3},b${k},${r}`).join('\n')}\n`;
   const all = await read(text);
   assert.is(all.count, 10);
-  assert.match(all.warnings.join(), /40 % of the first ratings are 0, .* --missing-values 0/);
+  assert.match(all.warnings.join(), /40% of the first ratings are 0, .* --missing-values 0/);
   const rated = await read(text, { unknown: ['0'] });
   assert.equal([rated.count, rated.minimum, rated.warnings], [6, 5, []]);
   const negative = await read(text.replaceAll(',0\n', ',-1\n'), { unknown: ['-1'] });

@@ -119,8 +119,8 @@ test('spill: entries: out of order is refused where it stands, first violations 
   await refused('4\n4\n3\n1 1 1\n3 1 1\n 2 1 1\n', order);
   await refused('4\n4\n4\n1 1 1\n3 1 1\n 2 1 1\n4 9 1\n', order);
   await refused('4\n4\n5\n1 1 1\n3 1 1\n\n4 1 -1\n2 1 1\n3 1 1\n', /^bad:7:5: a count must be/);
-  await refused('4\n4\n3\n1 1 1\n3 1 1\n4 1 1\n2 1 1\n', /^bad:7:1: .* promises 3 entries/);
-  await refused('4\n4\n5\n1 1 1\n3 1 1\n4 1 1\n', /^bad:7:1: .* promises 5 entries/);
+  await refused('4\n4\n3\n1 1 1\n3 1 1\n4 1 1\n2 1 1\n', /^bad:7:1: .* declares 3 entries/);
+  await refused('4\n4\n5\n1 1 1\n3 1 1\n4 1 1\n', /^bad:7:1: .* declares 5 entries/);
 });
 
 test('spill: entries: a document with too many entries is refused', async () => {

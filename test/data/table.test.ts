@@ -153,7 +153,10 @@ test('titles padded with delimiters, as spreadsheets write them, are left out', 
   const padded = await read(`Sales of March;;\n;;\nname;price;kind\n;EUR;\n${rows.join('\n')}\n`);
   assert.equal(listValues(padded), listValues(plain));
   assert.equal(listLabels(padded), listLabels(plain));
-  assert.match(padded.warnings.join('\n'), /2 lines are above the table.*\n.*line 4 has units/);
+  assert.match(
+    padded.warnings.join('\n'),
+    /2 lines are above the table.*\n.*line 4, which has units/,
+  );
 });
 
 test('codes with a zero in front are texts, and names of most rows are left out', async () => {
@@ -249,7 +252,7 @@ test('labels: rows without one are left out of training', async () => {
   ]) {
     const some = await read(text);
     assert.equal(listLabels(some), ['u', 'v']);
-    assert.match(some.warnings.join(), /2 rows have no label/);
+    assert.match(some.warnings.join(), /2 rows with no label/);
     const all = await read(text, { table: { categorical: ['y'] } });
     assert.is(all.rows, 4, 'asked for');
     assert.is((await read(text, { like: all })).rows, 4, 'a model that knows them');
@@ -374,7 +377,7 @@ test('inspect: what each column has, and what becomes of it', async () => {
   assert.equal(joined?.dates, { first: '2020-01-02', last: '2020-01-05' });
   assert.equal([id?.role, joined?.role, label?.role], ['out', 'feature', 'label']);
   assert.match(notes?.use ?? '', /--text/);
-  assert.match(label?.use ?? '', /the label/);
+  assert.match(label?.use ?? '', /the target/);
 });
 
 test('inspect: the first and the last date, by the order of day and month', async () => {

@@ -213,7 +213,7 @@ test('texts: documents to be scored have the words of the training set', async (
     [[0, 1, 2, 2], []],
   );
   assert.equal(got.warnings, [
-    '2 out-of-vocabulary tokens',
+    'dropped 2 out-of-vocabulary tokens',
     '1 of 2 documents have no words; keeping them as empty documents',
   ]);
   assert.equal([got.words, got.vocabulary], [3, known.vocabulary]);

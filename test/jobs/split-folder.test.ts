@@ -120,12 +120,12 @@ test('parts: a model is evaluated on one of them, and predicts for all', async (
   await train(root, '--out', model);
   const thrown = await run('evaluate', model, root).catch((error: unknown) => error);
   assert.ok(
-    thrown instanceof SystemError && thrown.message.includes('look like parts'),
+    thrown instanceof SystemError && thrown.message.includes('look like dataset splits'),
     String(thrown),
   );
   const { done, said } = await run('predict', model, root, '--out', join(folder, 'all.txt'));
   assert.is(done.command === 'predict' && done.rows, 24);
-  assert.not.ok(said.includes('does not have'), said);
+  assert.not.ok(said.includes('not in the training set'), said);
 });
 
 test('parts: a table names images and their classes, beside them or in a folder', async () => {

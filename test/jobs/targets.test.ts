@@ -97,7 +97,7 @@ test('targets: unsupported models, options and files are refused', async () => {
   );
   assert.match(
     await failure(`train random-forest @known.csv ${both}`),
-    /ERR_CONFIG .*all categorical or all numeric: "grade"; numeric: "price"/,
+    /ERR_CONFIG .*all categorical or all numeric: categorical: "grade"; numeric: "price"/,
   );
   assert.match(
     await failure(`train boosting @known.csv ${both} --join-case`),

@@ -89,7 +89,7 @@ test('auto: without time a model learns from as many rows as there is time for',
   const messages: string[] = [];
   const onMessage = (text: string) => messages.push(text);
   const model = await new Auto({ budget: '0.001', threads: 1, onMessage }).fit(rows, kinds);
-  assert.match(messages.join('\n'), /on 500 of 10000 rows/);
+  assert.match(messages.join('\n'), /on only 500 of 10000 rows/);
   assert.ok(((await model.score(rows, kinds)).accuracy ?? 0) > 0.95);
 });
 

@@ -47,7 +47,7 @@ function formatTopValues(
 function formatValues(column: InspectedColumn, width: number): string {
   const { role, use, range, dates, sample } = column;
   // `use` has the reason, then the option that would include the column. Only the reason is shown here.
-  if (role === 'out') return use.split('; --')[0] ?? use;
+  if (role === 'out') return use.split('; keep it')[0] ?? use;
   if (dates !== undefined) return `${dates.first} to ${dates.last}`;
   if (range !== undefined) {
     const { least, largest } = range;

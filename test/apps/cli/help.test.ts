@@ -30,7 +30,7 @@ const helps: readonly (readonly [string, readonly string[]])[] = [
   ['new --help', ['FOLDER [--kernel]', 'npm install && npm run train']],
   ['kernel --help', ['build FILE.ts', 'program.kernel.ts', 'train --check']],
   ['models --help', ['perpetuum models']],
-  ['doctor --help', ['exit code 1']],
+  ['doctor --help', ['Exits with code 1']],
   ['demo --help', ['--out DIR', './model']],
   ['launch --help', ['--local N', '-H, --host a:2,b:2', 'Bösen', '--dry-run', '--ssh COMMAND']],
   ['launch --local 2 -- train mlr --help', ['--lambda X', '--out DIR', '--help all']],

@@ -96,7 +96,7 @@ test('a job that succeeds: result on stdout, everything else on stderr', async (
   assert.is(code, 0, err);
   assert.match(out, '\nmlr on 2 threads, essp, staleness 1, seed 1\n');
   assert.ok(out.includes('accuracy      84.93%'));
-  assert.match(out, /\nNext: .*\n +perpetuum predict model FILE +for new rows\n$/);
+  assert.match(out, /\nNext: .*\n +perpetuum predict model FILE +predict new rows\n/);
   for (const words of ['10 rows, 3 columns', 'warning: two rows', '[worker 1] hello', 'a print']) {
     assert.ok(err.includes(words), `${words} in ${err}`);
   }

@@ -166,7 +166,7 @@ test('text: an ambiguous encoding stops the load', async () => {
   const odd = Buffer.from('1,2,é\n3,4,a\n', 'latin1');
   const { code, message } = await captureLoadError(host(), () => loadWithNotes(odd));
   const rule =
-    /^ERR_DATA file\d+:1:5: the text is not UTF-8 .*--encoding; found ".+" in \S+, ".+" in/;
+    /^ERR_DATA file\d+:1:5: the text is not UTF-8, .*--encoding; found ".+" in \S+, ".+" in/;
   assert.match(`${code} ${message}`, rule);
 });
 

@@ -203,7 +203,7 @@ test('rows as objects, without a label; saved, loaded, and refused', async () =>
     }
     return 'nothing';
   };
-  assert.match(await refused(() => load(join(folder, 'saved'), Lda)), /holds kmeans: use load/);
+  assert.match(await refused(() => load(join(folder, 'saved'), Lda)), /contains kmeans: use load/);
   assert.match(
     await refused(() => new Kmeans({ clusters: 91 }).fit(rows)),
     /clusters must be at most the number of rows, 90, got 91/,

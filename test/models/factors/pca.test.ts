@@ -137,7 +137,10 @@ test('rows as objects; a step before a model; saved, loaded, refused', async () 
       () => 'nothing',
       (error: Error) => error.message,
     );
-  assert.match(await refused(load(join(folder, 'saved'), Kmeans)), /holds pca: use load\(…, Pca\)/);
+  assert.match(
+    await refused(load(join(folder, 'saved'), Kmeans)),
+    /contains pca: use load\(…, Pca\)/,
+  );
   const many = new Pca({ components: 7 }).fit(drawRows(9, 6));
   assert.match(await refused(many), /components must be at most the number of columns, 6, got 7/);
 });
