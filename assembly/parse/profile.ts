@@ -4,8 +4,8 @@
 // TypeScript decides the kind of each column (src/data/table/infer-column.ts) and writes a plan. `table_encode` (table.ts)
 // then reads the same lines by this plan.
 //
-//   facts     400 bytes per column; the fields are named below and in src/data/table/column-stats.ts
-//   texts     0 i32 count   64 … 65536 × i32 slots: entry + 1    262208 … entries of 32 bytes:
+//   facts     432 bytes per column; the fields are named below and in src/data/table/column-stats.ts
+//   texts     0 i32 count   64 … max(65536, 2 textsMax) × i32 slots: entry + 1    then entries of 32 bytes:
 //             0 u32 address   4 i32 bytes   8 u64 hash   16 i32 column   20 i32 occurrences
 //            24 i32 1: a plain number
 //
@@ -24,11 +24,11 @@ import { classifyTime, parseHours } from './times';
 import { toAscii, asciiBuffer } from './to-ascii';
 import { encodeZoneBits } from './zones';
 
-const STATS_BYTES: usize = 400;
+const STATS_BYTES: usize = 432;
 const SLOTS: usize = 64;
-const SLOT_MASK: u64 = 65535;
-const ENTRIES: usize = 64 + 65536 * 4;
 const ENTRY: usize = 32;
+/** The value of `asTexts` for a column whose cells are not examined: they count as missing. */
+const SKIPPED: u8 = 2;
 
 /**
  * Counts (i32) of missing cells and of plain numbers. Among the numbers: FRACTIONS have a decimal point, CODES a
@@ -63,29 +63,46 @@ const TEXT_BYTES: usize = 184, FIRST: usize = 192, LAST: usize = 200;
  */
 const PLAIN: usize = 208, GROUPED: usize = 232, POINTED: usize = 256, COMMA: usize = 280, HOURS: usize = 304;
 const DAYS_FIRST: usize = 328, MONTHS_FIRST: usize = 352, YEARS_FIRST: usize = 376;
+/** Sketch of the distinct values, numbers and texts alike: 8 bitmaps (u32) of Flajolet and Martin (1985). */
+const SKETCH: usize = 400;
 /** Date forms that cannot be plain numbers. COUNTED_FORMS have a counter each; COMPACT (20210304T1230) does not. */
 const COUNTED_FORMS: i32 = 63;
 const DATE_FORMS: i32 = COUNTED_FORMS | COMPACT;
 /** Maximum length of a date: enough for "Sat Jan 28 2023 09:00:00 GMT+0100 (Central European Standard Time)". */
 const DATE_BYTES: usize = 80;
 
+/** Number of slots in the table of texts. `textsMax` above 32768 must be a power of two. */
+@inline
+function countSlots(textsMax: i32): usize {
+  return <usize>max(65536, 2 * textsMax);
+}
+
+/** Adds a value to the sketch. The top 3 bits of its hash choose the bitmap, and the zeros that follow the bit. */
+@inline
+function sketchValue(stats: usize, hash: u64): void {
+  const bitmap = stats + SKETCH + (<usize>(hash >> 61) << 2);
+  store<u32>(bitmap, load<u32>(bitmap) | (<u32>1 << <u32>clz<u64>(hash << 3)));
+}
+
 /** Counts the text [at, end) in the table of texts. Returns false if the column has too many texts for the table. */
 function countText(
   stats: usize, texts: usize, textsMax: i32, distinctMax: i32, column: i32, at: usize, end: usize,
   isNumber: i32,
 ): bool {
-  if (load<i32>(stats + MANY) != 0) return false;
   const hash = hashText(at, end, column), bytes = end - at;
-  let slot = hash & SLOT_MASK, entry = load<i32>(texts + SLOTS + (<usize>slot << 2));
+  if (isNumber == 0) sketchValue(stats, hash * 0x9e3779b97f4a7c15);
+  if (load<i32>(stats + MANY) != 0) return false;
+  const slotMask = <u64>(countSlots(textsMax) - 1), entries = texts + SLOTS + (countSlots(textsMax) << 2);
+  let slot = hash & slotMask, entry = load<i32>(texts + SLOTS + (<usize>slot << 2));
   while (entry != 0) {
-    const record = texts + ENTRIES + <usize>(entry - 1) * ENTRY;
+    const record = entries + <usize>(entry - 1) * ENTRY;
     if (load<u64>(record, 8) == hash && load<i32>(record, 4) == <i32>bytes) {
       if (load<i32>(record, 16) == column && isSameText(load<u32>(record), at, bytes)) {
         increment(record + 20);
         return true;
       }
     }
-    slot = (slot + 1) & SLOT_MASK;
+    slot = (slot + 1) & slotMask;
     entry = load<i32>(texts + SLOTS + (<usize>slot << 2));
   }
   const textCount = load<i32>(texts);
@@ -93,7 +110,7 @@ function countText(
     store<i32>(stats + MANY, 1);
     return false;
   }
-  const record = texts + ENTRIES + <usize>textCount * ENTRY;
+  const record = entries + <usize>textCount * ENTRY;
   store<u32>(record, <u32>at);
   store<i32>(record, <i32>bytes, 4);
   store<u64>(record, hash, 8);
@@ -126,7 +143,8 @@ function recordNumber(stats: usize, value: f64, at: usize, end: usize): void {
   if (load<i32>(stats + NUMBERS) == 0) store<f64>(stats + FIRST, value);
   if (value == last + 1) increment(stats + STEPS);
   if (value > last) increment(stats + RISES);
-  const bit = <u32>((reinterpret<u64>(value) * 0x9e3779b97f4a7c15) >> 56);
+  const hash = reinterpret<u64>(value) * 0x9e3779b97f4a7c15, bit = <u32>(hash >> 56);
+  sketchValue(stats, hash);
   const bits = stats + NUMBER_BITS + (bit >> 3);
   store<u8>(bits, load<u8>(bits) | (<u8>1 << <u8>(bit & 7)));
   increment(stats + NUMBERS);
@@ -248,7 +266,7 @@ function recordText(stats: usize, at: usize, end: usize, occurrences: i32, state
  * Collects statistics of the columns of the lines [text, end). Cells that a short line lacks count as missing. Extra
  * cells must be empty.
  *
- *   asTexts   a byte for each column: 1 if its numbers are counted as texts, too
+ *   asTexts   a byte for each column: 1 if its numbers are counted as texts, too; SKIPPED
  *   missing   a table of further texts that mean a missing value (table.ts), or 0
  */
 export function table_profile(
@@ -261,12 +279,13 @@ export function table_profile(
   for (let record = facts, recordsEnd = facts + <usize>columns * STATS_BYTES; record < recordsEnd; record += STATS_BYTES) {
     store<f64>(record + FIRST, NaN);
     store<f64>(record + LAST, NaN);
-    for (let range = record + PLAIN; range < record + STATS_BYTES; range += 24) {
+    for (let range = record + PLAIN; range < record + SKETCH; range += 24) {
       store<f64>(range, Infinity, 8);
       store<f64>(range, -Infinity, 16);
     }
   }
-  memory.fill(texts, 0, ENTRIES);
+  const entries = texts + SLOTS + (countSlots(textsMax) << 2);
+  memory.fill(texts, 0, entries - texts);
   while (p < end) {
     let first = p;
     while (load<u8>(first) == 32 || (load<u8>(first) == 9 && delimiter != 9)) first++;
@@ -292,6 +311,7 @@ export function table_profile(
         last = loadCellEnd(state);
         c = load<u8>(at);
       }
+      if (load<u8>(asTexts + column) == SKIPPED) last = at;
       if (at < last) {
         last = trimCellEnd(at, last);
         at = trimCellStart(at, last);
@@ -325,7 +345,7 @@ export function table_profile(
     rows++;
   }
   for (let i = 0, textCount = load<i32>(texts); i < textCount; i++) {
-    const entry = texts + ENTRIES + <usize>i * ENTRY, at: usize = load<u32>(entry);
+    const entry = entries + <usize>i * ENTRY, at: usize = load<u32>(entry);
     const record = facts + <usize>load<i32>(entry, 16) * STATS_BYTES;
     const textStop = at + load<i32>(entry, 4);
     if (load<i32>(entry, 24) == 0) recordText(record, at, textStop, load<i32>(entry, 20), state);

@@ -167,6 +167,8 @@ export const limits = {
   signalEchoMs: 1_000,
   /** Maximum chunks of output, 64 kB each, queued for a slow reader. The job pauses while the queue is full. */
   outputChunksMax: 32,
+  /** Categories that all splits of an exported XGBoost model list together. Its JSON must fit into one string. */
+  exportedCategoriesMax: 50_000_000,
   /** Time from a stop request until the process monitor kills the host process. */
   killGraceMs: 1_500,
   /** If a job is asked to end before it has a model, its next run may train this long, and then finishes its pass. */

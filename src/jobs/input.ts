@@ -77,6 +77,7 @@ export type ReadContext = Pick<
   | 'extend'
   | 'dropsFooter'
   | 'coded'
+  | 'manyCategories'
   | 'group'
   | 'rowColumns'
   | 'weightRules'

@@ -41,7 +41,14 @@ export function inspectJob(job: InspectJob, hooks: JobHooks): Promise<JobDone> {
         const { input } = job;
         const { label, table, imageSize } = input;
         const readOptions = { ...createReadOptions({ hooks, input }), onProgress: undefined };
-        const options = { ...readOptions, label, table, imageSize, several: true };
+        const options = {
+          ...readOptions,
+          label,
+          table,
+          imageSize,
+          several: true,
+          manyCategories: true,
+        };
         const reading: ReadContext = {
           host,
           pool,

@@ -102,6 +102,8 @@ export type TrainJob = {
   readonly warmStart?: string | undefined;
   /** The job continues a checkpoint from before sample weights were taken out of the data: see `WeightRules`. */
   readonly legacyWeights?: true;
+  /** The job continues a checkpoint from before columns with many categories were used. */
+  readonly fewCategories?: true;
   /** Why this training fits no column offsets, although its model allows them. */
   readonly needsOrigin?: string | undefined;
   /** Standardise the columns of a table if their units differ: see standardize.ts. */

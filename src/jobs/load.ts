@@ -82,6 +82,7 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
     ...requestedJob,
     ...(resumed?.warmStartPath !== undefined && { warmStart: resumed.warmStartPath }),
     ...(resumed?.legacyWeights && { legacyWeights: true as const }),
+    ...(resumed?.hasManyCategories === false && { fewCategories: true as const }),
     ...(resumed?.hasOffsets === false && {
       needsOrigin: 'the checkpoint was created without offsets',
     }),

@@ -112,6 +112,7 @@ export async function readTrainingData(
     ...(job.legacyWeights && { weightRules: { ...model.weightRules, legacy: true } }),
     whole: model.whole === true || holdsAllRatings({ model, from }),
     ids: model.ids,
+    manyCategories: job.fewCategories !== true && model.takesManyCategories?.(job.options),
     needsOrigin: job.needsOrigin ?? explainOrigin(model, job.options),
     ...(job.spill !== undefined && { spill: { directory: job.spill } }),
     ...(spillPolicy !== undefined && {

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { onEveryBuild } from '../helpers/lab.ts';
 
-const FACTS = 400;
+const FACTS = 432;
 const TEXTS_BYTES = 64 + 65_536 * 4 + 64 * 32;
 const zeros = (bytes: number) => new Uint8Array(bytes);
 /** Lines, and room behind them: a scan reads 16 bytes at a time. */
@@ -42,6 +42,49 @@ onEveryBuild('table: a profile counts numbers, texts, dates and missing cells', 
   assert.equal(cells(3, 32, 1), [2], 'decimal commas');
   assert.equal([...lab.i32(texts, 1)], [6], 'distinct texts: a, two dates, two numbers, x');
   lab.check('profile');
+});
+
+onEveryBuild('table: a profile sketches distinct values, and skips columns', (lab) => {
+  const rows = Array.from({ length: 600 }, (_, i) => `${i % 200},t${i % 200},${i % 3},x\n`);
+  const sketch = (text: string) => {
+    const at = lab.output(lines(text));
+    const [state, facts] = [lab.output(zeros(4096)), lab.output(zeros(4 * FACTS))];
+    const asTexts = lab.output(Uint8Array.of(0, 0, 0, 2));
+    const limits = [10, 64, 0] as const;
+    const texts = lab.output(zeros(TEXTS_BYTES));
+    lab.kernels.table_profile(
+      at,
+      at + text.length,
+      state,
+      44,
+      0,
+      4,
+      asTexts,
+      ...limits,
+      facts,
+      texts,
+    );
+    return [0, 1, 2, 3].map((column) => [...lab.i32(facts + column * FACTS + 400, 8)]);
+  };
+  const all = sketch(rows.join(''));
+  assert.equal(
+    all,
+    sketch(rows.slice(0, 200).reverse().join('')),
+    'order and repeats do not matter',
+  );
+  const counts = all.map(
+    (bitmaps) =>
+      bitmaps
+        .map((bits) => bits.toString(2))
+        .join('')
+        .replaceAll('0', '').length,
+  );
+  // 25 values set about log2(25) bits of a bitmap.
+  assert.ok(
+    counts[0]! > 30 && counts[1]! > 30 && counts[2]! <= 3 && counts[3] === 0,
+    counts.join(),
+  );
+  lab.check('sketch');
 });
 
 onEveryBuild('table: numbers of any length are numbers, whatever stands around them', (lab) => {

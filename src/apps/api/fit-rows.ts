@@ -101,7 +101,7 @@ async function selectModel(
   { choose }: Chooser,
   { fit, options, loaded, reload }: Undecided,
 ): Promise<TrainingInput> {
-  const codedRows = (await reload?.({ coded: true })) ?? loaded;
+  const codedRows = (await reload?.({ coded: true, manyCategories: true })) ?? loaded;
   const selectData = ({ coded }: Pick<Learner, 'coded'>) => (coded === true ? codedRows : loaded);
   const request = { ...createTrainRequest(session.host, fit), data: loaded.data, options };
   const { model, metrics, ...chosen } = await choose(session, {
@@ -163,6 +163,7 @@ export async function fitRows(
     labels,
     table: fit.table,
     coded: model.coded,
+    manyCategories: model.takesManyCategories?.(options),
     group: model.groupBy?.(options),
     ...selectRowColumns(model, options),
     needsOrigin: explainOrigin(model, options),

@@ -64,6 +64,7 @@ export type RowsOptions = Pick<
   SamplesOptions,
   | 'table'
   | 'coded'
+  | 'manyCategories'
   | 'group'
   | 'rowColumns'
   | 'weightRules'

@@ -14,9 +14,11 @@ import { createOutputAllocator, type LoaderThread } from './thread.ts';
 import type { ProfileAccumulator } from './chunk-profile.ts';
 
 /** These sizes must match assembly/parse/profile.ts. */
-const TEXTS_BYTES = 64 + 65_536 * 4;
 const TEXT_BYTES = 32;
-const TEXTS_MAX = 32_768;
+const SKIPPED = 2;
+const computeEntriesOffset = (textsMax: number) => 64 + 2 * textsMax * 4;
+/** Capacity of the table of texts, for all columns together. The large one holds all texts of a chunk. */
+export const textCapacity = { usual: 2 ** 15, large: 2 ** 18 } as const;
 /** A column with too many distinct texts reports only this many, the most frequent. */
 const TOP_TEXTS = 4;
 const QUOTE = 34;
@@ -38,10 +40,10 @@ export function countChunksPerTask(bytes: number, chunkBytes: number, fields: nu
 function collectTexts(
   thread: LoaderThread,
   stats: number,
-  texts: number,
+  { texts, textsMax }: Readonly<Record<'texts' | 'textsMax', number>>,
 ): Pick<ChunkProfile, 'texts' | 'places'> {
   const { u32 } = thread;
-  const from = (texts + TEXTS_BYTES) / 4;
+  const from = (texts + computeEntriesOffset(textsMax)) / 4;
   const entries = u32.slice(from, from + ((u32[texts / 4] ?? 0) * TEXT_BYTES) / 4);
   const readCount = (entry: number) => entries[entry + 5] ?? 0;
   const reported: number[] = [];
@@ -104,10 +106,12 @@ export function profileLines(lines: LineBatch, rules: ProfileRules): void {
   const allocate = createOutputAllocator(thread);
   const asTexts = allocate(columns);
   const stats = allocate(columns * STATS_BYTES);
-  const texts = allocate(TEXTS_BYTES + TEXTS_MAX * TEXT_BYTES);
+  const textsMax = textCapacity[rules.distinctMax > textCapacity.usual ? 'large' : 'usual'];
+  const texts = allocate(computeEntriesOffset(textsMax) + textsMax * TEXT_BYTES);
   arena.wipe(asTexts, columns);
   for (const field of rules.asTexts) arena.u8[asTexts + field] = 1;
-  const to = { columns, asTexts, facts: stats, texts, textsMax: TEXTS_MAX };
+  for (const field of rules.skipped ?? []) arena.u8[asTexts + field] = SKIPPED;
+  const to = { columns, asTexts, facts: stats, texts, textsMax };
   const state = runKernel(lines, 'table_profile', { ...rules, ...to });
   if (state === undefined) return;
   const chunkStats = arena.u8.subarray(stats, stats + columns * STATS_BYTES);
@@ -115,7 +119,7 @@ export function profileLines(lines: LineBatch, rules: ProfileRules): void {
     mergeStatsRecords(viewStatsRecords(done.profile.facts), viewStatsRecords(chunkStats));
   done.profile ??= { facts: copyToShared(chunkStats), firstNonNumeric: new Map(), textCounts: [] };
   findFirstNonNumbers(lines, rules, stats, done.profile.firstNonNumeric);
-  const textCounts = collectTexts(thread, stats, texts);
+  const textCounts = collectTexts(thread, stats, to);
   if (textCounts.places.length > 0) done.profile.textCounts.push(textCounts);
   advance(lines, state);
 }

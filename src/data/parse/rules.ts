@@ -104,6 +104,8 @@ export type ProfileRules = LineFormat & {
   readonly kind: 'profile';
   /** Columns whose numbers are also counted as texts. */
   readonly asTexts: readonly number[];
+  /** Columns whose cells are not examined. They count as missing. */
+  readonly skipped?: readonly number[];
   /** Maximum number of distinct texts kept per column and chunk. */
   readonly distinctMax: number;
   /** A table of texts that mark a missing cell (table_know), or 0. */

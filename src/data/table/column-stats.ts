@@ -1,4 +1,4 @@
-// Column statistics of a table. assembly/parse/profile.ts writes a 400-byte record per column for a range of lines.
+// Column statistics of a table. assembly/parse/profile.ts writes a 432-byte record per column for a range of lines.
 // Merging the records of consecutive ranges gives the statistics of the whole table.
 import { assert } from '../../base/assert.ts';
 import type { LocatedBlock } from '../load/files.ts';
@@ -6,7 +6,7 @@ import type { CsvShape } from '../probe/shapes.ts';
 import { incrementCount, sumBy } from '../../base/lists.ts';
 import { listNamedColumns, type NamedColumn } from './find-columns.ts';
 
-export const STATS_BYTES = 400;
+export const STATS_BYTES = 432;
 const WORDS = STATS_BYTES / 4;
 
 /** Offsets of the counts in a record, in 4-byte words. */
@@ -56,6 +56,8 @@ export const statsWord = {
 } as const;
 /** Word offsets of the longer fields, which have 8, 16 and 32 bytes. */
 const [UNREAD_BITS, UNIT, NUMBER_BITS] = [32, 34, 38];
+/** Word offset and number of the bitmaps that sketch the distinct values. */
+const [SKETCH, SKETCH_WORDS] = [100, 8];
 
 /** Offsets of the f64 fields in a record, in units of 8 bytes. */
 const doubles = { textBytes: 23, first: 24, last: 25 } as const;
@@ -97,6 +99,8 @@ export type ColumnStats = Readonly<Record<keyof typeof counts | keyof typeof dou
       | undefined;
     /** A 256-bit sketch: each plain number sets one bit, so the set bits estimate the number of distinct values. */
     readonly numberBits: Uint8Array;
+    /** Estimated number of distinct values, for columns that have hundreds or more. Its standard error is 28%. */
+    readonly distinctEstimate: number;
     /** Distinct texts and their counts. The list is incomplete if `many` or `dated`. */
     readonly texts: Map<string, number>;
     readonly many: boolean;
@@ -201,6 +205,7 @@ export function mergeStatsRecords(to: StatsRecords, from: StatsRecords): void {
   for (let at = 0; at < to.i32.length; at += WORDS) {
     to.i32[at + counts.missing]! += from.i32[at + counts.missing]!;
     to.i32[at + statsWord.many]! |= from.i32[at + statsWord.many]!;
+    orWords(to.i32, from.i32, at + SKETCH, at + SKETCH + SKETCH_WORDS - 1);
     // Most columns have nothing but numbers.
     if (from.i32[at + counts.numbers] !== 0) addNumbers(to, from, at);
     if (from.i32[at + counts.others] !== 0) addTexts(to, from, at);
@@ -214,6 +219,12 @@ function readFields<Name extends string, Value>(
   const fields: Partial<Record<Name, Value>> = {};
   for (const name in offsets) fields[name] = read(offsets[name]);
   return fields as Record<Name, Value>;
+}
+
+/** The estimate of Flajolet and Martin (1985), from the position of the lowest zero in each bitmap. */
+function estimateDistinctValues(bitmaps: Int32Array): number {
+  const zeros = bitmaps.reduce((sum, bits) => sum + 31 - Math.clz32(~bits & (bits + 1)), 0);
+  return (bitmaps.length / 0.77351) * 2 ** (zeros / bitmaps.length);
 }
 
 function decodeColumnStats(
@@ -241,6 +252,7 @@ function decodeColumnStats(
     zoneBits: i32[statsWord.zoneBits]!,
     unreadBits: unread,
     numberBits: bytes.subarray(4 * NUMBER_BITS, 4 * NUMBER_BITS + 32),
+    distinctEstimate: estimateDistinctValues(i32.subarray(SKETCH, SKETCH + SKETCH_WORDS)),
     texts: new Map<string, number>(),
     many: i32[statsWord.many] !== 0,
     dated: i32[statsWord.dated] !== 0,

@@ -14,10 +14,10 @@ import type { ColumnStats } from './column-stats.ts';
 import { CATEGORIES_MAX } from './infer-column.ts';
 import { matchSchema } from './match.ts';
 import { dropNonDataRows } from './non-data-rows.ts';
-import { MAX_CODES } from './plan.ts';
 import { profileTable } from './profile.ts';
 import {
   featureWidth,
+  MAX_CODES,
   type FeatureColumn,
   type Schema,
   type WordsColumn,
@@ -43,7 +43,8 @@ function appendCategories(known: readonly string[], { texts }: ColumnStats, maxC
 
 function extendCategories(feature: FeatureColumn, column: ColumnStats): FeatureColumn {
   if (feature.kind === 'code') {
-    return { ...feature, categories: appendCategories(feature.categories, column, MAX_CODES) };
+    const limit = feature.categories.length > MAX_CODES ? CATEGORIES_MAX : MAX_CODES;
+    return { ...feature, categories: appendCategories(feature.categories, column, limit) };
   }
   if (feature.kind !== 'category') return feature;
   const categories = appendCategories(feature.categories, column, CATEGORIES_MAX);

@@ -38,11 +38,11 @@ const dropColumn = (why: IgnoreReason, warnings: readonly string[] = []) =>
 /** A categorical column with numeric values, which a second profiling pass must list. */
 const unlistedCategories = { kind: 'category', categories: undefined } as const;
 
-/** Maximum number of categories: by default, and for a column named in --categorical. */
+/** Maximum number of categories: for every model, and for --categorical and many-categories.ts. */
 export const DEFAULT_MAX_CATEGORIES = 1000;
 export const CATEGORIES_MAX = 65_536;
-/** Minimum mean rows per value for an id column to be a category: shop ids usually qualify, customer ids do not. */
-const MIN_ROWS_PER_VALUE = 5;
+/** Minimum mean rows per value for ids, or very many values, to be categories: shops qualify, customers often do not. */
+export const MIN_ROWS_PER_VALUE = 5;
 
 function areBooleans(texts: readonly string[]): boolean {
   const distinct = new Set(texts.map((text) => text.toLowerCase()));

@@ -131,7 +131,7 @@ export async function inferSchema(
   probes: Probes,
   options: SamplesOptions,
 ): Promise<TableSchemaPlan> {
-  const { labels: requested = 'class', table = {}, coded } = options;
+  const { labels: requested = 'class', table = {}, coded, manyCategories } = options;
   const [first] = probes;
   const inferred = await inferTable(session, probes, options);
   const {
@@ -145,7 +145,7 @@ export async function inferSchema(
   } = inferred;
   const labels = options.inferTargetKind !== undefined && isMeasured(column) ? 'number' : requested;
   const { words, lexicons } = await fitVocabularies(session, probes, inferred, table);
-  const encoding = { words, missing: table.missing, coded, gaps: uses.roles };
+  const encoding = { words, missing: table.missing, coded, manyCategories, gaps: uses.roles };
   const { schema: featuresOnly, warnings: offsetWarnings } = fitTableOffsets(
     buildSchema(first, inferred, encoding),
     { columns, shape: asCsvShape(first), roles: uses.roles, needsOrigin: options.needsOrigin },

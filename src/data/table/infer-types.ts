@@ -18,6 +18,7 @@ import {
   classifyHighCardinality,
 } from './infer-column.ts';
 import type { TableLocale, ColumnType } from './column-type.ts';
+import { admitManyCategories } from './many-categories.ts';
 import { formatColumnName, isRowIdName } from './names.ts';
 import { inferLocale, warnOfDroppedNumbers, warnOfThousands } from './numbers.ts';
 import { dropNonDataRows, type TableProfile } from './non-data-rows.ts';
@@ -181,9 +182,11 @@ export async function inferTable(
     for (const at of long)
       inferred.judged.set(at, inferLongCodes(profiled.columns[at]!) ?? inferred.judged.get(at)!);
   }
-  const { columns } = profiled;
   const { judged: types, locale, notes } = inferred;
-  useOnlyTextColumn(columns, types, uses);
+  useOnlyTextColumn(profiled.columns, types, uses);
+  if (options.manyCategories === true)
+    profiled = await admitManyCategories(session, probes, { profiled, types, uses, codes });
+  const { columns } = profiled;
   const features = columns.filter(({ at }) => !isPredicted(at));
   const numbers = columns.filter(({ at }) => types.get(at)?.kind === 'number');
   const far = await warnOfSentinels(session, probes, numbers.filter(needsCodeCheck), codes);

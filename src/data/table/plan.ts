@@ -9,6 +9,7 @@ import type { KnownTask } from '../tasks.ts';
 import { numberRange, type ColumnStats } from './column-stats.ts';
 import { MISSING, listMissingEntries, createKnownTask, type KnownText } from './codes.ts';
 import { deriveDateFeatures, createPartFeatures } from './derived-features.ts';
+import { selectCodedCategories } from './many-categories.ts';
 import { describeDroppedColumns } from './reasons.ts';
 import { listTransitions } from './time-zones.ts';
 import {
@@ -45,22 +46,6 @@ const operation = {
 } as const;
 const PLAN_CELLS = 8;
 
-/** Maximum categories of a coded column, so that the codes and a marker for missing cells fit a byte. */
-export const MAX_CODES = 254;
-
-/** The most frequent categories, in the order of their texts. */
-function keepMostFrequent(
-  categories: readonly string[],
-  { texts }: ColumnStats,
-): readonly string[] {
-  if (categories.length <= MAX_CODES) return categories;
-  const frequency = (text: string) => texts.get(text) ?? 0;
-  const top = new Set(
-    [...categories].sort((a, b) => frequency(b) - frequency(a)).slice(0, MAX_CODES),
-  );
-  return categories.filter((text) => top.has(text));
-}
-
 type SingleFeatureType = Exclude<
   ColumnType,
   { readonly kind: 'out' | 'words' | 'numbers' | 'choices' }
@@ -78,6 +63,7 @@ type EncodingOptions = {
   readonly missing: TableOptions['missing'];
   /** Categories become numbers, and missing cells stay NaN: see CodeColumn. */
   readonly coded?: SamplesOptions['coded'] | undefined;
+  readonly manyCategories?: boolean | undefined;
   /** The numeric fields whose missing cells stay NaN. */
   readonly gaps: { has(field: number): boolean };
   /** The vocabulary of each text column, with the inverse document frequencies (`rarity`). */
@@ -102,7 +88,11 @@ function createFeature(
       ...(categories.length < spellings.length && { merged: true as const }),
     };
     if (coded === true)
-      return { kind: 'code', ...base, categories: keepMostFrequent(categories, column) };
+      return {
+        kind: 'code',
+        ...base,
+        categories: selectCodedCategories(categories, column, encoding),
+      };
     const marked = hasMissing && { missing: to + categories.length };
     return { kind: 'category', ...base, categories, ...marked };
   }

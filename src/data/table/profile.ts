@@ -21,6 +21,7 @@ export const createTablePlans = (
 
 type ProfileOptions = {
   readonly asTexts: readonly number[];
+  readonly skipped?: readonly number[];
   readonly distinctMax: number;
   readonly codes: readonly string[];
 };

@@ -3,6 +3,7 @@ import { parseDate } from '../cells/dates.ts';
 import { toAscii } from '../cells/to-ascii.ts';
 import type { ColumnStats } from './column-stats.ts';
 import type { IgnoredColumn, IgnoreReason } from '../../engine/dataset/schema.ts';
+import { DEFAULT_MAX_CATEGORIES, MIN_ROWS_PER_VALUE } from './infer-column.ts';
 import type { ColumnType } from './column-type.ts';
 
 const SAMPLE = 24;
@@ -33,6 +34,8 @@ function explainGarbled({ texts }: ColumnStats): string | undefined {
   return garbledPatterns.find(([form]) => form.test(sample))?.[1];
 }
 
+export const isGarbled = (column: ColumnStats): boolean => explainGarbled(column) !== undefined;
+
 /** Minimum number of words in prose; shorter cells are names. */
 const WORDS = 3;
 
@@ -40,7 +43,22 @@ const WORDS = 3;
 export function isProse(column: ColumnStats, type: ColumnType | undefined): boolean {
   if (type?.kind !== 'out' || !['text', 'identifier'].includes(type.why)) return false;
   const long = [...column.texts.keys()].filter((text) => text.split(/\s+/).length >= WORDS);
-  return 2 * long.length > column.texts.size && explainGarbled(column) === undefined;
+  return 2 * long.length > column.texts.size && !isGarbled(column);
+}
+
+/** True if a column has too many values to list, but several rows for each. */
+function seemsRecurring({
+  rows,
+  missing,
+  texts,
+  many,
+  numbers,
+  distinctEstimate,
+}: ColumnStats): boolean {
+  const distinct = !many && numbers === 0 ? texts.size : distinctEstimate;
+  return (
+    distinct > DEFAULT_MAX_CATEGORIES / 2 && rows - missing >= 2 * MIN_ROWS_PER_VALUE * distinct
+  );
 }
 
 export function describeDropReason(column: ColumnStats, why: IgnoreReason): string {
@@ -55,7 +73,8 @@ export function describeDropReason(column: ColumnStats, why: IgnoreReason): stri
       const isDay =
         /\D/.test(sample) &&
         ['-', ' ', ''].some((separator) => isDate(`${sample}${separator}2000`));
-      return `${isDay ? 'dates without a year' : 'ID-like'} (${sample})`;
+      if (isDay) return `dates without a year (${sample})`;
+      return `${seemsRecurring(column) ? 'too many categories for this model' : 'ID-like'} (${sample})`;
     }
     case 'text':
       return `${explainGarbled(column) ?? 'free text'} (${formatSamples(column, 1)})`;

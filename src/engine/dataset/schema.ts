@@ -89,6 +89,12 @@ export type CategoryColumn = FeatureBase & {
   readonly categories: readonly string[];
 };
 
+/**
+ * Maximum categories that trees split on directly: their codes and a marker for missing cells fit a byte. A coded
+ * column with more is target-encoded.
+ */
+export const MAX_CODES = 254;
+
 /** A column that is encoded as its category's index; NaN if the cell is missing, or its category is too rare. */
 export type CodeColumn = FeatureBase & {
   readonly kind: 'code';

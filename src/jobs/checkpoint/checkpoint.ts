@@ -62,6 +62,8 @@ export type ResumeInfo = {
   readonly legacyWeights: boolean;
   /** False if the training began in a version that subtracted no column offsets. */
   readonly hasOffsets: boolean;
+  /** False if it began in a version that left out columns with many categories. */
+  readonly hasManyCategories: boolean;
   /** The model to warm-start from, if the states were written by another version. */
   readonly warmStartPath: string | undefined;
   /** Releases the lock on the folder. */
@@ -163,6 +165,9 @@ export function loadResumeInfo(
     const [hasOffsets = true] = await comm.allGather(
       localStates[0] === undefined || localStates[0].identity.offsets === true,
     );
+    const [hasManyCategories = true] = await comm.allGather(
+      localStates[0] === undefined || localStates[0].identity.manyCategories === true,
+    );
     const [first] = states;
     const inheritsPartitions = first !== undefined && partitions === undefined;
     return {
@@ -174,6 +179,7 @@ export function loadResumeInfo(
       defaults,
       legacyWeights,
       hasOffsets,
+      hasManyCategories,
       warmStartPath: from ?? undefined,
       release: () => opened?.lock.release(),
     };

@@ -30,6 +30,8 @@ export type Identity = {
   readonly weightsAtLoad?: true;
   /** Set if columns far from zero may have offsets. A state without it continues with the columns as they are. */
   readonly offsets?: true;
+  /** Set if columns with many categories may be used. A state without it continues with the columns that it had. */
+  readonly manyCategories?: true;
 };
 
 /** Fields that do not affect the result, such as output paths, watchers and the number of threads. */
@@ -38,6 +40,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'cluster',
   'data',
   'heldBack',
+  'fewCategories',
   'legacyWeights',
   'memory',
   'needsOrigin',
@@ -85,6 +88,7 @@ export async function computeIdentity(
     ...(job.typed && { given: job.typed }),
     ...(job.options['weights'] !== undefined && !job.legacyWeights && { weightsAtLoad: true }),
     ...(job.needsOrigin === undefined && { offsets: true }),
+    ...(job.fewCategories === undefined && { manyCategories: true }),
     kernels,
     data: await hashFiles([...job.data, ...validation]),
     program: await hashFiles(isProgramPath(job.model) ? [job.model] : []),

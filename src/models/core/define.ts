@@ -303,6 +303,9 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     options: toOptionSpecs(table),
     everyday: everyday.map((name) => kebabCase(String(name))),
     rules: state,
+    takesManyCategories: (options) =>
+      model.coded === true ||
+      (perColumn !== undefined && perColumn.keepsAll?.(resolveOptions(table, options)) !== true),
     ...(table['weights'] === weightsOption.weights && { weightRules: sampleWeights }),
     // The cast is needed because TypeScript cannot infer the data type from `Kind`.
     input: input as DataOf<Kind>['kind'],

@@ -271,6 +271,11 @@ export type Model<Data extends Dataset> = {
    * The value 'numbers' turns off only imputation, unless --missing asks for it.
    */
   readonly coded?: SamplesOptions['coded'];
+  /**
+   * True if columns with thousands of categories cost the model little: trees encode them by the label, and linear models
+   * read them as sparse rows. Other models leave them out.
+   */
+  takesManyCategories?(options: ModelOptions): boolean;
   /** Set if the model takes sample weights. */
   readonly weightRules?: SamplesOptions['weightRules'];
   /** Why subtracting a constant from a column would change what the model means. Columns then get no offsets. */

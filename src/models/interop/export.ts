@@ -8,6 +8,7 @@ import { getLabelOffset } from '../core/label-offset.ts';
 import type { TrainedModel } from '../core/model.ts';
 import { requireSingleTarget } from '../core/targets.ts';
 import { toStreamedTensor, writeSafetensors } from '../store/safetensors.ts';
+import { readTreeValues } from '../trees/one-row.ts';
 import type { TreesMetadata } from '../trees/stored.ts';
 import { writeXgboost } from './xgboost/write.ts';
 
@@ -40,9 +41,8 @@ function formatXgboost(arena: Arena, trained: TrainedModel, from: string): strin
     throw new SystemError('ERR_CONFIG', `${rule}, got ${trained.model}`);
   }
   const { floats, integers } = createTensorLookup(arena, trained);
-  const [nodes, starts, words] = ['nodes', 'starts', 'words'].map(integers);
   const facts = trained.facts as TreesMetadata & { readonly columnNames: readonly string[] };
-  const values = { nodes: nodes!, starts: starts!, words: words!, notes: floats('notes').values };
+  const values = { ...readTreeValues(facts, { integers }), notes: floats('notes').values };
   return writeXgboost(facts, values);
 }
 

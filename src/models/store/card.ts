@@ -20,8 +20,9 @@ function needsFormat4(facts: Metadata): boolean {
   );
 }
 
-/** True if a reader of format 4 would ignore how a column is read: its time zone, or its merged spellings. */
+/** True if a reader of format 4 would ignore how a column is read: its time zone, merged spellings, or target encoding. */
 function needsFormat5(facts: Metadata): boolean {
+  if (facts['targetEncoded'] === true) return true;
   const { features = [] } = (facts['schema'] ?? {}) as Partial<Schema>;
   return features.some(
     (feature) =>

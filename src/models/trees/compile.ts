@@ -45,11 +45,10 @@ const batchTrees = 16;
 const countMaxInputs = ({ storage }: Samples, trees: number): number =>
   storage === 'csr' ? 16_384 : Math.min(32 * trees, tileBytes.max / 32);
 
-/** Compiles the trees, unless they have too many inputs, or would take more than half of the free memory. */
-export function compileTrees(ctx: Context<StoredTrees>): void {
+/** Compiles the trees for rows like `data`, unless they have too many inputs, or take over half of the free memory. */
+export function compileTrees(ctx: Context<StoredTrees>, data: Samples): void {
   const { arena, kernels, options, workers } = ctx;
   const { starts, nodes, words, nodeCount } = options;
-  const data = ctx.data as Samples;
   const d = data.columns;
   arena.wipe(ctx.buffer('compiled'), compiledBuffer.bytes);
   const bytes = 16 * nodeCount + 4 * d + workers * tileBytes.max;

@@ -1,6 +1,7 @@
 // Node-by-node access to a saved model's trees, for explanations and for export to other programs. stored.ts has the
 // layout. Nodes are numbered within their tree, from 0.
-import { asFloats, createSplitTest, type TreeValues } from './one-row.ts';
+import { findBin, type Encoding } from './encodings.ts';
+import { asFloats, createSplitTest, type EncodedTrees, type TreeValues } from './one-row.ts';
 import { nodeFlags } from './stored.ts';
 
 export type TreeView = ReturnType<typeof createTreeView>;
@@ -39,6 +40,7 @@ function createTreeView(nodes: Int32Array, words: Int32Array) {
   };
 }
 
+/** The trees as they are stored: a split on an encoding has a column after the features. */
 export const listTrees = (
   { nodes, starts, words }: TreeValues,
   trees: number,
@@ -48,7 +50,48 @@ export const listTrees = (
     return createTreeView(nodes.subarray(4 * first, 4 * last), words.subarray(list, end));
   });
 
-export const listCategories = (set: Int32Array): readonly number[] =>
-  Array.from({ length: 32 * set.length }, (_, code) => code).filter(
-    (code) => ((set[code >> 5]! >> (code & 31)) & 1) !== 0,
-  );
+/** Bit set of the categories whose bins go left at a node. */
+function expandSet(tree: TreeView, node: number, { bins }: Encoding): Int32Array {
+  const isLeft = Uint8Array.from({ length: 256 }, (_, bin) => Number(tree.goesLeft(node, bin)));
+  const set = new Int32Array(Math.ceil((bins.length - 1) / 32));
+  for (let code = 0; code < bins.length - 1; code++)
+    set[code >> 5]! |= isLeft[bins[code]!]! << (code & 31);
+  return set;
+}
+
+/** The trees over the features alone: a split on an encoding appears as the equivalent set of categories. */
+export function listDecodedTrees(
+  values: EncodedTrees,
+  { trees, features }: Readonly<Record<'trees' | 'features', number>>,
+): readonly TreeView[] {
+  const { encodings = [] } = values;
+  if (encodings.length === 0) return listTrees(values, trees);
+  return listTrees(values, trees).map((tree): TreeView => {
+    const getEncoding = (node: number) =>
+      tree.column(node) < features ? undefined : encodings[tree.column(node) - features];
+    const goesLeft = (node: number, x: number) => {
+      const encoding = getEncoding(node);
+      return tree.goesLeft(node, encoding ? findBin(encoding.bins, x) : x);
+    };
+    return {
+      ...tree,
+      goesLeft,
+      column: (node) => getEncoding(node)?.column ?? tree.column(node),
+      has(node, flag) {
+        if (getEncoding(node) === undefined) return tree.has(node, flag);
+        return flag === 'missingLeft' ? goesLeft(node, NaN) : flag === 'category';
+      },
+      set(node) {
+        const encoding = getEncoding(node);
+        return encoding ? expandSet(tree, node, encoding) : tree.set(node);
+      },
+    };
+  });
+}
+
+export function listCategories(set: Int32Array): readonly number[] {
+  const codes: number[] = [];
+  for (let code = 0; code < 32 * set.length; code++)
+    if (((set[code >> 5]! >> (code & 31)) & 1) !== 0) codes.push(code);
+  return codes;
+}

@@ -1,5 +1,6 @@
 // Evaluates trees for one row in the caller's thread; assembly/trees/walk.ts does the same for many rows.
 import type { Tensors } from '../store/tensors.ts';
+import { findBin, readEncodings, type Encoding } from './encodings.ts';
 import {
   includePrediction,
   boundMetadata,
@@ -16,6 +17,9 @@ export type TreeValues = {
   readonly starts: Int32Array;
   readonly words: Int32Array;
 };
+
+/** The encodings add columns to a row, after its features. */
+export type EncodedTrees = TreeValues & { readonly encodings?: readonly Encoding[] };
 
 /** The bytes of an i32 array, as f32. */
 export const asFloats = ({ buffer, byteOffset, length }: Int32Array) =>
@@ -58,16 +62,22 @@ type Row = ArrayLike<number>;
 
 /** Sums of the trees for a row, one for each output, rounded to f32 after each tree as in assembly/trees/walk.ts. */
 function createTreeSummer(
-  { trees, outputs, scale }: Metadata,
-  { nodes, starts, words }: TreeValues,
+  { trees, outputs, scale, features }: Metadata,
+  { nodes, starts, words, encodings = [] }: EncodedTrees,
 ): (row: Row) => number[] {
   const [values, shares] = [asFloats(nodes), asFloats(words)];
   const goesLeft = createSplitTest({ nodes, words });
 
+  function readValue(row: Row, column: number): number {
+    if (column < features) return Math.fround(row[column]! * scale);
+    const encoding = encodings[column - features]!;
+    return findBin(encoding.bins, row[encoding.column]!);
+  }
+
   function findLeaf(row: ArrayLike<number>, first: number, list: number): number {
     let at = first;
     for (let column = nodes[at]!; column >= 0; column = nodes[at]!) {
-      const isLeft = goesLeft(Math.fround(row[column]! * scale), at, list);
+      const isLeft = goesLeft(readValue(row, column), at, list);
       at = first + 4 * (nodes[at + 2]! + (isLeft ? 0 : 1));
     }
     return at;
@@ -92,12 +102,13 @@ function createTreeSummer(
 /** Tensors of the trees in a saved model. `storedName`: the name under which a tensor is saved. */
 export const readTreeValues = (
   { trees }: Pick<Metadata, 'trees'>,
-  { integers }: Tensors,
+  { integers }: Pick<Tensors, 'integers'>,
   storedName = (name: string) => name,
-): TreeValues => ({
+): EncodedTrees => ({
   nodes: integers(storedName('nodes')),
   starts: integers(storedName('starts'), 2 * (trees + 1)),
   words: integers(storedName('words')),
+  encodings: readEncodings(integers(storedName('encodings'))),
 });
 
 /**
@@ -115,7 +126,7 @@ function equalizeTies(scores: readonly number[], link: TreesMetadata['link']): n
 }
 
 /** Returns a function that scores a row: the predicted number, or for each class a score before the softmax. */
-export function createTreeScorer(facts: Metadata, values: TreeValues): (row: Row) => number[] {
+export function createTreeScorer(facts: Metadata, values: EncodedTrees): (row: Row) => number[] {
   const { trees, link, offset, classes, exposure = -1 } = facts;
   const sumTrees = createTreeSummer(facts, values);
   const inverseLink = getInverseLink(link);

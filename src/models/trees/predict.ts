@@ -22,7 +22,7 @@ import {
   sampleNodes,
   type Side,
 } from './interval.ts';
-import { predictNumbers, rankCell, scoreRows } from './score.ts';
+import { predictNumbers, rankCell, scoreRows, type ScoreInput } from './score.ts';
 import type { TreesMetadata } from './stored.ts';
 
 /** Adds up the first `count` sums of a scoring run over all hosts. */
@@ -58,7 +58,7 @@ const roundMetrics = (metrics: Metrics): Metrics =>
 export async function evaluateTrees(
   session: Session,
   trained: TrainedModel,
-  rows: { readonly data: Samples; readonly bags?: number },
+  rows: Pick<ScoreInput, 'data' | 'bags' | 'trainingBins'>,
 ): Promise<Metrics> {
   if (trained.facts['task'] === 'ranking') return evaluateRanking(session, trained, rows.data);
   const { exposure, classes } = trained.facts as TreesMetadata;
@@ -76,12 +76,16 @@ const sliceRows = 8192;
 export async function forEachTreeSum(
   session: Session,
   trained: TrainedModel,
-  data: Samples,
+  { data, trainingBins }: Pick<ScoreInput, 'data' | 'trainingBins'>,
   onRow: (row: number, sums: Float32Array) => void,
 ): Promise<void> {
   const { outputs } = trained.facts as TreesMetadata;
   for (const [first, rows] of iterateParts(session.host, localSamples(data), sliceRows)) {
-    const run = await scoreRows(session, trained, { data: rows, sums: true });
+    const bins = trainingBins && {
+      ...trainingBins,
+      at: trainingBins.at + first * trainingBins.columns,
+    };
+    const run = await scoreRows(session, trained, { data: rows, trainingBins: bins, sums: true });
     const at = bufferAddress(run, 'scores') / 4;
     for (let row = 0; row < rows.rows; row++) {
       const from = at + row * (outputs + 1);
@@ -141,7 +145,7 @@ async function predictIntervals(
     [low[row], high[row]] = includePrediction(values[row]!, ends) as [number, number];
   };
   if (interval.ends === undefined) {
-    await forEachTreeSum(session, createSampleModel(session, trained), data, (row, numbers) =>
+    await forEachTreeSum(session, createSampleModel(session, trained), { data }, (row, numbers) =>
       put(row, computeBounds(numbers, interval)),
     );
     return { percent, low, high };

@@ -5,8 +5,10 @@ import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { findTensor, type Remapping } from '../core/axes.ts';
 import type { Tensor, TrainedModel } from '../core/model.ts';
+import type { Encoding } from './encodings.ts';
 import { createSplitTest } from './one-row.ts';
-import { nodeFlags } from './stored.ts';
+import { nodeFlags, type TreesMetadata } from './stored.ts';
+import { attachEncodings, viewEncodings } from './target-encoding/tensor.ts';
 
 /** Words of a set of categories: a bit for each of 256 codes. */
 const setWords = 8;
@@ -23,13 +25,28 @@ function findGrownColumns(saved: Schema, extended: Schema) {
   return grown;
 }
 
+/** Extends an encoding to `count` categories. The new ones get the bin of the missing values. */
+function extendBins({ bins }: Encoding, count = bins.length - 1): Uint8Array {
+  const extended = new Uint8Array(count + 1).fill(bins.at(-1)!);
+  extended.set(bins);
+  return extended;
+}
+
 export function remapTrees(
   arena: Arena,
   from: TrainedModel,
   { data, columns }: Remapping,
 ): readonly Tensor[] {
   const grown = findGrownColumns(from.facts['schema'] as Schema, data.schema!);
-  if (grown.size === 0 && columns.every((to, column) => to === column)) return from.tensors;
+  const { features } = from.facts as TreesMetadata;
+  const encodings = viewEncodings(arena, from).map((encoding) => ({
+    column: columns[encoding.column]!,
+    bins: extendBins(encoding, grown.get(encoding.column)?.[1]),
+  }));
+  const areInPlace =
+    columns.every((to, column) => to === column) &&
+    (encodings.length === 0 || data.columns === features);
+  if (grown.size === 0 && areInPlace) return from.tensors;
   const [nodes, starts, words] = ['nodes', 'starts', 'words'].map((name) => {
     const { at, shape } = findTensor(from, name)!;
     return arena.i32.slice(at / 4, at / 4 + shape[0]! * (shape[1] ?? 1));
@@ -43,14 +60,20 @@ export function remapTrees(
     for (let at = 4 * first; at < 4 * last; at += 4) {
       const [column, flags] = [nodes[at]!, nodes[at + 3]!];
       if (column < 0) continue;
-      nodes[at] = columns[column]!;
+      nodes[at] = column < features ? columns[column]! : column - features + data.columns;
       const sizes = grown.get(column);
       if (sizes === undefined) continue;
-      const set = new Int32Array(setWords);
+      const set = new Int32Array(Math.max(setWords, Math.ceil(sizes[1] / 32)));
       for (let code = 0; code < sizes[1]; code++) {
         if (goesLeft(code < sizes[0] ? code : NaN, at, list)) set[code >> 5]! |= 1 << (code & 31);
       }
       // Splits of imported models may be thresholds, or sets of another size: these get a new set.
+      if (set.length > setWords) {
+        nodes[at + 1] = newWords.length - newList;
+        nodes[at + 3] = (flags & nodeFlags.missingLeft) | nodeFlags.category | nodeFlags.sized;
+        newWords.push(set.length, ...set);
+        continue;
+      }
       if ((flags & ~nodeFlags.missingLeft) !== nodeFlags.category) {
         nodes[at + 1] = newWords.length - newList;
         nodes[at + 3] = (flags & nodeFlags.missingLeft) | nodeFlags.category;
@@ -64,5 +87,6 @@ export function remapTrees(
     starts: { at: allocateIntegers(arena, newStarts) },
     words: { at: allocateIntegers(arena, newWords), shape: [newWords.length] },
   };
-  return from.tensors.map((tensor) => ({ ...tensor, ...changed[tensor.name] }));
+  const tensors = from.tensors.map((tensor) => ({ ...tensor, ...changed[tensor.name] }));
+  return attachEncodings(arena, tensors, encodings);
 }

@@ -30,6 +30,8 @@ import {
   type StoredTrees,
 } from './compile.ts';
 import { type TreesMetadata } from './stored.ts';
+import { createRowExtender, extendShape, type RowEncodings } from './target-encoding/rows.ts';
+import { findTensor } from '../core/axes.ts';
 import { linkCode } from '../core/link-functions.ts';
 
 type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
@@ -47,6 +49,7 @@ type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
     readonly exposures: number;
     /** True if only the sums of the trees are needed, not predictions. */
     readonly sums: boolean;
+    readonly encodings: RowEncodings | undefined;
   };
 
 /** Rows per chunk. Large, because each chunk reads all trees again; smaller if the rows must be unpacked. */
@@ -76,6 +79,9 @@ const usesCompiled = (setup: Setup<ScoreOptions>) =>
 type WorkerState = {
   readonly work: number;
   readonly rows: RowReader;
+  /** The form of the rows that the trees read, and the function that converts a chunk to it. */
+  readonly shape: Samples;
+  readonly extend: ReturnType<typeof createRowExtender>;
   compiled?: ReturnType<typeof openCompiledTrees>;
 };
 
@@ -85,7 +91,7 @@ function addTreeScores(
   { row, ...chunk }: Readonly<Record<'row' | 'count' | 'directory' | 'scores', number>>,
 ): void {
   const { options, state } = ctx;
-  const { storage, scale, columns: d } = ctx.data as Samples;
+  const { storage, scale, columns: d } = state.shape;
   const { outputs: K, trees, starts, nodes, words, bags, bagBytes } = options;
   const common = { ...chunk, storage: storageCode[storage], scale, K, starts, nodes, words };
   state.compiled ??= usesCompiled(ctx) && openCompiledTrees(ctx);
@@ -120,15 +126,18 @@ export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState
   start(ctx) {
     const { arena, options } = ctx;
     const data = ctx.data as Samples;
-    const [directory, grain] = [ctx.buffer('directory'), chunkRows(data)];
+    const shape = extendShape(arena, data, options.encodings);
+    const [directory, grain] = [ctx.buffer('directory'), chunkRows(shape)];
     return {
-      work: arena.allocate(workBytes(data, options.groups)),
+      shape,
+      extend: createRowExtender(arena, data, { encodings: options.encodings, maxRows: grain }),
+      work: arena.allocate(workBytes(shape, options.groups)),
       rows: createRowReader(ctx, data, { directory, grain }),
     };
   },
   push(ctx, { partition, clock }) {
     if (clock === 0 && usesCompiled(ctx)) {
-      if (partition === 0) compileTrees(ctx);
+      if (partition === 0) compileTrees(ctx, ctx.state.shape);
       return;
     }
     const { arena, kernels, options, state } = ctx;
@@ -144,7 +153,8 @@ export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState
       const count = end - row;
       const scores = ctx.buffer('scores') + row * (outputs + 1) * 4;
       arena.f32.fill(0, scores / 4, scores / 4 + count * (outputs + 1));
-      addTreeScores(ctx, { row, count, directory, scores });
+      const extended = state.extend({ first: row, last: end, directory });
+      addTreeScores(ctx, { row, count, directory: extended, scores });
       if (options.sums) return;
       const factors = exposures === 0 ? 0 : exposures + row * 4;
       const params = { K, width: outputs, link, base: offset, factors, scores, sums };
@@ -164,10 +174,12 @@ export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState
 /** Single-thread cost in ns of a row in a tree, and of reading one of its values. */
 const [visitNs, entryNs] = [10, 4];
 
-type ScoreInput = {
+export type ScoreInput = {
   readonly data: Samples;
   /** Address of the trees' bags, for out-of-bag scores. */
   readonly bags?: number;
+  /** With `bags`: see `RowEncodings`. */
+  readonly trainingBins?: RowEncodings['trainingBins'];
   readonly groups?: Groups | undefined;
   readonly exposures?: Float32Array;
   readonly sums?: boolean;
@@ -176,11 +188,13 @@ type ScoreInput = {
 export async function scoreRows(
   session: Session,
   trained: TrainedModel,
-  { data, bags = 0, groups, exposures, sums = false }: ScoreInput,
+  { data, bags = 0, trainingBins, groups, exposures, sums = false }: ScoreInput,
 ): Promise<RunResult> {
   const { link, offset, trees, outputs, classes } = trained.facts as TreesMetadata;
   const at = (name: string) => tensorAddress(trained, name);
+  const tensor = findTensor(trained, 'encodings');
   const options: ScoreOptions = {
+    encodings: tensor && { at: tensor.at, length: tensor.shape[0]!, trainingBins },
     link,
     offset,
     trees,

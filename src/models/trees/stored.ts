@@ -2,7 +2,10 @@
 //
 //   nodes   I32 [N, 4]    column, value, child, flags            notes   F32 [N, 2]    gain, weight of the rows
 //   starts  I32 [T + 1, 2]   first node and first word of each tree      words   I32 [M]    sets and mixtures
+//
+// A model with target-encoded columns has a fifth tensor, `encodings`: see encodings.ts.
 import { linkCode } from '../core/link-functions.ts';
+import { readEncodings } from './encodings.ts';
 import { sides, boundTensorName, type Interval } from './interval.ts';
 import type { RegressionLoss } from '../metrics/losses.ts';
 import type { Tensor } from '../core/model.ts';
@@ -22,6 +25,8 @@ export type TreesMetadata = {
   readonly interval?: Interval;
   /** Column with each row's exposure. For a new row without an exposure, the prediction is a rate. */
   readonly exposure?: number;
+  /** Set if the model has the tensor `encodings`, without which it would predict wrongly. */
+  readonly targetEncoded?: true;
 };
 
 export const nodeFlags = {
@@ -93,6 +98,18 @@ export function validateStoredTrees(stored: StateRules): void {
   }
 }
 
+/** Checks the tensor of the encodings, if there is one. Returns their number. */
+function checkEncodings(stored: StateRules, name: string, features: number): number {
+  const length = stored.length(name);
+  if (length === 0) return 0;
+  const encodings = readEncodings(stored.cells(name, [length]));
+  const areValid = encodings.every(
+    ({ column, bins }) => column >= 0 && column < features && bins.length > 1,
+  );
+  stored.check(areValid, `the tensor "${name}" has a column or a length out of range`);
+  return encodings.length;
+}
+
 /** Checks the tensors of one ensemble. `storedName` maps a tensor's plain name to its name in the model. */
 function checkTrees(
   stored: StateRules,
@@ -108,6 +125,7 @@ function checkTrees(
   const nodes = stored.cells(storedName('nodes'), [tensorLength('nodes'), 4]);
   const words = stored.cells(storedName('words'), [tensorLength('words')]);
   stored.floats(storedName('notes'), [tensorLength('nodes'), 2]);
+  const columns = features + checkEncodings(stored, storedName('encodings'), features);
   for (let tree = 0; tree < trees; tree++) {
     const [first = 0, list = 0, last = 0, end = 0] = starts.subarray(2 * tree, 2 * tree + 4);
     const isOrdered = first >= 0 && last > first && list >= 0 && end >= list;
@@ -115,7 +133,11 @@ function checkTrees(
     const treeWords = words.subarray(list, end);
     for (let at = 0; at < last - first; at++) {
       const node = nodes.subarray((first + at) * 4, (first + at) * 4 + 4);
-      const fault = validateNode(node, { at, size: last - first, features, classes }, treeWords);
+      const fault = validateNode(
+        node,
+        { at, size: last - first, features: columns, classes },
+        treeWords,
+      );
       stored.check(fault === undefined, `tree ${tree} has ${fault}`);
     }
   }

@@ -1,6 +1,7 @@
 // The table on which trees are grown: binned, weighted, with the columns that splits may use.
 import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
+import { MAX_CODES } from '../../engine/dataset/schema.ts';
 import { tensorAddress } from '../core/warm-start-checks.ts';
 import { readLabels } from '../core/evaluate.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
@@ -97,8 +98,11 @@ export async function buildBinnedTable(
     sparse: choices.every(Boolean),
     trainingRows: heldFrom ?? data.rows,
     rowWeights: rowWeights === undefined ? 0 : storeFloats(session.host.arena, weigh(rowWeights)),
+    // The bins of a column with more categories are rewritten by target-encoding/encoder.ts.
     categories: features.flatMap((feature) =>
-      feature.kind === 'code' ? [[feature.to, feature.categories.length] as const] : [],
+      feature.kind === 'code'
+        ? [[feature.to, Math.min(MAX_CODES, feature.categories.length)] as const]
+        : [],
     ),
     classWeights:
       isBalanced && data.classes.length > 0

@@ -8,7 +8,7 @@ import type { Tensors } from '../../store/tensors.ts';
 import { isLogarithmic, type RegressionLoss } from '../../metrics/losses.ts';
 import type { TrainedModel } from '../../core/model.ts';
 import { explainUncalibrated } from '../../linear/svm/calibrated.ts';
-import type { TreeValues } from '../../trees/one-row.ts';
+import { readTreeValues } from '../../trees/one-row.ts';
 import type { TreesMetadata } from '../../trees/stored.ts';
 import { createColumnInputs, type InputMetadata, type Columns } from './columns.ts';
 import { describeTensor, encodeOnnxFile } from './file.ts';
@@ -118,11 +118,7 @@ function scoreTrees(
       'categories' in feature ? feature.categories.length : 0,
     ]),
   );
-  const values: TreeValues = {
-    nodes: find.integers('nodes'),
-    starts: find.integers('starts'),
-    words: find.integers('words'),
-  };
+  const values = readTreeValues(facts, find);
   const countCategories = (column: number) => categories.get(column) ?? 0;
   const sums = sumTrees(graph, rows, { facts, values, countCategories });
   const mean = link === 'votes' ? node('Div', [sums, constant([trees])]) : sums;

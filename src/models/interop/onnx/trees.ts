@@ -8,10 +8,11 @@
 // From version 1.21 on, ONNX Runtime merges neighbouring nodes of such chains if they test for integers up to 64,
 // and then confuses leaves of different classes. So categories are written as numbers from `firstCode` on.
 import { SystemError } from '../../../base/errors.ts';
+import type { Encoding } from '../../trees/encodings.ts';
 import { listCategories, listTrees, type TreeView } from '../../trees/nodes.ts';
-import type { TreeValues } from '../../trees/one-row.ts';
+import type { EncodedTrees } from '../../trees/one-row.ts';
 import type { TreesMetadata } from '../../trees/stored.ts';
-import type { Graph } from './graph.ts';
+import { types, type Graph } from './graph.ts';
 
 const firstCode = 100;
 
@@ -126,24 +127,39 @@ const listLeafWeights = (source: TreeView, tree: number, outputs: number): reado
       return contributions.map(([to, weight]) => ({ tree, id, to, weight }));
     });
 
+/** Appends a column for each encoding to the rows: the bin of the row's category. */
+function appendEncodings(graph: Graph, rows: string, encodings: readonly Encoding[]): string {
+  if (encodings.length === 0) return rows;
+  const { node, constant, sizes } = graph;
+  const columns = encodings.map(({ column, bins }) => {
+    const code = node('Gather', [rows, sizes([column])], { attributes: { axis: 1 } });
+    const index = node('Where', [node('IsNaN', [code]), constant([bins.length - 1]), code]);
+    return node('Gather', [constant(bins), graph.cast(index, types.long)]);
+  });
+  return node('Concat', [rows, ...columns], { attributes: { axis: 1 } });
+}
+
 /** Adds trees to a graph; returns the name of their per-row sums. `countCategories`: a column's category count. */
 export function sumTrees(
-  { node, constant }: Graph,
-  rows: string,
+  graph: Graph,
+  features: string,
   {
     facts,
     values,
     countCategories,
   }: {
     readonly facts: TreesMetadata;
-    readonly values: TreeValues;
+    readonly values: EncodedTrees;
     countCategories(column: number): number;
   },
 ): string {
+  const { node, constant } = graph;
+  const { encodings = [] } = values;
+  const rows = appendEncodings(graph, features, encodings);
   const outputs = facts.classes.length > 0 ? Math.max(1, facts.outputs) : 1;
   const trees = listTrees(values, facts.trees);
   const plain = trees.flatMap((source, tree) => convertNodes(source, tree, countCategories));
-  const shifts = new Float32Array(facts.features);
+  const shifts = new Float32Array(facts.features + encodings.length);
   for (const { mode, column } of plain) if (mode === 'BRANCH_EQ') shifts[column] = firstCode;
   const shifted = shifts.some(Boolean) ? node('Add', [rows, constant(shifts)]) : rows;
   const nodes = plain.map((entry) =>

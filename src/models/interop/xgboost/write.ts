@@ -1,9 +1,10 @@
 // Converts a model of this library to XGBoost's JSON. Predictions are the same, except for rounding: XGBoost adds f32
 // numbers in another order.
 import { SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
 import { listOffsets, type WithOffsets } from '../../../data/offsets/saved.ts';
-import { asFloats, type TreeValues } from '../../trees/one-row.ts';
-import { listCategories, listTrees, type TreeView } from '../../trees/nodes.ts';
+import { asFloats, type EncodedTrees } from '../../trees/one-row.ts';
+import { listCategories, listDecodedTrees, listTrees, type TreeView } from '../../trees/nodes.ts';
 import type { TreesMetadata } from '../../trees/stored.ts';
 import { nextFloat } from '../foreign-trees.ts';
 import type { JsonModel, JsonTree } from './json.ts';
@@ -15,7 +16,7 @@ type Metadata = TreesMetadata &
     readonly task?: string;
     readonly columnNames: readonly string[];
   };
-type Values = TreeValues & { readonly notes: Float32Array };
+type Values = EncodedTrees & { readonly notes: Float32Array };
 
 const noParent = 2_147_483_647;
 
@@ -169,6 +170,17 @@ function serializeModel(model: JsonModel): string {
   return text.replace(new RegExp(`"(${floatListKeys.join('|')})":"([^"]*)"`, 'g'), '"$1":[$2]');
 }
 
+/** Returns a function that counts the categories that splits list. @throws ERR_CONFIG, from it, above the limit */
+function createCategoryBudget(): (count: number) => void {
+  let total = 0;
+  return (count) => {
+    total += count;
+    if (total <= limits.exportedCategoriesMax) return;
+    const rule = `an XGBoost model file lists the categories of every split, here more than ${limits.exportedCategoriesMax}`;
+    throw new SystemError('ERR_CONFIG', `${rule}: convert to FILE.onnx, or train fewer trees`);
+  };
+}
+
 /** @throws ERR_CONFIG for a random forest that predicts classes: its trees vote */
 export function writeXgboost(facts: Metadata, values: Values): string {
   const { trees, outputs, link, offset, classes, features, columnNames, schema } = facts;
@@ -182,9 +194,12 @@ export function writeXgboost(facts: Metadata, values: Values): string {
   const types = columnNames.map((_, column) => (isCode.has(column) ? 'c' : 'float'));
   const offsets = new Map(listOffsets(facts).map((entry) => [entry.column, entry.offset]));
   const [objective, toBaseScore] = chooseObjective(facts);
-  const written = listTrees(values, trees).map((tree, id) => {
+  const spend = createCategoryBudget();
+  const written = listDecodedTrees(values, facts).map((tree, id) => {
     const notes = values.notes.subarray(2 * values.starts[2 * id]!);
-    return writeTree(tree, notes, { id, features, share, offsets });
+    const json = writeTree(tree, notes, { id, features, share, offsets });
+    spend(json.categories?.length ?? 0);
+    return json;
   });
   const labelOffset = getLabelOffset(facts);
   if (labelOffset !== 0) written.push(writeConstantTree(labelOffset, { id: trees, features }));

@@ -113,8 +113,9 @@ export const boosting = defineModel({
   sampleWeights: treeWeights,
   train: withFeatureStats(async (session, request) => {
     const { seed } = request;
-    const { given, data, facts, own, tunes } = await prepareBoosting(session, request);
-    const trainerFor = (trialSession: Session) => createTrainer(trialSession, { ...request, data });
+    const { given, data, facts, encoder, own, tunes } = await prepareBoosting(session, request);
+    const trainerFor = (trialSession: Session) =>
+      createTrainer(trialSession, { ...request, data }, encoder);
     const grow = trainerFor(session);
     const trees = { usual: own, alternatives: listTrialShapes(data, given, own) };
     const best = tunes ? await tuneTrees(session, trainerFor, trees) : undefined;

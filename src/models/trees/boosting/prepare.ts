@@ -12,6 +12,7 @@ import { checkShape } from '../../core/warm-start-checks.ts';
 import { arrangeRows } from '../arrange.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable } from '../table.ts';
+import { createTargetEncoder } from '../target-encoding/encoder.ts';
 import { parseInteractions, parseMonotone } from './constraints.ts';
 import { computeInitialScores, computeMeanExposure } from './initial-scores.ts';
 import { createHistogramLayout } from './layout.ts';
@@ -102,6 +103,9 @@ export async function prepareBoosting(
   const before = from && { from: from.facts as TreesMetadata };
   const loss = await resolveLoss(session, data, { given, weights: binned.weights, ...before });
   const facts = createFacts(data, given, loss);
+  const isRobust = loss.kind === 'huber' || loss.kind === 'quantile';
+  const encoding = { binned, width, seed: request.seed, from, groups, exposures, isRobust };
+  const encoder = await createTargetEncoder(session, data, encoding);
   const boostOptions: BoostOptions = {
     ...binned,
     outputs: facts.outputs,
@@ -131,6 +135,7 @@ export async function prepareBoosting(
     given,
     data,
     facts,
+    encoder,
     own: boostOptions,
     tunes: tunes && boostOptions.turns > boostOptions.patience,
   };

@@ -4,6 +4,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
 import { treeTensors } from '../stored.ts';
+import type { TargetEncoder } from '../target-encoding/encoder.ts';
 import { boostGrow } from './program.ts';
 import { type BoostOptions, boostStepNs } from './worker-group.ts';
 
@@ -25,6 +26,7 @@ export const createTrainer =
       seed,
       partitions = defaultPartitionCount(session.world),
     }: Pick<TrainRequest<Samples>, 'data' | 'seed' | 'partitions'>,
+    encoder: TargetEncoder | undefined,
   ) =>
   async (unscaled: BoostOptions, loss?: string) => {
     // `minLeaf` and `lambda` are given in rows; the kernels expect them in units of the hessian.
@@ -35,9 +37,13 @@ export const createTrainer =
     const onEvent =
       loss === undefined ? session.onEvent.bind(session) : renameObjective(session, loss);
     const runOptions = { data, seed, partitions, options, stepNs, onEvent };
+    // Runs differ in their held-out rows, whose labels must stay out of the statistics.
+    const encoded = await encoder?.encode(options);
     const result = await run(session, boostGrow, runOptions);
     const results = viewBufferF64(session, result, 'results');
     const [trees = 0, nodes = 0, words = 0, passes = 0, offset = 0, objective = 0] = results;
     const tensors = treeTensors({ trees, nodes, words }, (name) => bufferAddress(result, name));
-    return { run: result, facts: { trees, offset }, objective, passes, tensors };
+    const encodings = encoded?.redirectSplits(tensors) ?? [];
+    const facts = { trees, offset, ...encoded?.facts };
+    return { run: result, facts, objective, passes, tensors: [...tensors, ...encodings] };
   };

@@ -14,12 +14,21 @@ export function computeGainShares(trees: readonly WeightedTree[], columns: numbe
   return gains.map((gain) => (total > 0 ? gain / total : 0));
 }
 
+/** At most `maxCount` evenly spaced items, with the first and the last. */
+export function thin<T>(items: readonly T[], maxCount: number): readonly T[] {
+  if (items.length <= maxCount) return items;
+  return Array.from(
+    { length: maxCount },
+    (_, i) => items[Math.round((i * (items.length - 1)) / (maxCount - 1))]!,
+  );
+}
+
 /** Thresholds of a column's splits, at most `maxCount` of them, evenly chosen. */
 export function listThresholds(
   trees: readonly WeightedTree[],
   column: number,
   maxCount: number,
-): number[] {
+): readonly number[] {
   const thresholds = new Set<number>();
   for (const tree of trees) {
     for (let node = 0; node < tree.nodes; node++) {
@@ -27,11 +36,9 @@ export function listThresholds(
       if (threshold !== undefined && Number.isFinite(threshold)) thresholds.add(threshold);
     }
   }
-  const sorted = [...thresholds].sort((a, b) => a - b);
-  if (sorted.length <= maxCount) return sorted;
-  return Array.from(
-    { length: maxCount },
-    (_, i) => sorted[Math.round((i * (sorted.length - 1)) / (maxCount - 1))]!,
+  return thin(
+    [...thresholds].sort((a, b) => a - b),
+    maxCount,
   );
 }
 

@@ -11,7 +11,9 @@ import {
 import type { TreesMetadata } from '../stored.ts';
 import { logOddsSecant, computeLogOdds } from '../../explain/odds.ts';
 import { getInverseLink } from '../one-row.ts';
-import { partialDependence, computeGainShares, listThresholds } from './columns.ts';
+import type { Encoding } from '../encodings.ts';
+import { viewEncodings } from '../target-encoding/tensor.ts';
+import { thin, partialDependence, computeGainShares, listThresholds } from './columns.ts';
 import { computeShapValues, treeMean } from './shap.ts';
 import { readScoreTrees, type ScoreTrees, type WeightedTree } from './trees.ts';
 
@@ -69,10 +71,16 @@ type ExplainContext = {
   readonly scores: readonly ScoreTrees[];
   readonly trees: readonly WeightedTree[];
   readonly transform: ScoreTransform;
+  readonly encodings: readonly Encoding[];
 };
 
+/** A category of each bin. The trees treat the others of the bin alike. */
+const listRepresentatives = ({ bins }: Encoding): number[] => [
+  ...new Map(Array.from(bins.subarray(0, -1), (bin, code) => [bin, code])).values(),
+];
+
 function computeCurve(
-  { scores, trees, transform }: ExplainContext,
+  { scores, trees, transform, encodings }: ExplainContext,
   // For trees, a field always maps to a single column: there is no one-hot encoding.
   { feature, columns: [column = 0] }: Field,
   seen: FeatureStats | undefined,
@@ -82,10 +90,12 @@ function computeCurve(
     return values.map((_, i) => transform.apply(perScore.map((dependence) => dependence[i]!)));
   };
   if (feature?.kind === 'code') {
-    const values = Array.from(feature.categories.keys());
+    const encoding = encodings.findLast((candidate) => candidate.column === column);
+    const values = encoding ? listRepresentatives(encoding) : Array.from(feature.categories.keys());
     const curve = computeScores(values);
     const points = values.map((x, i) => ({ at: formatValue(feature, x), score: curve[i]! }));
-    return points.sort((a, b) => a.score - b.score);
+    points.sort((a, b) => a.score - b.score);
+    return encoding ? thin(points, curveMax) : points;
   }
   if (feature?.kind === 'truth') {
     const curve = computeScores([0, 1]);
@@ -119,7 +129,7 @@ export function explainTrees(
   const scores = readScoreTrees(host.arena, trained, one);
   const trees = scores.flatMap((score) => score.trees);
   const transform = createScoreTransform(facts, one);
-  const context = { scores, trees, transform };
+  const context = { scores, trees, transform, encodings: viewEncodings(host.arena, trained) };
   const gains = computeGainShares(trees, facts.features);
   const used = splitColumns(trees);
   const fields = listFields(facts, true)

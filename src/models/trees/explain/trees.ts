@@ -3,7 +3,8 @@
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { tensorAddress } from '../../core/warm-start-checks.ts';
 import type { TrainedModel } from '../../core/model.ts';
-import { listTrees, type TreeView } from '../nodes.ts';
+import { viewEncodings } from '../target-encoding/tensor.ts';
+import { listDecodedTrees, type TreeView } from '../nodes.ts';
 import type { TreesMetadata } from '../stored.ts';
 
 export type WeightedTree = ReturnType<typeof createWeightedTree>;
@@ -54,12 +55,13 @@ export function readScoreTrees(
   trained: TrainedModel,
   classIndex: number,
 ): readonly ScoreTrees[] {
-  const { trees, outputs, link, offset, classes } = trained.facts as TreesMetadata;
+  const { trees, features, outputs, link, offset, classes } = trained.facts as TreesMetadata;
   const from = (name: string) => arena.i32.subarray(tensorAddress(trained, name) / 4);
   const share = link === 'votes' ? 1 / trees : 1;
   let notes = tensorAddress(trained, 'notes') / 4;
   const values = { nodes: from('nodes'), starts: from('starts'), words: from('words') };
-  const all = listTrees(values, trees).map((tree) => {
+  const encodings = viewEncodings(arena, trained);
+  const all = listDecodedTrees({ ...values, encodings }, { trees, features }).map((tree) => {
     const leafValue = (node: number) => {
       const votes = tree.votes(node);
       return votes ? (votes.find(([to]) => to === classIndex)?.[1] ?? 0) : tree.value(node);

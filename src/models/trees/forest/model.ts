@@ -38,9 +38,10 @@ import { binnedBytes } from '../bins.ts';
 import { remapTrees } from '../remap.ts';
 import { validateStoredTrees, treeTensors } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable, treeWeights } from '../table.ts';
+import { createTargetEncoder, type EncodedColumns } from '../target-encoding/encoder.ts';
 import { forestGrow, type GrowOptions } from './program.ts';
 import { planBootstrap, type BootstrapPlan } from './draws.ts';
-import { resampleBags } from './out-of-bag.ts';
+import { resampleBags, type Bagged } from './out-of-bag.ts';
 import { agreeOnBudget, usesSparseRows } from './memory.ts';
 import { replicateBins } from './replicate.ts';
 import { drawSamples } from './samples.ts';
@@ -79,7 +80,7 @@ const options = {
 };
 
 /** The trees for a target, and the data with this target as its label. */
-type TargetForest = { readonly data: Samples; readonly trained: TrainedModel };
+type TargetForest = Omit<Bagged, 'bags'> & { readonly trained: TrainedModel };
 
 /** Metadata of the trees that predict the label of `data`. */
 const targetMetadata = (data: Samples) => ({
@@ -96,7 +97,7 @@ const createTrainer =
       seed,
       partitions = defaultPartitionCount(session.world),
     }: Pick<TrainRequest<Samples>, 'data' | 'seed' | 'partitions'>,
-    facts: Facts,
+    { facts, encoded }: { readonly facts: Facts; readonly encoded: EncodedColumns | undefined },
   ) =>
   async (options: GrowOptions) => {
     const treeNs = 10 * options.tries * data.rows * Math.log2(data.rows + 1);
@@ -104,6 +105,7 @@ const createTrainer =
     const result = await run(session, forestGrow, { data, seed, partitions, options, stepNs });
     const [trees = 0, nodes = 0, words = 0] = viewBufferF64(session, result, 'results');
     const tensors = treeTensors({ trees, nodes, words }, (name) => bufferAddress(result, name));
+    const encodings = encoded?.redirectSplits(tensors) ?? [];
     const { several } = options;
     const tensorsByTarget = several
       ? separateTrees(session.host.arena, tensors, several)
@@ -112,7 +114,12 @@ const createTrainer =
       const target = data.targets?.[t];
       const rows = target === undefined ? data : withTarget(data, target);
       const metadata = { ...facts, ...targetMetadata(rows), trees };
-      return { data: rows, trained: { model: 'random-forest', facts: metadata, tensors: trained } };
+      const model = {
+        model: 'random-forest',
+        facts: metadata,
+        tensors: [...trained, ...encodings],
+      };
+      return { data: rows, trained: model, trainingBins: encoded?.trainingBins };
     });
     return { run: result, grown, trees, nodes, bags: bufferAddress(result, 'bags') };
   };
@@ -210,8 +217,8 @@ async function buildTargetModels(
   }: Readonly<Record<'nodes' | 'bags' | 'seed', number>> & { readonly percent: number | undefined },
 ): Promise<TrainedModel[]> {
   const models: TrainedModel[] = [];
-  for (const { data: rows, trained } of grown) {
-    const grownOn = { data: rows, bags, seed };
+  for (const { trained, ...rows } of grown) {
+    const grownOn = { ...rows, bags, seed };
     models.push(
       percent === undefined
         ? trained
@@ -228,8 +235,12 @@ async function buildTargetModels(
 /** Bins this host's rows, and gathers those of all hosts. `bootstrap`: how rows are drawn, if they have weights. */
 async function buildForestTable(
   session: Session,
-  data: Samples,
-  { balanced, classWeight }: OptionValues<typeof options>,
+  {
+    data,
+    options: { balanced, classWeight },
+    seed,
+    from,
+  }: TrainRequest<Samples, OptionValues<typeof options>>,
 ) {
   const { arena } = session.host;
   const counts = countWeights(arena, data);
@@ -242,7 +253,9 @@ async function buildForestTable(
     sparse: usesSparseRows(data),
     weigh: (weights) => weights.map((weight) => (weight > 0 ? bootstrap!.worth : 0)),
   });
-  return { binned: await replicateBins(session, data, binned), columns, bootstrap };
+  const encoder = await createTargetEncoder(session, data, { binned, width: 1, seed, from });
+  const encoded = await encoder?.encode({ held: 0, heldFrom: undefined });
+  return { binned: await replicateBins(session, data, binned), columns, bootstrap, encoded };
 }
 
 export const randomForest = defineModel({
@@ -291,12 +304,18 @@ export const randomForest = defineModel({
     if (targets) checkSingleTarget(userOptions);
     checkInterval({ ...userOptions, task });
     const isNumber = task === 'regression';
-    const { binned, columns, bootstrap } = await buildForestTable(session, data, userOptions);
+    const { binned, columns, bootstrap, encoded } = await buildForestTable(session, request);
     const share = isNumber ? columns.length / 3 : Math.floor(Math.sqrt(columns.length));
     const first = locateWarmStartTrees(from);
     const before = first?.trees ?? 0;
     const treeCount = countTrees(session, { before, trees: userOptions.trees, passes });
-    const facts = { task, features: data.columns, link: 'votes', offset: 0 } as const;
+    const facts = {
+      task,
+      features: data.columns,
+      link: 'votes',
+      offset: 0,
+      ...encoded?.facts,
+    } as const;
     const options: GrowOptions = {
       ...binned,
       columns,
@@ -310,7 +329,8 @@ export const randomForest = defineModel({
       room: await agreeOnBudget(session, data, treeCount),
       tries: userOptions.tries ?? Math.max(1, Math.round(share)),
     };
-    const trainerFor = (trialSession: Session) => createTrainer(trialSession, request, facts);
+    const trainerFor = (trialSession: Session) =>
+      createTrainer(trialSession, request, { facts, encoded });
     const shouldTune = isNumber && treeCount > tuningMinTrees && from === undefined;
     const { rows } = data;
     const shape = shouldTune
@@ -374,10 +394,14 @@ async function evaluateAllOutOfBag(
   bags: number,
 ): Promise<OutOfBag> {
   const all: OutOfBag[] = [];
-  for (const { data, trained } of grown) {
+  for (const { trained, ...target } of grown) {
     const { arena } = session.host;
     const [mark, trees] = [arena.mark(), trained.facts['trees'] as number];
-    const rows = await resampleBags(session, { data, bags }, { trees, maxRows: scoredRowsMax });
+    const rows = await resampleBags(
+      session,
+      { ...target, bags },
+      { trees, maxRows: scoredRowsMax },
+    );
     all.push(await evaluateOutOfBag(session, trained, rows));
     arena.release(mark);
   }
@@ -391,7 +415,7 @@ async function evaluateAllOutOfBag(
 async function evaluateOutOfBag(
   session: Session,
   trained: TrainedModel,
-  rows: { readonly data: Samples; readonly bags: number },
+  rows: Bagged,
 ): Promise<OutOfBag> {
   const outOfBag = await evaluateTrees(session, trained, rows);
   const hasOutOfBag = Object.keys(outOfBag).length > 0;

@@ -11,9 +11,14 @@ import {
   takeUnweighted,
 } from '../../resample.ts';
 import { bagBytes } from '../score.ts';
+import { takeTrainingBins, type TrainingBins } from '../target-encoding/rows.ts';
 
 /** Rows, and the address of a bitmap for each tree: the rows of all hosts that it was grown on. */
-export type Bagged = { readonly data: Samples; readonly bags: number };
+export type Bagged = {
+  readonly data: Samples;
+  readonly bags: number;
+  readonly trainingBins: TrainingBins | undefined;
+};
 
 /** The probability that a given copy of a row was left out by a tree that has drawn some copy. */
 const computeLeftOutShare = (weight: number): number =>
@@ -28,11 +33,11 @@ const computeCountedShare = (weight: number): number => Math.min(1, Math.exp(wei
  */
 export async function resampleBags(
   { host: { arena }, world }: Session,
-  { data, bags }: Bagged,
+  { data, bags, trainingBins }: Bagged,
   { trees, maxRows = Infinity }: { readonly trees: number; readonly maxRows?: number },
 ): Promise<Bagged> {
   const weights = getResamplingWeights(arena, data);
-  if (weights === undefined) return { data, bags };
+  if (weights === undefined) return { data, bags, trainingBins };
   const limit = Math.min(maxRows, limitResample(data));
   const { rows, first, count } = await resampleShards(world, weights, () => limit);
   const [leftOutShares, countedShares] = [
@@ -56,5 +61,9 @@ export async function resampleBags(
         u8[to + (i >> 3)]! |= 1 << (i & 7);
     }
   }
-  return { data: { ...takeUnweighted(arena, data, rows), rows: count, first }, bags: resampled };
+  return {
+    data: { ...takeUnweighted(arena, data, rows), rows: count, first },
+    bags: resampled,
+    trainingBins: trainingBins && takeTrainingBins(arena, trainingBins, rows),
+  };
 }

@@ -64,7 +64,8 @@ export async function drawSamples(
   const hashes = new Uint32Array(samples.length).fill(noHash);
   const address = storeFloats(arena, samples);
   const mark = arena.mark();
-  const { data, bags } = await resampleBags(session, bagged, { trees });
+  const resampled = await resampleBags(session, bagged, { trees });
+  const { data, bags } = resampled;
   const labels = readLabels(arena, data);
   const bytes = bagBytes(data.rows);
   const leaves = replaceNodes(
@@ -72,7 +73,7 @@ export async function drawSamples(
     { ...trained, facts: sampleMetadata(trained.facts as TreesMetadata) },
     sampleNodes(nodes, indexNodes(starts, samples.length)),
   );
-  await forEachTreeSum(session, leaves, data, (localRow, leafIndices) => {
+  await forEachTreeSum(session, leaves, resampled, (localRow, leafIndices) => {
     const row = data.first + localRow;
     leafIndices.forEach((leaf, tree) => {
       if (((arena.u8[bags + tree * bytes + (row >> 3)]! >> (row & 7)) & 1) === 1) return;

@@ -1,0 +1,92 @@
+// Columns with thousands of values that each recur in many rows: zip codes, products, publishers. The first profiling
+// pass lists at most DEFAULT_MAX_CATEGORIES texts, and leaves such a column out like an id. For models that can use it,
+// another pass counts its values, and the rows per value decide.
+import { MAX_CODES } from '../../engine/dataset/schema.ts';
+import type { SamplesOptions } from '../load/sample-options.ts';
+import type { Session } from '../load/session.ts';
+import { textCapacity } from '../parse/profile.ts';
+import type { Probes } from '../probe/shapes.ts';
+import type { ColumnUses } from './column-options.ts';
+import type { ColumnStats } from './column-stats.ts';
+import type { ColumnType } from './column-type.ts';
+import { CATEGORIES_MAX, MIN_ROWS_PER_VALUE } from './infer-column.ts';
+import type { TableProfile } from './non-data-rows.ts';
+import { countPresent } from './numbers.ts';
+import { profileTable } from './profile.ts';
+import { isGarbled, isProse } from './reasons.ts';
+
+/** The values of a column are not counted if it seems to have more than this many: they are held as strings. */
+const COUNTED_VALUES_MAX = 2 ** 21;
+/** Fewer estimated rows per value rule a column out. This leaves three standard errors to MIN_ROWS_PER_VALUE. */
+const ESTIMATED_ROWS_MIN = 2;
+
+/** True if the values of a column, all of which are listed, recur often enough to learn from. */
+const hasRecurringValues = (column: ColumnStats): boolean =>
+  countPresent(column) >= MIN_ROWS_PER_VALUE * column.texts.size;
+
+/** The `limit` most frequent categories, in the order of their texts. */
+function keepMostFrequent(categories: readonly string[], { texts }: ColumnStats, limit: number) {
+  if (categories.length <= limit) return categories;
+  const frequency = (text: string) => texts.get(text) ?? 0;
+  const top = new Set(categories.toSorted((a, b) => frequency(b) - frequency(a)).slice(0, limit));
+  return categories.filter((text) => top.has(text));
+}
+
+/** The categories that get a code. Target statistics need several rows per value; otherwise rare ones are omitted. */
+export const selectCodedCategories = (
+  categories: readonly string[],
+  column: ColumnStats,
+  { manyCategories }: Pick<SamplesOptions, 'manyCategories'>,
+) =>
+  keepMostFrequent(
+    categories,
+    column,
+    manyCategories === true && hasRecurringValues(column) ? CATEGORIES_MAX : MAX_CODES,
+  );
+
+/** True for a column that is left out for its many values, unless it is clear that they hardly recur. */
+function mayHaveCategories(column: ColumnStats, type: ColumnType | undefined): boolean {
+  if (type?.kind !== 'out' || (type.why !== 'identifier' && type.why !== 'text')) return false;
+  if (isGarbled(column) || (type.why === 'text' && isProse(column, type))) return false;
+  const isListed = !column.many && column.numbers === 0;
+  if (isListed) return hasRecurringValues(column);
+  const limit = Math.min(COUNTED_VALUES_MAX, countPresent(column) / ESTIMATED_ROWS_MIN);
+  return column.distinctEstimate <= limit;
+}
+
+type Findings = {
+  readonly profiled: TableProfile;
+  readonly types: Map<number, ColumnType>;
+  readonly uses: ColumnUses;
+  readonly codes: readonly string[];
+};
+
+/** Changes the type of such columns to categories. Returns the profile with all their values. */
+export async function admitManyCategories(
+  session: Session,
+  probes: Probes,
+  { profiled, types, uses, codes }: Findings,
+): Promise<TableProfile> {
+  const fields = profiled.columns.map(({ at }) => at);
+  const candidates = new Set(
+    fields.filter(
+      (at) => !uses.isPredicted(at) && mayHaveCategories(profiled.columns[at]!, types.get(at)),
+    ),
+  );
+  if (candidates.size === 0) return profiled;
+  const listed = await profileTable(session, probes, {
+    asTexts: [...candidates],
+    skipped: fields.filter((at) => !candidates.has(at)),
+    distinctMax: textCapacity.large,
+    codes,
+  });
+  const columns = profiled.columns.map((column) => {
+    const { texts, many } = listed[column.at]!;
+    const counted = { ...column, texts, many, dated: false };
+    if (!candidates.has(column.at) || many || !hasRecurringValues(counted)) return column;
+    const categories = keepMostFrequent([...texts.keys()].sort(), counted, CATEGORIES_MAX);
+    types.set(column.at, { kind: 'category', categories });
+    return counted;
+  });
+  return { ...profiled, columns };
+}

@@ -1,0 +1,165 @@
+// Target encoding of columns with more categories than a byte holds. A category is replaced by the bin of its target
+// statistics (statistics.ts). A training row gets the statistics of the other folds, and a held-out row those of the
+// training rows, so no row's bin depends on its own label.
+//
+// With one statistic the bins are ordered, and trees split at thresholds. With one for each class or target, the bins
+// are frequent categories and clusters of rare ones, and trees split them into sets. The model stores each category's
+// bin (../encodings.ts).
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { MAX_CODES } from '../../../engine/dataset/schema.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { findTensor } from '../../core/axes.ts';
+import { encodeLocalHoldout, isHeldOut, mix, type Holdout } from '../../core/holdout.ts';
+import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
+import { visitSample } from '../../core/visit-sample.ts';
+import { toBinIndex, type Encoding } from '../encodings.ts';
+import type { Groups } from '../groups.ts';
+import { locateWarmStartTrees } from '../table.ts';
+import { declareColumn, overwriteColumn, type BinnedTable } from './binned-column.ts';
+import { readResponses, type ResponseOptions } from './responses.ts';
+import { findSparseValue, type TrainingBins } from './rows.ts';
+import { computePrior, fitBinTable, foldCount, type Categories } from './statistics.ts';
+import { attachEncodings, viewEncodings } from './tensor.ts';
+
+type EncoderOptions = BinnedTable &
+  ResponseOptions & {
+    readonly seed: number;
+    /** The model of a warm start. Its trees keep their encodings. */
+    readonly from: TrainedModel | undefined;
+    /** The rows of a group stay in one fold. */
+    readonly groups?: Groups | undefined;
+  };
+
+type Column = Categories & { readonly column: number };
+
+/** Reads the columns to encode. Missing values are the last category. */
+async function readColumns(session: Session, data: Samples): Promise<readonly Column[]> {
+  const columns = (data.schema?.features ?? []).flatMap((feature) => {
+    if (feature.kind !== 'code' || feature.categories.length <= MAX_CODES) return [];
+    const codes = new Uint32Array(countLocalRows(data));
+    return [{ column: feature.to, codes, count: feature.categories.length + 1 }];
+  });
+  if (columns.length === 0) return columns;
+  await visitSample(
+    session,
+    data,
+    1,
+    ({ localIndex, cells, from, count: entries, columns: indices }) => {
+      for (const { column, codes, count } of columns) {
+        const code = indices
+          ? findSparseValue(column, { indices, values: cells }, [from, from, entries])
+          : cells[from + column]!;
+        codes[localIndex] = toBinIndex(code, count);
+      }
+    },
+  );
+  return columns;
+}
+
+/** Separates the hash of the folds from the hash that holds rows out. */
+const foldStream = 0x7e57;
+
+/** The fold of each of this host's rows, by its number among all rows; `foldCount` for a held-out row. */
+function assignFolds(
+  { i32 }: Arena,
+  data: Samples,
+  { seed, groups, ...holdout }: Holdout & Pick<EncoderOptions, 'seed' | 'groups'>,
+): Uint8Array {
+  const local = encodeLocalHoldout(holdout, { seed, data });
+  const foldSeed = mix(seed, foldStream);
+  const findFold = (row: number) =>
+    isHeldOut(local.seed, row, local.held)
+      ? foldCount
+      : mix(foldSeed, data.first + row) % foldCount;
+  const folds = new Uint8Array(countLocalRows(data));
+  if (groups === undefined) return folds.map((_, row) => findFold(row));
+  for (let at = groups.starts / 4; at < groups.starts / 4 + groups.count; at++)
+    folds.fill(findFold(i32[at]!), i32[at], i32[at + 1]);
+  return folds;
+}
+
+export type EncodedColumns = {
+  readonly facts: { readonly targetEncoded: true };
+  readonly trainingBins: TrainingBins;
+  /** Points the new splits on these columns to their encodings, in place. Returns the tensor of the encodings. */
+  redirectSplits(trees: readonly Tensor[]): readonly Tensor[];
+};
+
+function redirectSplits(
+  arena: Arena,
+  tensors: readonly Tensor[],
+  {
+    added,
+    features,
+    from,
+  }: Pick<EncoderOptions, 'from'> & {
+    readonly added: readonly Encoding[];
+    readonly features: number;
+  },
+): readonly Tensor[] {
+  const earlier = from ? viewEncodings(arena, from) : [];
+  const targets = Int32Array.from({ length: features }, (_, column) => column);
+  added.forEach(({ column }, j) => (targets[column] = features + earlier.length + j));
+  const { at, shape } = findTensor({ tensors }, 'nodes')!;
+  const nodes = arena.i32.subarray(at / 4, at / 4 + 4 * shape[0]!);
+  for (let node = locateWarmStartTrees(from)?.nodes ?? 0; node < shape[0]!; node++) {
+    if (nodes[4 * node]! >= 0) nodes[4 * node] = targets[nodes[4 * node]!]!;
+  }
+  return attachEncodings(arena, [], [...earlier, ...added]);
+}
+
+export type TargetEncoder = {
+  /** Writes the bins of the encoded columns for a run that holds out these rows. All hosts must call it. */
+  encode(holdout: Holdout): Promise<EncodedColumns>;
+};
+
+/** Returns undefined if the data has no column to encode. */
+export async function createTargetEncoder(
+  session: Session,
+  data: Samples,
+  options: EncoderOptions,
+): Promise<TargetEncoder | undefined> {
+  const {
+    host: { arena },
+    world,
+  } = session;
+  const columns = await readColumns(session, data);
+  if (columns.length === 0) return undefined;
+  const responses = readResponses(arena, data, options);
+  for (const { column } of columns)
+    declareColumn(arena, options.binned, column, responses.dimensions === 1);
+  const rowCount = countLocalRows(data);
+  const trainingBins = {
+    at: arena.allocate(rowCount * columns.length + 16),
+    columns: columns.length,
+  };
+  return {
+    async encode({ held, heldFrom }) {
+      const rows = { responses, folds: assignFolds(arena, data, { ...options, held, heldFrom }) };
+      const prior = await computePrior(world, rows);
+      const added: Encoding[] = [];
+      for (const [j, { column, codes, count }] of columns.entries()) {
+        const table = await fitBinTable(world, { ...rows, ...prior }, { codes, count });
+        const bins = Uint8Array.from(
+          { length: count },
+          (_, code) => table[code * (foldCount + 1) + foldCount]!,
+        );
+        const rowBins = rows.folds.map((fold, row) => table[codes[row]! * (foldCount + 1) + fold]!);
+        rowBins.forEach((bin, row) => (arena.u8[trainingBins.at + row * columns.length + j] = bin));
+        overwriteColumn(arena, options, {
+          column,
+          rowBins,
+          zeroBin: bins[0]!,
+        });
+        added.push({ column, bins });
+      }
+      const model = { added, features: data.columns, from: options.from };
+      return {
+        facts: { targetEncoded: true },
+        trainingBins,
+        redirectSplits: (trees) => redirectSplits(arena, trees, model),
+      };
+    },
+  };
+}

@@ -1,0 +1,80 @@
+// The values whose means are a category's target statistics: a number, or the indicators of the classes.
+import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { readLabels } from '../../core/evaluate.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
+import { countWeights } from '../../core/sample-weights.ts';
+
+/** With more classes and targets than this, several share a statistic. It bounds the memory per category. */
+const dimensionsMax = 16;
+/** For losses that resist outliers, labels are clipped at this many spreads from their median. */
+const clippedSpreads = 5;
+
+export type Responses = {
+  readonly dimensions: number;
+  /** The weights of this host's rows; undefined if all are 1. */
+  readonly weights: Float64Array | undefined;
+  /** Adds a row's response, times `factor`, to the `dimensions` sums from `at` on. */
+  add(row: number, factor: number, sums: Float64Array, at: number): void;
+};
+
+export type ResponseOptions = {
+  /** With exposures, the response is a rate, and counts by its exposure. */
+  readonly exposures?: Float32Array | undefined;
+  readonly isRobust?: boolean;
+};
+
+/** A column of labels. `classes` is 0 for numbers, which are divided by `scale`. */
+type Labels = {
+  readonly values: ArrayLike<number>;
+  readonly classes: number;
+  readonly scale: number;
+};
+
+function readTarget(arena: Arena, { place, classes, scaling }: Target, rows: number): Labels {
+  const values = (classes.length > 0 ? arena.i32 : arena.f32).slice(place / 4, place / 4 + rows);
+  return { values, classes: classes.length, scale: scaling?.labelScale ?? 1 };
+}
+
+function readLabelColumn(
+  arena: Arena,
+  data: Samples,
+  { exposures, isRobust }: ResponseOptions,
+): Labels {
+  const { labelMedian: median, labelScale } = data;
+  let values = readLabels(arena, data);
+  if (exposures !== undefined) values = values.map((label, row) => label / exposures[row]!);
+  if (isRobust === true && median !== undefined && labelScale !== undefined) {
+    const reach = clippedSpreads * labelScale;
+    values = values.map((label) => Math.min(Math.max(label, median - reach), median + reach));
+  }
+  return { values, classes: data.classes.length, scale: 1 };
+}
+
+export function readResponses(arena: Arena, data: Samples, options: ResponseOptions): Responses {
+  const columns = data.targets?.map((target) =>
+    readTarget(arena, target, countLocalRows(data)),
+  ) ?? [readLabelColumn(arena, data, options)];
+  let outputs = 0;
+  // Of two classes, the indicator of the second says everything.
+  const firsts = columns.map(({ classes }) => {
+    const first = outputs;
+    outputs += classes > 2 ? classes : 1;
+    return first;
+  });
+  const dimensions = Math.min(outputs, dimensionsMax);
+  const [counts, { exposures }] = [countWeights(arena, data), options];
+  return {
+    dimensions,
+    weights: exposures
+      ? Float64Array.from(exposures, (exposure, row) => exposure * (counts?.[row] ?? 1))
+      : counts,
+    add(row, factor, sums, at) {
+      for (let t = 0; t < columns.length; t++) {
+        const { values, classes, scale } = columns[t]!;
+        if (classes > 2) sums[at + ((firsts[t]! + values[row]!) % dimensions)]! += factor;
+        else sums[at + (firsts[t]! % dimensions)]! += (factor * values[row]!) / scale;
+      }
+    },
+  };
+}

@@ -1,0 +1,164 @@
+// Smoothed target statistics of a column's categories (Micci-Barreca 2001), cross-fitted over folds of the rows:
+//
+//   s_c = Σ_i w_i (y_i − ȳ) / (Σ_i w_i + λ)        over the rows of category c, without those of one fold
+//
+// λ = σ² / τ² is the empirical Bayes choice: the variance of a row over the variance between the categories' true means,
+// which is estimated by the method of moments.
+import { MAX_CODES } from '../../../engine/dataset/schema.ts';
+import type { World } from '../../../base/world.ts';
+import { scanHosts } from '../../core/parallel/host-scan.ts';
+import { fitQuantizer } from './quantizer.ts';
+import type { Responses } from './responses.ts';
+
+/** Number of folds. A row whose fold is `foldCount` is held out: it adds to no statistic, and reads the complete ones. */
+export const foldCount = 8;
+/** Limits of λ, in rows. */
+const smoothingRange = [1, 1000] as const;
+
+/** This host's rows. */
+export type Rows = { readonly responses: Responses; readonly folds: Uint8Array };
+
+type Prior = {
+  readonly means: Float64Array;
+  /** The variance of the responses, summed over their dimensions. */
+  readonly variance: number;
+  /** Σ w² / Σ w: the weight of a typical row. */
+  readonly rowWeight: number;
+};
+
+const sumSquares = (values: Float64Array) => values.reduce((sum, x) => sum + x * x, 0);
+
+/** The moments of the training rows of all hosts. */
+export async function computePrior(world: World, { responses, folds }: Rows): Promise<Prior> {
+  const { dimensions, weights } = responses;
+  const response = new Float64Array(dimensions);
+  const { total } = await scanHosts(world, 3 + dimensions, (sums) => {
+    for (let row = 0; row < folds.length; row++) {
+      if (folds[row] === foldCount) continue;
+      const weight = weights?.[row] ?? 1;
+      responses.add(row, 1, response, 0);
+      sums[0]! += weight;
+      sums[1]! += weight * weight;
+      for (let k = 0; k < dimensions; k++) {
+        sums[2]! += weight * response[k]! * response[k]!;
+        sums[3 + k]! += weight * response[k]!;
+        response[k] = 0;
+      }
+    }
+  });
+  const weight = total[0]! || 1;
+  const means = total.slice(3).map((sum) => sum / weight);
+  const variance = Math.max(0, total[2]! / weight - sumSquares(means));
+  return { means, variance, rowWeight: total[1]! / weight || 1 };
+}
+
+/** A column: the category of each of this host's rows, from 0 to `count` − 1. */
+export type Categories = { readonly codes: Uint32Array; readonly count: number };
+
+/** For each category, and each fold and then all of them together: Σ w, then Σ w (y − ȳ). */
+async function sumResponses(
+  world: World,
+  { responses, folds, means }: Rows & Pick<Prior, 'means'>,
+  { codes, count }: Categories,
+): Promise<Float64Array> {
+  const { dimensions, weights } = responses;
+  const size = 1 + dimensions;
+  const { total: sums } = await scanHosts(world, count * (foldCount + 1) * size, (cells) => {
+    for (let row = 0; row < folds.length; row++) {
+      if (folds[row] === foldCount) continue;
+      const [at, weight] = [
+        (codes[row]! * (foldCount + 1) + folds[row]!) * size,
+        weights?.[row] ?? 1,
+      ];
+      cells[at]! += weight;
+      responses.add(row, weight, cells, at + 1);
+    }
+  });
+  for (let all = foldCount * size; all < sums.length; all += (foldCount + 1) * size) {
+    for (let at = all - foldCount * size; at < all; at += size) {
+      for (let k = 1; k < size; k++) sums[at + k]! -= sums[at]! * means[k - 1]!;
+      for (let k = 0; k < size; k++) sums[all + k]! += sums[at + k]!;
+    }
+  }
+  return sums;
+}
+
+/** λ, from E[|Σ w (y − ȳ)|² / Σ w] = σ² Σ w² / Σ w + τ² Σ w for each category. */
+function estimateSmoothing(sums: Float64Array, { means, variance, rowWeight }: Prior): number {
+  const size = 1 + means.length;
+  let [excess, total] = [0, 0];
+  for (let all = foldCount * size; all < sums.length; all += (foldCount + 1) * size) {
+    const weight = sums[all]!;
+    if (weight === 0) continue;
+    excess += sumSquares(sums.subarray(all + 1, all + size)) / weight - variance * rowWeight;
+    total += weight;
+  }
+  const rows = excess > 0 ? (variance * total) / excess - 1 : Infinity;
+  return rowWeight * Math.min(Math.max(rows, smoothingRange[0]), smoothingRange[1]);
+}
+
+/**
+ * With several statistics, the bins are unordered, and splits into sets of many small bins overfit. So the rare
+ * categories form few clusters, and the frequent ones, by rows and by share of the weight, get a bin each.
+ */
+const [clusterCount, frequentRows, frequentShare] = [32, 50, 1 / 1000];
+
+/** The categories with a bin of their own, the most frequent first. */
+function selectFrequent(weights: Float64Array, { rowWeight }: Prior): readonly number[] {
+  const total = weights.reduce((sum, weight) => sum + weight, 0);
+  const minWeight = Math.max(frequentRows * rowWeight, frequentShare * total);
+  return Array.from(weights.keys())
+    .filter((code) => weights[code]! > minWeight)
+    .sort((a, b) => weights[b]! - weights[a]!)
+    .slice(0, MAX_CODES - clusterCount);
+}
+
+/**
+ * Computes the statistics of a column, and quantizes them. Returns for each category its bin in each fold, then its bin
+ * by the statistics of all training rows. All hosts must call this.
+ */
+export async function fitBinTable(
+  world: World,
+  rows: Rows & Prior,
+  column: Categories,
+): Promise<Uint8Array> {
+  const sums = await sumResponses(world, rows, column);
+  const smoothing = estimateSmoothing(sums, rows);
+  const { dimensions } = rows.responses;
+  const size = 1 + dimensions;
+  const point = new Float64Array(dimensions);
+  const locate = (code: number, fold: number) => (code * (foldCount + 1) + fold) * size;
+  const computePoint = (code: number, fold: number) => {
+    const [all, own, omits] = [
+      locate(code, foldCount),
+      locate(code, fold),
+      fold < foldCount ? 1 : 0,
+    ];
+    const weight = sums[all]! - omits * sums[own]! + smoothing;
+    for (let k = 1; k < size; k++)
+      point[k - 1] = (sums[all + k]! - omits * sums[own + k]!) / weight;
+    return point;
+  };
+  const weights = Float64Array.from(
+    { length: column.count },
+    (_, code) => sums[locate(code, foldCount)]!,
+  );
+  const values = new Float64Array(column.count * dimensions);
+  for (let code = 0; code < column.count; code++)
+    values.set(computePoint(code, foldCount), code * dimensions);
+  const frequent = dimensions === 1 ? [] : selectFrequent(weights, rows);
+  for (const code of frequent) weights[code] = 0;
+  const quantizer = fitQuantizer(
+    { values, weights, dimensions },
+    dimensions === 1 ? MAX_CODES : clusterCount,
+  );
+  const bins = new Uint8Array(column.count * (foldCount + 1));
+  for (let code = 0, at = 0; code < column.count; code++) {
+    for (let fold = 0; fold <= foldCount; fold++)
+      bins[at++] = quantizer.findBin(computePoint(code, fold));
+  }
+  frequent.forEach((code, i) =>
+    bins.fill(quantizer.bins + i, code * (foldCount + 1), (code + 1) * (foldCount + 1)),
+  );
+  return bins;
+}

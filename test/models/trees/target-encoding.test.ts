@@ -1,0 +1,283 @@
+// Trees on columns with many categories: they learn the categories' effects, no label leaks into a score, and every way
+// to predict gives the same numbers.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createPrng } from '../../../src/base/prng.ts';
+import * as P from '../../../src/index.ts';
+import { readXgboost } from '../../../src/models/interop/xgboost/read.ts';
+import { createTreeScorer } from '../../../src/models/trees/one-row.ts';
+import { fitQuantizer } from '../../../src/models/trees/target-encoding/quantizer.ts';
+import { longTest } from '../../helpers/long.ts';
+import { runOnnx } from '../../helpers/onnx-runtimes.ts';
+import {
+  parseTrainJob,
+  resumeTraining,
+  takeAllCheckpoints,
+  trainOnSite,
+} from '../../helpers/resumed.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-encoding-'));
+test.after(async () => {
+  rmSync(folder, { recursive: true });
+  await P.close();
+});
+
+const prng = createPrng(5);
+const spell = (n: number) =>
+  `x${Array.from(String(n), (digit) => 'bcdfghjklm'[Number(digit)]).join('')}x`;
+
+/** `amount` and `kind` follow the item. `coin` is random, and so is `mood`, which is the same for all rows of a query. */
+function makeRows(count: number, items = 1100) {
+  const moods = Array.from({ length: count }, () => prng.below(2));
+  return Array.from({ length: count }, (_, row) => {
+    const [item, x, query] = [prng.below(items), prng.uniform(), Math.floor(row / 10)];
+    const amount = 3 * (item % 3) + x + prng.uniform();
+    return {
+      item: row % 50 === 0 ? '' : spell(item),
+      x: Number(x.toFixed(3)),
+      w: 1 + prng.below(3),
+      even: 1 + (row % 2) / 100,
+      query: `q${query}`,
+      note: `${spell(prng.below(200))} and ${spell(prng.below(200))}`,
+      amount,
+      kind: ['low', 'middle', 'high'][item % 3]!,
+      large: amount > 3 ? 'yes' : 'no',
+      grade: item % 3,
+      coin: prng.below(2),
+      noise: prng.uniform() * 12 ** 0.5,
+      mood: moods[query]!,
+    };
+  });
+}
+type Row = ReturnType<typeof makeRows>[number];
+
+function write(name: string, rows: readonly Row[]): string {
+  const lines = [Object.keys(rows[0]!), ...rows.map((row) => Object.values(row))];
+  writeFileSync(join(folder, name), lines.map((cells) => cells.join()).join('\n'));
+  return join(folder, name);
+}
+
+const [rows, newRows] = [makeRows(7000), makeRows(1500)];
+const [table, other] = [write('table.csv', rows), write('other.csv', newRows)];
+
+/** A command line that reads the item, x, and the columns that it names. */
+function toLine(model: string, label: string, options = '', path = table): string {
+  const used = ['item', 'x', ...`${label} ${options}`.split(/[ ,]/)];
+  const dropped = Object.keys(rows[0]!).filter((name) => !used.includes(name));
+  return `${model} ${path} --label ${label} --drop ${dropped.join()} ${options}`;
+}
+
+async function train(line: string, threads: readonly number[] = [1]) {
+  const { modelHash, objective, metrics } = await trainOnSite(
+    parseTrainJob(line),
+    { threads },
+    () => ({}),
+  );
+  return { modelHash, objective, metrics };
+}
+
+test('quantizer: bins ascend in one dimension, and separate clusters in two', () => {
+  const values = Float64Array.of(5, 1, 3, 3, 100);
+  const line = fitQuantizer({ values, weights: Float64Array.of(1, 1, 1, 1, 0), dimensions: 1 }, 8);
+  assert.equal(
+    [line.bins, ...[0, 3, 5, 100].map((x) => line.findBin(Float64Array.of(x)))],
+    [3, 0, 1, 2, 2],
+  );
+  const corners = Float64Array.of(0, 0, 0, 1, 4, 0, 4, 1);
+  const plane = fitQuantizer(
+    { values: corners, weights: new Float64Array(4).fill(1), dimensions: 2 },
+    4,
+  );
+  assert.equal(
+    [0, 2, 4, 6].map((at) => plane.findBin(corners.subarray(at))),
+    [0, 1, 2, 3],
+  );
+});
+
+for (const model of ['boosting', 'random-forest']) {
+  test(`${model}: 1,100 categories predict two classes, three classes and numbers`, async () => {
+    const options = `--trees 20 --test ${other}${model === 'boosting' ? ' --learning-rate 0.3' : ''}`;
+    // Without the column, accuracy is at most 2/3 and R² is 0.01. It is missing in 2% of the rows.
+    for (const label of ['large', 'kind', 'amount']) {
+      const { accuracy, r2 } = (await train(toLine(model, label, options))).metrics;
+      assert.ok((accuracy ?? r2!) > 0.93, `${label}: ${accuracy ?? r2}`);
+    }
+  });
+}
+
+// With about six rows per category, a leak would lower each of these errors by a tenth or more.
+test('boosting: random labels do not leak into training rows, held-out rows or trials', async () => {
+  for (const options of [
+    '--held-out 0.3',
+    '',
+    `--validation ${other}`,
+    '--early-stopping no --depth 2',
+  ]) {
+    const { objective } = await train(toLine('boosting', 'coin', `--trees 25 ${options}`));
+    assert.ok(objective > 0.68, `${options}: ${objective}`);
+  }
+});
+
+test('boosting: the rows of a group do not leak into each other', async () => {
+  const byQuery = rows.map((row, i) => ({
+    ...row,
+    item: spell(2 * Math.floor(i / 10) + (i % 2)),
+    grade: (i % 2) ^ row.mood,
+  }));
+  const line = toLine(
+    'boosting',
+    'grade',
+    '--task ranking --group query --trees 10 --depth 2',
+    write('groups.csv', byQuery),
+  );
+  // An item occurs in one group only, and determines the grade. With a leak, 1 − NDCG would be 0.
+  for (const options of ['', ' --held-out 0.3'])
+    assert.ok((await train(line + options)).objective > 0.15);
+});
+
+test('random-forest: random labels do not leak into out-of-bag estimates', async () => {
+  for (const options of ['', '--weights even']) {
+    const { objective } = await train(toLine('random-forest', 'noise', `--trees 15 ${options}`));
+    // The labels have variance 1. With weights, the rows are resampled.
+    assert.ok(objective > 1, `${options}: ${objective}`);
+  }
+  assert.ok((await train(toLine('random-forest', 'coin', '--trees 15'))).objective > 0.48);
+});
+
+const boost = (label: string, options = '') =>
+  toLine('boosting', label, `--trees 3 --depth 3 ${options}`);
+const grow = (label: string, options = '') =>
+  toLine('random-forest', label, `--trees 3 ${options}`);
+const cases = [
+  boost('kind', `--weights w --validation ${other}`),
+  grow('amount,noise', '--weights w --interval 80'),
+];
+const longCases = [
+  boost('amount', '--interval 80 --loss huber'),
+  boost('amount', '--loss poisson --exposure w'),
+  boost('grade', '--task ranking --group query --held-out 0.2'),
+  boost('amount,noise', '--text note'),
+  grow('kind,large', '--text note'),
+];
+for (const line of [...cases, ...longCases]) {
+  const name = line.replaceAll(folder, '').replace(/ --drop \S+/, '');
+  (cases.includes(line) ? test : longTest)(
+    `target encoding: three hosts train as one (${name})`,
+    async () => {
+      assert.equal(await train(line, [2, 1, 1]), await train(line));
+    },
+  );
+}
+
+test('target encoding: spilled rows and checkpoints give the same model', async () => {
+  const line = boost('amount', '--held-out 0.2');
+  const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
+  assert.is(
+    (await resumeTraining(line, { threads: [1, 1] }, states[1]!)).modelHash,
+    done.modelHash,
+  );
+  assert.is((await train(`${line} --spill ${folder}`)).modelHash, done.modelHash);
+});
+
+test('target encoding: sparse rows are learnt and predicted', async () => {
+  const line = toLine(
+    'boosting',
+    'large',
+    `--trees 8 --learning-rate 0.5 --text note --test ${other}`,
+  );
+  assert.ok((await train(line)).metrics['accuracy']! > 0.93);
+});
+
+const toFeatures = (list: readonly Row[]) => list.map(({ item, x }) => ({ item: item || null, x }));
+const few = { threads: 1, trees: 6 } as const;
+
+function assertNear(actual: ArrayLike<unknown>, expected: ArrayLike<number>, label: string) {
+  assert.is(actual.length, expected.length, label);
+  const wrong = Array.from(expected).findIndex((x, i) => !(Math.abs(x - Number(actual[i])) < 1e-4));
+  assert.is(wrong, -1, `${label}: ${String(actual[wrong])}, not ${expected[wrong]}`);
+}
+
+/** Checks the saved model, single rows, ONNX and XGBoost's JSON against `expected`, the outputs of all rows. */
+async function checkExports(
+  model: { save(path: string): Promise<void> },
+  name: string,
+  probe: ReturnType<typeof toFeatures>,
+  expected: readonly number[],
+) {
+  const saved = join(folder, name);
+  await model.save(saved);
+  const card = JSON.parse(readFileSync(join(saved, 'model.json'), 'utf8')) as {
+    format: number;
+    facts: { classes: string[]; schema: { features: { categories: string[] }[] } };
+  };
+  assert.is(card.format, 5);
+  const isClass = card.facts.classes.length > 0;
+  await P.convert(saved, `${saved}.onnx`);
+  const inputs = {
+    item: [probe.map(({ item }) => item ?? ''), probe.length, 1],
+    x: [Float32Array.from(probe, ({ x }) => x), probe.length, 1],
+  } as const;
+  const outputs = await runOnnx(readFileSync(`${saved}.onnx`), inputs);
+  assertNear(outputs['probabilities'] ?? Object.values(outputs)[0]!, expected, `${name} in ONNX`);
+  await P.convert(saved, `${saved}.json`);
+  const { facts, values } = readXgboost('model.json', readFileSync(`${saved}.json`, 'utf8'));
+  const score = createTreeScorer({ ...facts, scale: 1 }, values);
+  const { categories } = card.facts.schema.features[0]!;
+  const fromSets = probe.flatMap(({ item, x }) => {
+    const scores = score([categories.includes(item!) ? categories.indexOf(item!) : NaN, x]);
+    const sum = scores.reduce((all, s) => all + Math.exp(s), 0);
+    return isClass ? scores.map((s) => Math.exp(s) / sum) : scores;
+  });
+  assertNear(fromSets, expected, `${name} as sets`);
+}
+
+test('target encoding: exports and single rows agree, also for missing and unknown categories', async () => {
+  const probe = toFeatures(makeRows(200, 1300));
+  const classifier = await new P.Boosting(few).fit(
+    toFeatures(rows),
+    rows.map(({ kind }) => kind),
+  );
+  const probabilities = (await classifier.predictProbabilities(probe)).flatMap((row) =>
+    Array.from(row),
+  );
+  await checkExports(classifier, 'classes', probe, probabilities);
+  const forest = await new P.RandomForestRegressor({ ...few, depth: 5 }).fit(
+    toFeatures(rows),
+    rows.map(({ amount }) => amount),
+  );
+  const numbers = Array.from(await forest.predict(probe));
+  assertNear(
+    probe.map((row) => forest.predictOne(row)),
+    numbers,
+    'predictOne',
+  );
+  await checkExports(forest, 'forest', probe, numbers);
+});
+
+test('target encoding: a warm start keeps the old trees, and learns new categories', async () => {
+  const batch = makeRows(7000, 1400);
+  const fit = (list: readonly Row[], options: object) =>
+    new P.BoostingRegressor({ ...few, ...options }).fit(
+      toFeatures(list),
+      list.map(({ amount }) => amount),
+    );
+  const first = await fit(rows, { learningRate: 0.5 });
+  const probe = toFeatures(makeRows(200, 1400));
+  const idle = await fit(batch, { warmStart: first, trees: 1, learningRate: 1e-9 });
+  assertNear(await idle.predict(probe), await first.predict(probe), 'the old trees');
+  const second = await fit(batch, { warmStart: first, trees: 20, learningRate: 0.3 });
+  const novel = Array.from({ length: 300 }, (_, i) => ({ item: spell(1100 + i), x: 0.5 }));
+  const measureError = async (model: typeof first) =>
+    Array.from(await model.predict(novel)).reduce(
+      (sum, y, i) => sum + (y - 3 * ((1100 + i) % 3) - 1) ** 2,
+      0,
+    ) / 300;
+  const [before, after] = [await measureError(first), await measureError(second)];
+  assert.ok(after < 0.9 * before, `${before}, then ${after}`);
+  await checkExports(second, 'warm', probe, Array.from(await second.predict(probe)));
+});
+
+test.run();
