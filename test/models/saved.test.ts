@@ -237,7 +237,7 @@ test('a place belongs to one run, and is gone with it when no model came', async
     const place = await reserveFolder(directory);
     const { code, message } = await failure(reserveFolder(directory));
     assert.is(code, 'ERR_CONFIG');
-    assert.match(message, new RegExp(`another run \\(process ${process.pid} on .*\\) saves`));
+    assert.match(message, new RegExp(`another run \\(process ${process.pid} on .*\\) is saving`));
     place.release();
     assert.equal(readdirSync(folder), []);
     const again = await reserveFolder(directory);

@@ -58,7 +58,7 @@ async function decided(data: string): Promise<string> {
 
 test('forests: one line says what is predicted, as what, and what changes it', async () => {
   const prices = await decided(writeCsv('size,price', (i) => `${i},${i * 3}.45`));
-  assert.match(prices, 'predicts "price", the last column, as numbers');
+  assert.match(prices, 'predicts "price", the last column, for regression');
   assert.match(prices, 'override with --label, switch with --task classification');
   const grades = await decided(writeCsv('size,grade', (i) => `${i},${1 + (i % 5)}`));
   assert.match(grades, 'predicts "grade", the last column, as 5 classes (1, 2, 3, 4, …)');
@@ -66,7 +66,7 @@ test('forests: one line says what is predicted, as what, and what changes it', a
   const times = await decided(writeCsv('size,took', (i) => `${i % 7},${i % 3}:${10 + i}:07`));
   assert.match(
     times,
-    /"took", the last column, for regression, in hours; --label .* --task classification/,
+    /"took", the last column, for regression, in hours; override with --label,.* --task classification/,
   );
 });
 

@@ -255,7 +255,7 @@ test('numbers as labels are refused with the class that predicts them', async ()
   );
   assert.match(
     refused,
-    /ERR_CONFIG .*each treated as a class: RandomForestRegressor predicts numbers/,
+    /ERR_CONFIG .*each treated as a class: for regression, use RandomForestRegressor/,
   );
 });
 
