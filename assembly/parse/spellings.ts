@@ -1,13 +1,22 @@
 // Other spellings of a value in a cell, as in src/data/cells/categories.ts.
 import { countDigits } from './letters';
 
+/** See src/data/cells/lists.ts. */
+const TAG_SEPARATOR: u8 = 11;
+
 /** The end of the integer in a text such as 7.0 or -7.00; `end` for any other text. */
-export function trimZeroFraction(at: usize, end: usize): usize {
+function trimZeroFraction(at: usize, end: usize): usize {
   if (at == end) return end;
   const first = at + (load<u8>(at) == 45 ? 1 : 0), point = first + countDigits(first, end);
   if (point == first || end - point < 2 || load<u8>(point) != 46) return end;
   for (let p = point + 1; p < end; p++) if (load<u8>(p) != 48) return end;
   return point;
+}
+
+/** Rewrites the text [at, end) in place for a second lookup, and returns its end. Spaces replace the separators of tags. */
+export function normalizeSpelling(at: usize, end: usize): usize {
+  for (let p = at; p < end; p++) if (load<u8>(p) == TAG_SEPARATOR) store<u8>(p, 32);
+  return trimZeroFraction(at, end);
 }
 
 /** 1 for true, True and TRUE; 0 for false, False and FALSE; NaN for any other text. */

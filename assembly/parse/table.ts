@@ -15,7 +15,7 @@ import { parseHours } from './times';
 import { storeLabel } from './labels';
 import { log64 } from '../math';
 import { isFiniteF32, parseNumber, subtractOffset } from './number';
-import { parseBoolean, trimZeroFraction } from './spellings';
+import { parseBoolean, normalizeSpelling } from './spellings';
 import { toAscii, asciiBuffer } from './to-ascii';
 import { text_bag, word_documents } from './words';
 import { shiftToZone } from './zones';
@@ -389,7 +389,7 @@ export function table_encode(
           }
         } else if (value != value || (flags & CODES) != 0) {
           let entry: usize = operation == AS_TEXT || flags != 0 ? findKnownText(table, record, at, last) : 0;
-          if (entry == 0 && operation == AS_TEXT) entry = findKnownText(table, record, at, trimZeroFraction(at, last));
+          if (entry == 0 && operation == AS_TEXT) entry = findKnownText(table, record, at, normalizeSpelling(at, last));
           const isCode = entry != 0 && load<i32>(entry, 20) == MISSING;
           if (isCode) value = NaN;
           if (entry != 0 && load<i32>(entry, 20) == VALUE) value = load<f64>(entry, 24);

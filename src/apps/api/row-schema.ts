@@ -54,7 +54,10 @@ function cellSchema(feature: FeatureColumn): JsonSchema {
   }
   if (feature.part?.of === 'choice') {
     const { separator } = feature.part;
-    return { type: ['string', 'null'], description: `choices, with "${separator}" between them` };
+    return {
+      type: ['string', 'array', 'null'],
+      description: `choices, with "${separator}" between them`,
+    };
   }
   switch (feature.kind) {
     case 'number': {

@@ -1,11 +1,15 @@
 // Finds a cell's category in any spelling of its value: 7 and 7.0, or true, True and 1. A category that is spelled
 // exactly like the cell comes first, so 1.1 and 1.10 stay two categories where the training data has both.
+import { TAG_SEPARATOR } from './lists.ts';
 
 const TRUE = ['1', 'true', 'True', 'TRUE'];
 const FALSE = ['0', 'false', 'False', 'FALSE'];
 
 /** 7.0 becomes 7. assembly/parse/spellings.ts does the same for files. */
 export const trimZeroFraction = (text: string): string => text.replace(/^(-?\d+)\.0+$/, '$1');
+
+/** A list of strings is the category or class that has its items with spaces between them. */
+export const joinTags = (text: string): string => text.replaceAll(TAG_SEPARATOR, ' ');
 
 /** The number that `true` or `false` stands for; NaN for another text. */
 export const parseBoolean = (text: string): number =>
@@ -30,12 +34,12 @@ export function indexCategories(categories: readonly string[]): ReadonlyMap<stri
 export const findCategory = (
   indices: ReadonlyMap<string, number>,
   text: string,
-): number | undefined => indices.get(text) ?? indices.get(trimZeroFraction(text));
+): number | undefined => indices.get(text) ?? indices.get(trimZeroFraction(joinTags(text)));
 
 /** Keeps the first of the categories that spell the same integer or truth value. */
 export function mergeSpellings(categories: readonly string[]): readonly string[] {
   const seen = new Set<string>();
-  return categories.filter((text) => {
+  return categories.map(joinTags).filter((text) => {
     const key = Number.isNaN(parseBoolean(text)) ? trimZeroFraction(text) : `${parseBoolean(text)}`;
     return seen.size < seen.add(key).size;
   });

@@ -39,8 +39,8 @@ export function decodeExtendedJson(record: object): object {
   return record;
 }
 
-/** True if a column is named after a wrapper, as in `size.$numberInt`. A model with one needs the wrappers kept. */
+/** True if a column is named after a wrapper, as in `size.$numberInt`, or after the fields of Spark's vectors. A model with one needs the wrappers kept. */
 export const hasWrapperColumn = (names: Iterable<string>): boolean =>
   [...names].some((name) =>
-    /\.\$(number|oid|date|uuid|symbol|binary|timestamp|undefined)/.test(name),
+    /\.\$(number|oid|date|uuid|symbol|binary|timestamp|undefined)|\.values\.0$/.test(name),
   );

@@ -1,5 +1,6 @@
 // Cells with several values: numbers, as in 120/80 and 6 ft 2 in, or choices, as in Excel;R.
 import { parseAmount } from './amounts.ts';
+import { TAG_SEPARATOR } from './lists.ts';
 import { parseNumberLenient } from './numbers.ts';
 
 /** Separators between two numbers. A hyphen after a separator, or after the e of 1.2e-05, is a minus sign. */
@@ -39,7 +40,7 @@ export function parseNumberList(text: string, decimal: ',' | '.'): readonly numb
 /** The choices of a cell, or the items of a purchase: a, b or ['a', 'b'] */
 export const splitChoices = (text: string, separator: string): readonly string[] =>
   text
-    .replace(/^[[({](.*)[\])}]$/s, '$1')
-    .split(separator)
+    .split(TAG_SEPARATOR)
+    .flatMap((item) => item.replace(/^[[({](.*)[\])}]$/s, '$1').split(separator))
     .map((choice) => choice.trim().replace(/^(['"])(.*)\1$/s, '$2'))
     .filter((choice) => choice !== '');

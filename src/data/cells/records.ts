@@ -1,6 +1,7 @@
 // The fields of a row that a program passes: a plain object, or an instance of an ORM's model (Sequelize, Mongoose,
 // Bookshelf, TypeORM). `lookUpColumn` reads only the field that it is asked for, so other fields may hold anything.
 import type { Fields } from './extended-json.ts';
+import { expandSparkVector, isSparkVector, splitVectorText } from './lists.ts';
 import { callMethod, isCell, isRecord, toCell } from './values.ts';
 
 /** True for an object literal of any realm, and for an object without a prototype. */
@@ -26,20 +27,37 @@ function readField(row: Fields, name: string): unknown {
   return record && (record === row || hasField(record, name)) ? (record[name] ?? null) : undefined;
 }
 
+/** The numbers of a vector that is a text or a struct of Spark; undefined for any other converted value. */
+export function expandVector(value: unknown): unknown[] | undefined {
+  if (typeof value === 'string') return splitVectorText(value)?.map(Number);
+  const items = isRecord(value) && isSparkVector(value) && expandSparkVector(value);
+  return items ? Array.from(items) : undefined;
+}
+
+/** The vectors of a row that have been expanded, so that each of their columns need not do it again. */
+export type VectorCache = Map<unknown, unknown[] | undefined>;
+
 /**
- * The value of a column, converted by `toCell`. A dotted name leads into nested objects. Returns undefined if the row
+ * The value of a column, converted by `toCell`. A dotted name leads into nested objects and vectors. Returns undefined if the row
  * lacks the column, and null if the enclosing object is null.
  */
-export function lookUpColumn(row: object, name: string): unknown {
+export function lookUpColumn(row: object, name: string, vectors?: VectorCache): unknown {
   const field = readField(row as Fields, name);
   if (field !== undefined) return toCell(field);
   for (let dot = name.indexOf('.'); dot > 0; dot = name.indexOf('.', dot + 1)) {
     const parent = readField(row as Fields, name.slice(0, dot));
     if (parent === null) return null;
-    if (isCell(parent)) continue;
-    // The object itself comes second: older models have columns that are named after wrappers, `size.$numberInt`.
-    const content = toCell(parent);
-    const value = lookUpColumn(isCell(content) ? parent : content, name.slice(dot + 1));
+    if (parent === undefined) continue;
+    const [content, member] = [toCell(parent), name.slice(dot + 1)];
+    let vector: unknown[] | undefined;
+    if (/^\d+$/.test(member)) {
+      vector = vectors?.get(parent) ?? expandVector(content);
+      vectors?.set(parent, vector);
+      if (content === '' || (vector ?? (content as unknown[] | null))?.length === 0) return null;
+    }
+    // Older models have columns that are named after wrappers, such as `size.$numberInt`.
+    const container = vector ?? (isCell(content) ? parent : content);
+    const value = isCell(container) ? undefined : lookUpColumn(container, member, vectors);
     if (value !== undefined) return value;
   }
   return undefined;

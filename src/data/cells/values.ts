@@ -12,6 +12,7 @@
 //     any other object, Map                       a record, whose fields are columns: records.ts
 import { configError, type SystemError } from '../../base/errors.ts';
 import { decodeNumber, unwrapValue, type Fields } from './extended-json.ts';
+import { TAG_SEPARATOR } from './lists.ts';
 import { PLAIN_NUMBER } from './numbers.ts';
 import type { Cell } from '../convert/tables/cells.ts';
 
@@ -97,6 +98,19 @@ export function toNumber(value: unknown): number {
   const cell = toCell(value) ?? NaN;
   const isNumeric = typeof cell === 'string' ? PLAIN_NUMBER.test(cell.trim()) : isCell(cell);
   return isNumeric ? Number(cell) : NaN;
+}
+
+/** True for the items of a vector, which has a column for each. */
+export const isVectorItem = (item: unknown): boolean =>
+  typeof item === 'number' || typeof item === 'bigint' || item === null;
+
+/** Converted items as one cell. `between` joins a list of strings; any other list is joined by spaces. */
+export function formatList(items: readonly unknown[], between: string = TAG_SEPARATOR): string {
+  const isText = (item: unknown) => typeof item === 'string';
+  const replaceBigInt = (_: string, value: unknown) =>
+    typeof value === 'bigint' ? `${value}` : value;
+  const texts = items.map((item) => (isText(item) ? item : JSON.stringify(item, replaceBigInt)));
+  return texts.join(between === TAG_SEPARATOR && !items.every(isText) ? ' ' : between);
 }
 
 /** The error for a value that is used as a cell, but is none. `path`: its place, such as `rows[3].price`. */

@@ -1,7 +1,7 @@
 // Turns label texts into class numbers. Each block numbers its labels in order of appearance. Classes have a fixed
 // order, so each block's numbers are remapped.
 import { SystemError } from '../../base/errors.ts';
-import { findCategory, indexCategories, parseBoolean } from '../cells/categories.ts';
+import { findCategory, indexCategories, joinTags, parseBoolean } from '../cells/categories.ts';
 import { isMissingLabel } from '../missing.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
 import { isNumber } from '../probe/cells.ts';
@@ -172,7 +172,7 @@ const isRounded = (text: string) => /^-?\d{16,}$/.test(text) && String(Number(te
 
 /** "+1", "1", "1.0" and "true" are one class when all labels are numbers. */
 function toClassKey(text: string, numeric: boolean): string {
-  if (!numeric) return text;
+  if (!numeric) return joinTags(text);
   const truth = parseBoolean(text);
   return String(Number.isNaN(truth) ? Number(text) : truth);
 }

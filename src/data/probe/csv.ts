@@ -1,6 +1,7 @@
 // Settings for the reader of a CSV file, from its first lines.
 import type { CsvShape } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
+import { TAG_SEPARATOR } from '../cells/lists.ts';
 import { transposeRows, isNumber } from './cells.ts';
 import { readDialect, type Dialect } from './dialect.ts';
 import { findFooter } from './footer.ts';
@@ -94,6 +95,7 @@ function scanFirstRows({ rows, columns, delimiter }: Dialect) {
   return {
     texts,
     ...(narrow.length > 0 && { narrow }),
+    ...(has(new RegExp(TAG_SEPARATOR)) && { hasTags: true as const }),
     rising: findIndices(all, areAscending),
     measured: findIndices(all, (cells, at) => !others.has(at) && areContinuous(cells)),
     ...((has(CODE) || (delimiter === ';' && has(THOUSANDS))) && { unclear: true as const }),

@@ -6,6 +6,7 @@
 //     turned    gene,S0,S1 · GENE0,4.3,1.2      columns become rows
 //     quoted    "age,city" · "34,Rome"          each quoted line is split into cells
 import { SystemError } from '../../base/errors.ts';
+import { isVectorText, splitVectorText } from '../cells/lists.ts';
 import { detectSplitRole } from '../convert/splits.ts';
 import { isTotalName, SUBTOTAL } from './footer.ts';
 import { isNumber, isText, splitCells, selectFilledCells, type CellRows } from './cells.ts';
@@ -36,24 +37,31 @@ const MIN_LIST_LENGTH = 16;
 /** Image bytes in hexadecimal. The minimum length excludes checksums. */
 const BYTES = /^(?:0x|\\x)?((?:[\da-f]{2}){65,})$/i;
 
-/** Splits a cell into numbers: `51 38 38`, `[0.5, 1, 0.25]` or hex bytes (`332626…`). Empty for any other cell. */
+/** Splits a cell into numbers: a vector (cells/lists.ts) or hex bytes (`332626…`). Empty for any other cell. */
 function splitNumberCell(cell: string): readonly string[] {
   const bytes = BYTES.exec(cell)?.[1];
-  if (bytes !== undefined) return Array.from(Buffer.from(bytes, 'hex'), String);
-  const numbers = cell
-    .replace(/^\s*[[(](.*)[\])]\s*$/s, '$1')
-    .trim()
-    .split(/[\s,;]+/);
-  return numbers.every(isNumber) ? numbers : [];
+  return Array.from(
+    bytes === undefined ? (splitVectorText(cell.trim()) ?? []) : Buffer.from(bytes, 'hex'),
+    String,
+  );
 }
 
-/** Finds the first column whose cells are lists of equal length. Up to half of the cells may be missing. */
-function findLists(rows: CellRows): { column: number; count: number } | undefined {
+/**
+ * Finds the first column whose cells are lists of equal length. Up to half of the cells may be missing. For a trained
+ * model, whose columns are `known`, it is a column whose items the model has.
+ */
+function findLists({ names, rows }: Dialect, known: readonly string[] | undefined) {
+  const modelColumns = new Set(known);
   for (const column of rows[0]?.keys() ?? []) {
+    const name = names[column];
+    const isVector = modelColumns.has(`${name}.0`) && !names.includes(`${name}.0`);
+    if (name !== undefined && modelColumns.has(name)) continue;
     const cells = selectFilledCells(rows, column);
     const [first = ''] = cells;
-    const count = first.length < 2 * MIN_LIST_LENGTH - 1 ? 0 : splitNumberCell(first).length;
-    if (count < MIN_LIST_LENGTH || 2 * cells.length < rows.length) continue;
+    const count = splitNumberCell(first).length;
+    const isLong = count >= MIN_LIST_LENGTH || (name !== undefined && isVectorText(first, count));
+    if (isVector && count > 0) return { column, count };
+    if (!isLong || 2 * cells.length < rows.length) continue;
     if (cells.every((cell) => splitNumberCell(cell).length === count)) return { column, count };
   }
   return undefined;
@@ -66,8 +74,9 @@ const findSplitColumn = (rows: CellRows): number =>
     return cells.length > 0 && cells.every((cell) => detectSplitRole(cell) !== undefined);
   });
 
-function detectListLayout({ names, rows, columns, first }: Dialect): TableRewriter | undefined {
-  const list = findLists(rows);
+function detectListLayout(dialect: Dialect, task: ProbeTask): TableRewriter | undefined {
+  const { names, rows, columns, first } = dialect;
+  const list = findLists(dialect, task.names);
   if (first === undefined || list === undefined) return undefined;
   const { column, count } = list;
   const splitColumn = findSplitColumn(rows);
@@ -234,7 +243,7 @@ function detectQuotedLayout({ lines, columns }: Dialect): TableRewriter | undefi
 
 /** The rewriter for a table; undefined if it already has one sample per line. */
 export const detectLayout = (dialect: Dialect, task: ProbeTask): TableRewriter | undefined =>
-  detectListLayout(dialect) ??
+  detectListLayout(dialect, task) ??
   detectQuotedLayout(dialect) ??
   detectTransposedLayout(dialect, task) ??
   detectPivotLayout(dialect);

@@ -49,6 +49,8 @@ export type CsvShape = {
   readonly narrow?: readonly FieldRange[];
   /** Some of the first cells are ambiguous numbers: 1.234 between semicolons, or codes such as -999. */
   readonly unclear?: true;
+  /** Some of the first cells are lists of strings. */
+  readonly hasTags?: true;
   /** Warnings about guesses, each with the option that overrides it. */
   readonly doubts: readonly string[];
   /** Warning that totals below the table get predictions like ordinary rows. */

@@ -11,7 +11,12 @@ export type ColumnType =
   | { readonly kind: 'truth' }
   /** Several numbers in each cell, or several choices. */
   | { readonly kind: 'numbers'; readonly count: number; readonly form: CellFormat }
-  | { readonly kind: 'choices'; readonly choices: readonly string[]; readonly separator: string }
+  | {
+      readonly kind: 'choices';
+      readonly choices: readonly string[];
+      readonly separator: string;
+      readonly list?: true;
+    }
   | { readonly kind: 'words' }
   | { readonly kind: 'category'; readonly categories: readonly string[] }
   /** The categories are not all known yet, because some are numbers. A second profiling pass lists them. */

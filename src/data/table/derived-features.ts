@@ -6,6 +6,7 @@
 //     tools               Excel;R              a boolean for each choice
 import { splitAmount } from '../cells/amounts.ts';
 import { parseDate } from '../cells/dates.ts';
+import { TAG_SEPARATOR } from '../cells/lists.ts';
 import { splitChoices, parseNumberList } from '../cells/multi-value.ts';
 import { createCellParser } from '../cells/parser.ts';
 import { toAscii } from '../cells/to-ascii.ts';
@@ -193,10 +194,17 @@ export function createPartFeatures(
       return { kind: 'number', ...base, name: `${name} ${nth + 1}`, to: to + nth, form, part };
     });
   }
-  const { choices, separator } = type;
+  const { choices, separator, list } = type;
   return choices.map((choice, i) => {
-    const part = { column: name, of: 'choice' as const, choice, separator };
-    return { kind: 'truth', ...base, name: `${name}: ${choice}`, to: to + i, part };
+    const part = { column: name, of: 'choice' as const, choice, separator, ...(list && { list }) };
+    return {
+      kind: 'truth',
+      ...base,
+      ...(list && { mean: 0 }),
+      name: `${name}: ${choice}`,
+      to: to + i,
+      part,
+    };
   });
 }
 
@@ -236,6 +244,7 @@ export const mayHaveParts = ({ texts, many, dateTexts, rows, missing }: ColumnSt
   [...texts.keys()].some((text) => {
     const plain = toAscii(text);
     return (
+      text.includes(TAG_SEPARATOR) ||
       splitAmount(plain) !== undefined ||
       parseNumberList(plain, '.').length > 1 ||
       !Number.isNaN(parseWrittenDate(plain, anyForm))

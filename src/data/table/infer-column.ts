@@ -24,6 +24,7 @@ import {
 import { coversColumn, hasIntegers, inferNumberType, countPresent } from './numbers.ts';
 import { inferChoices, inferNumberList, numericDateToDays } from './derived-features.ts';
 import { dateColumn, type CellFormat, type IgnoreReason } from '../../engine/dataset/schema.ts';
+import { inferTags } from './tags.ts';
 import { addTimeZone } from './time-zones.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import { groupBy } from '../../base/lists.ts';
@@ -293,6 +294,8 @@ export function inferColumnType(
   }
   // A column that is declared numeric gets a type or an error.
   if (asked === 'numeric') return inferNumberType(column, locale, options, true)!;
+  const tags = inferTags(column);
+  if (tags !== undefined) return tags;
   const identifier = named ? inferIdentifier(column) : undefined;
   if (identifier !== undefined) return identifier;
   if (hasNumericDates(column)) {

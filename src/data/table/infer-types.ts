@@ -157,7 +157,8 @@ export async function inferTable(
   const profileAll = async (asTexts: readonly number[] = []) =>
     dropNonDataRows(await profileTable(session, probes, { asTexts, distinctMax, codes }));
   let profiled = await profileAll();
-  if (profiled.columns.some(mayHaveParts)) {
+  const mayHaveTags = asCsvShape(first).hasTags && profiled.columns.some(({ many }) => many);
+  if (mayHaveTags || profiled.columns.some(mayHaveParts)) {
     distinctMax = MAX_LISTED_TEXTS;
     profiled = await profileAll();
   }

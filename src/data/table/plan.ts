@@ -135,6 +135,16 @@ function createFeatures(
   return [feature, ...deriveDateFeatures(feature, column, { coded, others })];
 }
 
+/** True for an item of a list, such as `x.3`, that is missing more often than the first item. */
+function isRaggedItem(
+  { name, at, missing }: ColumnStats,
+  columns: readonly ColumnStats[],
+): boolean {
+  const [, list, index] = /^(.+)\.(\d+)$/.exec(name) ?? [];
+  const first = columns[at - Number(index)];
+  return first?.name === `${list}.0` && first.missing < missing;
+}
+
 /** The findings about a table that its schema is built from. */
 type SchemaInput = {
   readonly columns: readonly ColumnStats[];
@@ -157,7 +167,11 @@ export function buildSchema(
     const type = judged.get(column.at);
     if (column.at === label?.at || targets.includes(column.at) || type === undefined) continue;
     if (type.kind === 'out') leftOut.push({ ...toColumnRef(column), why: type.why });
-    else features.push(...createFeatures(column, type, features, encoding));
+    else {
+      const created = createFeatures(column, type, features, encoding);
+      const ragged = isRaggedItem(column, columns) && { ragged: true as const };
+      features.push(...created.map((feature) => ({ ...feature, ...ragged })));
+    }
   }
   if (features.length === 0) {
     const rule = 'there must be at least one feature column besides the label';

@@ -26,7 +26,8 @@ const replaceMeans = (
   ...schema,
   features: schema.features.map((feature, i) => {
     const mean = Math.fround(computeMean(feature, i));
-    return 'mean' in feature && Number.isFinite(mean) ? { ...feature, mean } : feature;
+    const isTag = feature.part?.of === 'choice' && feature.part.list === true;
+    return 'mean' in feature && !isTag && Number.isFinite(mean) ? { ...feature, mean } : feature;
   }),
 });
 

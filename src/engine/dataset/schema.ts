@@ -21,8 +21,13 @@ export type DerivedPart = {
     | { readonly of: 'days'; readonly form: CellFormat; readonly since: string }
     /** One of several numbers in a cell: 120/80. */
     | { readonly of: 'number'; readonly nth: number }
-    /** Whether a multiple-choice cell contains `choice`. The cell is split at `separator`. */
-    | { readonly of: 'choice'; readonly choice: string; readonly separator: string }
+    /** Whether a multiple-choice cell contains `choice`. The cell is split at `separator`. `list`: the cells were lists, so a missing one has no choice. */
+    | {
+        readonly of: 'choice';
+        readonly choice: string;
+        readonly separator: string;
+        readonly list?: true;
+      }
   );
 
 /** Where a feature comes from in the file, and which columns of the encoded data it takes. */
@@ -36,6 +41,8 @@ type FeatureBase = ColumnRef & {
   readonly aside?: true;
   /** For categories: the training data spelled one of them in several ways, such as 7 and 7.0. */
   readonly merged?: true;
+  /** An item of a list that some lists of the training data were too short for: a single row may lack it. */
+  readonly ragged?: true;
 };
 
 /**

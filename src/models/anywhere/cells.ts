@@ -2,8 +2,15 @@
 import { configError } from '../../base/errors.ts';
 import type { Cell } from '../../data/convert/tables/cells.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
-import { lookUpColumn } from '../../data/cells/records.ts';
-import { invalidCellError, isCell } from '../../data/cells/values.ts';
+import { lookUpColumn, type VectorCache } from '../../data/cells/records.ts';
+import {
+  formatList,
+  invalidCellError,
+  isCell,
+  isList,
+  isVectorItem,
+  toCell,
+} from '../../data/cells/values.ts';
 import { isMissing } from '../../data/missing.ts';
 import { findRewritten } from '../../data/table/rewritten-names.ts';
 import { sourceColumnName, type Schema } from '../../engine/dataset/schema.ts';
@@ -16,13 +23,18 @@ export function isNumberArray(row: object): row is ArrayLike<number> {
   return Array.isArray(row) || ArrayBuffer.isView(row) || ('length' in row && '0' in row);
 }
 
+/** A list where the model has a single column: tags, or the few numbers of a cell such as [120, 80]. */
+export const formatListCell = (items: readonly unknown[]): string =>
+  items.length > 0 && items.every(isVectorItem) ? `[${items.join(', ')}]` : formatList(items);
+
 /**
  * A cell of a row; undefined if the row lacks the column. `rowName`: name of the row in messages.
  * @throws ERR_CONFIG for a value that is not a valid cell
  */
-export function readCell(row: Row, name: string, rowName: string): Cell {
-  const cell = lookUpColumn(row, name);
+export function readCell(row: Row, name: string, rowName: string, vectors?: VectorCache): Cell {
+  const cell = lookUpColumn(row, name, vectors);
   if (isCell(cell)) return cell;
+  if (isList(cell)) return formatListCell(Array.from(cell, toCell));
   throw invalidCellError(`${rowName}.${name}`, cell);
 }
 

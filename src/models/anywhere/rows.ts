@@ -111,6 +111,7 @@ export function createRowEncoder(schema: Schema, columns: number): (row: Row) =>
   const writers = features.map((feature) => createCellWriter(feature, schema));
   const sourceNames = features.map(sourceColumnName);
   const since = features.map(({ part }) => (part?.of === 'days' ? part.since : undefined));
+  const hasVectors = sourceNames.some((name) => name.endsWith('.0'));
   const dateForms = new Map(
     features.flatMap((feature) => (feature.kind === 'date' ? [[feature.name, feature.form]] : [])),
   );
@@ -119,14 +120,15 @@ export function createRowEncoder(schema: Schema, columns: number): (row: Row) =>
   return (row) => {
     const names = rewritten ? matchColumnNames(row, schema) : sourceNames;
     const x = new Float32Array(columns);
+    const vectors = hasVectors ? new Map() : undefined;
     for (let i = 0; i < writers.length; i++) {
       const name = names[i]!;
-      let cell = readCell(row, name, 'row');
+      let cell = readCell(row, name, 'row', vectors);
       if (cell === undefined) {
         // Fall back to a key that differs only in case and spaces, as the file readers do.
         const matches = Object.keys(row).filter((other) => foldName(other) === foldName(name));
         if (matches.length === 1) cell = readCell(row, matches[0]!, 'row');
-        else if (features[i]!.aside !== true) {
+        else if (!(features[i]!.aside ?? features[i]!.ragged)) {
           const rule = `the row must have "${name}" (use null for a missing value)`;
           throw configError(rule, Object.keys(row).slice(0, 20).join());
         }

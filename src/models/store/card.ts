@@ -20,13 +20,14 @@ function needsFormat4(facts: Metadata): boolean {
   );
 }
 
-/** True if a reader of format 4 would ignore how a column is read: its time zone, merged spellings, or target encoding. */
+/** True if a reader of format 4 would ignore how a column is read: its time zone, merged spellings, tags, or target encoding. */
 function needsFormat5(facts: Metadata): boolean {
   if (facts['targetEncoded'] === true) return true;
   const { features = [] } = (facts['schema'] ?? {}) as Partial<Schema>;
   return features.some(
     (feature) =>
       feature.merged === true ||
+      (feature.part?.of === 'choice' && feature.part.list === true) ||
       (feature.kind === 'date' && (feature.form?.zone ?? 'UTC') !== 'UTC'),
   );
 }

@@ -26,9 +26,9 @@ const completeRow = { ...row, income: 3100 };
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 20 * 1024, 'neighbours'],
-  ['anywhere-nets.js', 16.25 * 1024, 'dnn'],
-  ['anywhere-tables.js', 15.5 * 1024, 'logistic'],
+  ['anywhere.js', 20.5 * 1024, 'neighbours'],
+  ['anywhere-nets.js', 16.75 * 1024, 'dnn'],
+  ['anywhere-tables.js', 16 * 1024, 'logistic'],
 ] as const;
 
 for (const [name, most, saved] of files) {

@@ -1,6 +1,7 @@
 // Converts a file of JSON records to a table.
 import { withOutput } from '../output.ts';
 import { readRecords } from './records.ts';
+import { chooseFlatteningRules } from './rows.ts';
 import { readFileChunks } from '../../parse/stream.ts';
 import { rewriteText } from '../rewrite.ts';
 import type { ConversionResult, OpenTask } from '../../tasks.ts';
@@ -15,11 +16,12 @@ async function* readTextChunks({ place, control }: OpenTask): AsyncGenerator<str
 
 /** Converts JSON to a table. A file that is not valid UTF-8 is only transcoded, and then probed again. */
 export async function convertJson(task: OpenTask): Promise<ConversionResult> {
-  // Separator for lists of strings: a space for words, but ' | ' for purchased items, which may contain spaces.
-  const between = task.purpose === 'ratings' ? ' | ' : ' ';
   try {
-    const { path, keepsWrappers } = task;
-    const json = { path, readChunks: () => readTextChunks(task), between, keepsWrappers };
+    const json = {
+      path: task.path,
+      readChunks: () => readTextChunks(task),
+      ...chooseFlatteningRules(task),
+    };
     const { names, notes, rows } = await readRecords(json);
     await withOutput(task, async (output) => {
       if (names !== undefined) output.row(names);

@@ -10,7 +10,7 @@ import {
   parquetSchema,
 } from './parquet-packages.ts';
 import { assertShallow, createConverters, type ValueConverter } from './parquet-types.ts';
-import { flattenValue } from './rows.ts';
+import { chooseFlatteningRules, flattenValue, type FlatteningRules } from './rows.ts';
 import { readExactly, type ByteReader } from '../../../base/files/bytes.ts';
 import type { ConversionResult, OpenTask } from '../../tasks.ts';
 
@@ -83,13 +83,14 @@ function isNested({ children, element }: SchemaTree): boolean {
 function* iterateRows(
   group: readonly Column[],
   readers: Table['readers'],
+  rules: FlatteningRules,
 ): Generator<RecordVisitor> {
   const columns = group.map((column) => ({ ...column, reader: readers.get(column.name) }));
   for (let row = 0; row < (columns[0]?.values.length ?? 0); row++) {
     yield (put) => {
       for (const { name, values, reader } of columns) {
         const value = values[row];
-        flattenValue(name, reader === undefined ? value : reader(value), put);
+        flattenValue(name, reader === undefined ? value : reader(value), put, rules);
       }
     };
   }
@@ -97,10 +98,11 @@ function* iterateRows(
 
 async function write(task: OpenTask, table: Table, nested: boolean): Promise<void> {
   const { names, readers } = table;
+  const rules = chooseFlatteningRules(task);
   const merger = createColumnMerger(task.path);
   if (nested) {
     for await (const group of readRowGroups(table)) {
-      for (const row of iterateRows(group, readers)) merger.add(row);
+      for (const row of iterateRows(group, readers, rules)) merger.add(row);
     }
   } else {
     merger.add((put) => names.forEach((name) => put(name, '')));
@@ -109,7 +111,7 @@ async function write(task: OpenTask, table: Table, nested: boolean): Promise<voi
   await withOutput(task, async (output) => {
     output.row(columns.names.map((name) => (isIndex(name) ? '' : name)));
     for await (const group of readRowGroups(table)) {
-      for (const row of iterateRows(group, readers)) output.row(columns.row(row));
+      for (const row of iterateRows(group, readers, rules)) output.row(columns.row(row));
     }
   });
 }

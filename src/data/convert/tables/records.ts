@@ -15,16 +15,12 @@ import {
   markIntegerKeys,
   stripKeyMarks,
 } from './json-text.ts';
-import { flattenValue, warnOfAmbiguousLabel } from './rows.ts';
+import { flattenValue, warnOfAmbiguousLabel, type FlatteningRules } from './rows.ts';
 
 /** A JSON source. Each call of `readChunks` starts from the beginning, because the text is read more than once. */
-type JsonSource = {
+type JsonSource = FlatteningRules & {
   readonly path: string;
   readonly readChunks: () => AsyncIterable<string> | Iterable<string>;
-  /** Separator for joining the items of a list into one cell; default: a space. */
-  readonly between?: string | undefined;
-  /** Read the wrappers of Extended JSON as nested objects. */
-  readonly keepsWrappers?: boolean | undefined;
 };
 
 /** The text of a record, and the line it starts on. */
@@ -146,16 +142,16 @@ async function* readRecordTexts({ path, readChunks }: JsonSource): AsyncGenerato
   splitter.end();
 }
 
-function visitCells(record: object, between?: string): RecordVisitor {
+function visitCells(record: object, rules: FlatteningRules): RecordVisitor {
   return (put) => {
     if (Array.isArray(record)) record.forEach((cell, i) => put(String(i), cell as Cell));
-    else flattenValue('', record, put, between);
+    else flattenValue('', record, put, rules);
   };
 }
 
 /** Like `visitCells`, but strips the markers that json-text.ts adds to integer keys. */
-function visitUnmarkedCells(record: object, between?: string): RecordVisitor {
-  const fill = visitCells(record, between);
+function visitUnmarkedCells(record: object, rules: FlatteningRules): RecordVisitor {
+  const fill = visitCells(record, rules);
   return (put) =>
     fill((column, cell) => {
       put(stripKeyMarks(column), typeof cell === 'string' ? stripKeyMarks(cell) : cell);
@@ -178,17 +174,17 @@ async function findNestedRecords(json: JsonSource): Promise<NestedRecords | unde
 
 /** Reads the records. `names` is undefined if they are arrays. @throws ERR_DATA if there are no records */
 export async function readRecords(json: JsonSource) {
-  const { path, between } = json;
+  const { path } = json;
   const nested = await findNestedRecords(json);
   /** Yields each record with its cells. `keepsKeyOrder`: preserve the order of integer keys, which is slower. */
   async function* records(
     keepsKeyOrder: boolean,
   ): AsyncGenerator<readonly [object, RecordVisitor]> {
-    for (const record of nested?.records ?? []) yield [record, visitUnmarkedCells(record, between)];
+    for (const record of nested?.records ?? []) yield [record, visitUnmarkedCells(record, json)];
     for await (const source of nested ? [] : readRecordTexts(json)) {
       const isMarked = keepsKeyOrder && reordersKeys(source.text);
       const record = parse(json, source, isMarked ? markIntegerKeys(source.text) : source.text);
-      yield [record, (isMarked ? visitUnmarkedCells : visitCells)(record, between)];
+      yield [record, (isMarked ? visitUnmarkedCells : visitCells)(record, json)];
     }
   }
   // The file is read twice: a key may first appear in the last record.

@@ -2,35 +2,46 @@
 import { stripKeyMarks } from './json-text.ts';
 import type { Cell } from './cells.ts';
 import type { MergedColumns } from './columns.ts';
-import type { LoadNote } from '../../tasks.ts';
+import type { LoadNote, OpenTask } from '../../tasks.ts';
+import type { Fields } from '../../cells/extended-json.ts';
+import { isSparkVector, requireSparkVector } from '../../cells/lists.ts';
+import { formatList, isVectorItem } from '../../cells/values.ts';
 
-const isNumber = (value: unknown) =>
-  typeof value === 'number' || typeof value === 'bigint' || value === null;
+export type FlatteningRules = {
+  /** Joins the items of a list of strings; by default they are tags (cells/lists.ts). */
+  readonly between?: string | undefined;
+  /** Reads the wrappers of Extended JSON and Spark's vectors as nested objects, as the model was trained. */
+  readonly keepsWrappers?: boolean | undefined;
+};
 
-function stringifyItem(item: unknown): string {
-  if (typeof item === 'string') return item;
-  return JSON.stringify(item, (_, value: unknown) => {
-    return typeof value === 'bigint' ? String(value) : value;
-  });
-}
+/** Lists of strings are words in documents, and purchased items, which may contain spaces, in ratings. */
+export const chooseFlatteningRules = ({
+  purpose,
+  keepsWrappers,
+}: Pick<OpenTask, 'purpose' | 'keepsWrappers'>): FlatteningRules => ({
+  between: purpose === 'samples' ? undefined : purpose === 'ratings' ? ' | ' : ' ',
+  keepsWrappers,
+});
 
 /**
- * Passes the cells of a value to `put`. An object or a list of numbers gets one column per member (`size.width`,
- * `x.0`). Any other list becomes one text, joined with `between`.
+ * Passes the cells of a value to `put`. An object or a vector gets one column per member (`size.width`, `x.0`). Any
+ * other list becomes one text. @throws ERR_DATA for a vector of Spark that cannot be expanded
  */
 export function flattenValue(
   name: string,
   value: unknown,
   put: (column: string, cell: Cell) => void,
-  between = ' ',
+  rules: FlatteningRules = {},
 ): void {
   if (typeof value !== 'object' || value === null || value instanceof Date) {
     put(name, value as Cell);
     return;
   }
-  const list = ArrayBuffer.isView(value) ? [...(value as Float64Array)] : value;
-  if (Array.isArray(list) && !list.every(isNumber)) {
-    put(name, list.map(stringifyItem).join(between));
+  const isVector = name !== '' && rules.keepsWrappers !== true && isSparkVector(value as Fields);
+  const content = isVector ? requireSparkVector(`"${name}"`, value as Fields) : value;
+  const list = ArrayBuffer.isView(content) ? [...(content as Float64Array)] : content;
+  if (Array.isArray(list) && !list.every(isVectorItem)) {
+    put(name, formatList(list, rules.between));
     return;
   }
   const members = Object.entries(list);
@@ -41,7 +52,7 @@ export function flattenValue(
     return;
   }
   for (const [key, item] of members) {
-    flattenValue(name === '' ? key : `${name}.${key}`, item, put, between);
+    flattenValue(name === '' ? key : `${name}.${key}`, item, put, rules);
   }
 }
 

@@ -1,0 +1,159 @@
+// Lists in cells: vectors and tags, in every form. Files and single rows must agree.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../src/base/lists.ts';
+import { formatCsvRow } from '../../src/data/convert/tables/cells.ts';
+import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
+import type { Row } from '../../src/models/anywhere/cells.ts';
+import { createRowEncoder } from '../../src/models/anywhere/rows.ts';
+import {
+  captureLoadError,
+  loadPlainSamples,
+  put,
+  startHost,
+  toDenseRows,
+  type PlainLoad,
+} from '../helpers/loading.ts';
+
+const host = startHost(1);
+test.after(() => host.close());
+
+const writeJson = (values: readonly unknown[]) =>
+  put(host, values.map((x, i) => `${JSON.stringify({ x, y: 'ab'[i % 2] })}\n`).join(''));
+const writeCsv = (cells: readonly string[]) =>
+  put(host, `x,y\n${cells.map((x, i) => `${formatCsvRow([x, 'ab'[i % 2]])}\n`).join('')}`);
+
+const load = (path: string, options: SamplesOptions = {}) =>
+  loadPlainSamples(host, [path], options);
+const apply = async (trained: PlainLoad, path: string) =>
+  toDenseRows(await load(path, { like: trained }));
+const encode = ({ schema, columns }: PlainLoad, values: readonly unknown[]) =>
+  values.map((x) => [...createRowEncoder(schema!, columns)({ x } as Row)]);
+
+const SIZE = 6;
+const vectors = upTo(12).map((i) => upTo(SIZE).map((k) => ((i + k) % 3) * (i + 0.5)));
+const findNonzeros = (vector: readonly number[]) => upTo(SIZE).filter((k) => vector[k] !== 0);
+const toSparse = (vector: readonly number[]) => {
+  const indices = findNonzeros(vector);
+  return { type: 0, size: SIZE, indices, values: indices.map((k) => vector[k]!) };
+};
+
+const vectorForms: Readonly<Record<string, (vector: number[]) => unknown>> = {
+  'an array': (vector) => vector,
+  'the text of pgvector': (vector) => `[${vector.join()}]`,
+  'the text of a PostgreSQL array': (vector) => `{${vector.join()}}`,
+  'the text of NumPy': (vector) => `[ ${vector.join('  ')}]`,
+  'a sparse vector of pgvector': (vector) =>
+    `{${findNonzeros(vector)
+      .map((k) => `${k + 1}:${vector[k]}`)
+      .join()}}/${SIZE}`,
+  'a sparse vector of Spark': toSparse,
+  'a dense vector of Spark': (values) => ({ type: 1, size: null, indices: null, values }),
+  'the text of Spark': (vector) => {
+    const { indices, values } = toSparse(vector);
+    return `(${SIZE},[${indices.join()}],[${values.join()}])`;
+  },
+};
+
+for (const [name, format] of Object.entries(vectorForms)) {
+  test(`a vector has a column for each number: ${name}`, async () => {
+    const values = vectors.map(format);
+    const fromArrays = await load(writeJson(vectors));
+    const areTexts = typeof values[0] === 'string';
+    for (const path of [writeJson(values), ...(areTexts ? [writeCsv(values as string[])] : [])]) {
+      const trained = await load(path);
+      assert.equal(
+        trained.columnNames,
+        upTo(SIZE).map((k) => `x.${k}`),
+      );
+      assert.equal(toDenseRows(trained), vectors);
+      assert.equal(await apply(fromArrays, path), vectors);
+    }
+    assert.equal(encode(fromArrays, values), vectors);
+  });
+}
+
+test('a single row must have the whole vector, unless the training data had shorter ones', async () => {
+  const trained = await load(writeJson([...vectors, null]), { coded: true });
+  assert.throws(() => encode(trained, [[1, 2]]), /the row must have "x.2"/);
+  assert.equal(encode(trained, [[], null]).flat(), new Array(2 * SIZE).fill(NaN));
+  const lists = [[1.5, 2.5], [3.5], [2.5, 1.5]];
+  const ragged = await load(writeJson(lists), { coded: true });
+  assert.equal(encode(ragged, lists), toDenseRows(ragged));
+});
+
+test('a sparse vector that is too long is refused, with another way to write it', async () => {
+  const path = writeJson([{ type: 0, size: 262_144, indices: [5], values: [1] }, null]);
+  const { code, message } = await captureLoadError(host, () => load(path));
+  assert.match(`${code} ${message}`, /^ERR_DATA .*"x" has sparse vectors of Spark.*262144.*libsvm/);
+});
+
+const tags = ['eco', 'gift', 'next day'];
+const tagLists = upTo(16).map((i) => tags.filter((_, k) => (i >> k) & 1));
+const indicators = tagLists.map((list) => tags.map((tag) => Number(list.includes(tag))));
+
+for (const coded of [false, true]) {
+  test(`a list of tags has a column of 1 or 0 for each tag (coded: ${coded})`, async () => {
+    const trained = await load(writeJson(tagLists), { coded });
+    assert.equal(trained.columnNames, ['x: eco', 'x: gift', 'x: next day']);
+    assert.equal(toDenseRows(trained), indicators);
+    const texts = [
+      tagLists.map((list) => JSON.stringify(list)),
+      tagLists.map((list) => `{${list.join()}}`),
+    ];
+    for (const cells of texts) assert.equal(await apply(trained, writeCsv(cells)), indicators);
+    for (const values of [tagLists, tagLists.map((list) => new Set(list)), ...texts])
+      assert.equal(encode(trained, values), indicators);
+  });
+}
+
+test('a model of choices in a CSV file takes lists', async () => {
+  const trained = await load(writeCsv(tagLists.map((list) => list.join(';'))));
+  const [lists, expected] = [tagLists.slice(1, 8), indicators.slice(1, 8)];
+  assert.equal(
+    [await apply(trained, writeJson(lists)), encode(trained, lists)],
+    [expected, expected],
+  );
+});
+
+test('thousands of combinations of few tags are tags, and many tags are words', async () => {
+  const listTags = (i: number) => upTo(12).flatMap((k) => ((i >> k) & 1 ? [`tag${k}`] : []));
+  const lists = upTo(4000).map((i) => (i % 2 === 0 ? [`tag${i % 8}`] : listTags(i)));
+  assert.is((await load(writeJson(lists))).columns, 12);
+  const many = upTo(600).map((i) => [`tag${i % 150}`, `tag${(7 * i) % 150}`]);
+  const trained = await load(writeJson(many));
+  assert.equal([trained.schema!.features[0]!.kind, trained.columns], ['words', 150]);
+  assert.equal(encode(trained, many.slice(0, 9)), toDenseRows(trained).slice(0, 9));
+});
+
+test('a model whose categories are lists with spaces, as earlier releases read them, finds them', async () => {
+  const lists = tagLists.slice(1, 8);
+  const trained = await load(writeCsv([...lists, ...lists].map((list) => list.join(' '))), {
+    header: true,
+  });
+  const expected = toDenseRows(trained).slice(0, 7);
+  assert.equal(
+    [await apply(trained, writeJson(lists)), encode(trained, lists)],
+    [expected, expected],
+  );
+});
+
+test("a model whose columns are named after the fields of Spark's vectors finds them", async () => {
+  const trained = await load(put(host, 'x.values.0,x.values.1,y\n1.5,2.5,a\n3.5,0.5,b\n'));
+  const values = [
+    [1.5, 2.5],
+    [3.5, 0.5],
+  ].map((vector) => ({ type: 1, values: vector }));
+  const expected = toDenseRows(trained);
+  assert.equal(
+    [await apply(trained, writeJson(values)), encode(trained, values)],
+    [expected, expected],
+  );
+});
+
+test('a list as a label is its items with spaces', async () => {
+  const path = put(host, '{"x":1.5,"y":["a","b"]}\n{"x":2.5,"y":["a"]}\n');
+  assert.equal((await load(path)).classes, ['a', 'a b']);
+});
+
+test.run();
