@@ -121,6 +121,14 @@ export const limits = {
   streamedAheadBytes: 64 * MiB,
   /** Maximum columns of a table with a reducer. A reducer needs whole rows, so a row must fit into one payload. */
   reducedColumnsMax: 65_536,
+  /** Candidates of a hyperparameter search. */
+  searchCandidatesMax: 100_000,
+  /**
+   * Trials that a host runs at once, and bytes of all their copies of the data. Each trial has its own 4 GiB of address
+   * space, and needs a few times its copy.
+   */
+  searchLanesMax: 32,
+  searchCopyBytes: 2 ** 29,
   /**
    * Held-out evaluation needs at least `holdoutRowsMin` rows. It runs by default only if the data has at most
    * `holdoutCellsMax` cells and trains within `holdoutMs`. Below `crossValidationRows` rows, cross-validation is used.

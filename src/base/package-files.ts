@@ -60,6 +60,13 @@ export function readPackageFile(path: string): Buffer {
     : brotliDecompressSync(readFileSync(compressed));
 }
 
+/** URL of a file that a process runs, for which a copy in a bundle is of no use. @throws ERR_CONFIG when it is missing. */
+export function requirePackageFile(path: string): URL {
+  const url = findSibling(path);
+  if (url === undefined) throw missingFileError(path);
+  return url;
+}
+
 /** Code that a thread runs: a file, or a program as text. @throws ERR_CONFIG when it is missing. */
 export function threadEntry(path: string): {
   readonly entry: URL | string;

@@ -11,3 +11,9 @@ export function parseSeconds(name: string, text: string): number {
   const rule = `${name} must be a duration such as 60s, 10m or 2h, got "${text}"`;
   throw new SystemError('ERR_CONFIG', `${rule}\nfor example 5m`);
 }
+
+/** A time limit of the library in seconds: a number, or a text for `parseSeconds`. @throws ERR_CONFIG */
+export function parseBudget(name: string, time: number | string | undefined): number | undefined {
+  if (time === undefined || (typeof time === 'number' && time > 0)) return time;
+  return parseSeconds(name, String(time));
+}

@@ -28,6 +28,7 @@ function listSharedSettings(job: TrainJob): Readonly<Record<string, unknown>> {
     tolerance,
     seed,
     audit,
+    search: job.search,
     ...sending,
     ...input,
     ...options,

@@ -2,7 +2,7 @@
 // on all rows.
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
-import { countRecords, type Dataset, type Samples } from '../engine/dataset/dataset.ts';
+import { type Dataset, type Samples } from '../engine/dataset/dataset.ts';
 import { iterateParts } from '../engine/dataset/rows/parts.ts';
 import { ratingRows } from '../engine/dataset/rows/ratings.ts';
 import { withTarget } from '../engine/dataset/targets.ts';
@@ -27,14 +27,19 @@ import {
 } from '../models/core/evaluate.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../models/core/model.ts';
-import type { Metrics, ModelOptions } from '../models/core/options.ts';
+import type { Metrics } from '../models/core/options.ts';
 import { concatArrays } from '../base/concat.ts';
 import { joinPredictions, type Predictions } from '../models/core/predictions.ts';
 import { countWeights } from '../models/core/sample-weights.ts';
 import { resampleRows } from '../models/resample.ts';
-import { createSplitUnits, takeSubset, type SplitUnits } from '../models/core/subset.ts';
+import { createSplitUnits } from '../models/core/subset.ts';
+import {
+  createDivision,
+  muteSession,
+  withFoldModel,
+  type TrainingInput,
+} from '../models/core/fold-model.ts';
 import { maskCategories, type Grouping } from './row-groups.ts';
-import { attachSchema } from './model-saver.ts';
 import type { OperatingPoint } from '../models/metrics/positive-class.ts';
 import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
 
@@ -78,21 +83,6 @@ function createSplits(
   return [createHoldoutSplit(rowInfo, { share: share ?? defaultShare, seed })];
 }
 
-const muteSession = (session: Session): Session => ({
-  ...session,
-  keeping: undefined,
-  onProgress: () => undefined,
-  warn: () => undefined,
-  say: () => undefined,
-  onEvent: (event, thread) => event.kind !== 'progress' && session.onEvent(event, thread),
-});
-
-/** Drops the `page` option: the page shows only the model trained on all rows. */
-const trialOptions = ({ options }: Pick<TrainRequest<Dataset>, 'options'>): ModelOptions => {
-  const { page: _, ...others } = options;
-  return others;
-};
-
 /** Baseline RMSE for ratings: always predicts the mean training rating. */
 function computeBaselineRmse(arena: Arena, trainSet: Dataset, test: Dataset): Metrics {
   if (
@@ -106,41 +96,6 @@ function computeBaselineRmse(arena: Arena, trainSet: Dataset, test: Dataset): Me
     squares += (rating - trainSet.mean) ** 2;
   }
   return { plainGuessRmse: Math.sqrt(squares / test.count) };
-}
-
-/** Prepares rows, ratings or documents for splitting, without stratifying by label. */
-function createDivision<Data extends Dataset>(arena: Arena, data: Data): SplitUnits<Data> {
-  const all: Dataset = data;
-  if (all.kind === 'samples' && all.spill !== undefined) {
-    // TypeScript cannot know that the data has the kind that the model reads.
-    return createSplitUnits(arena, all) as SplitUnits<Dataset> as SplitUnits<Data>;
-  }
-  return { facts: { rows: countRecords(data) }, take: (ids) => takeSubset(arena, data, ids) };
-}
-
-type TrainingInput<Data extends Dataset> = {
-  readonly model: Pick<Model<Data>, 'train'>;
-  readonly request: TrainRequest<Data>;
-};
-
-/** Trains on the `train` rows, and passes the model and the held-out rows to `use`. Frees both afterwards. */
-async function withFoldModel<Data extends Dataset, T>(
-  session: Session,
-  { model, request }: TrainingInput<Data>,
-  { take, train, holdout }: Split & Pick<SplitUnits<Data>, 'take'>,
-  use: (trained: TrainedModel, test: Data) => Promise<T>,
-): Promise<T> {
-  const { arena } = session.host;
-  const mark = arena.mark();
-  try {
-    const options = trialOptions(request);
-    const trial = { ...request, data: take(train), test: undefined, options };
-    const { trained } = await model.train(session, trial);
-    // The model needs the column schema to tell whether the numbers are dates.
-    return await use(attachSchema(trained, request.data), take(holdout));
-  } finally {
-    arena.release(mark);
-  }
 }
 
 /**

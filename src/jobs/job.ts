@@ -28,6 +28,8 @@ import type { SamplesOptions, TableOptions } from '../data/load/sample-options.t
 import type { CorpusOptions, TextOptions } from '../data/corpus/options.ts';
 import type { OpenOptions } from '../data/tasks.ts';
 import type { ScalingPrediction } from './scaling/prediction.ts';
+import type { SearchSummary } from '../models/search/tune.ts';
+import type { SearchSpec } from './search/spec.ts';
 import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
 
 export type InputOptions = FileFormatOptions & {
@@ -112,6 +114,8 @@ export type TrainJob = {
   readonly apart?: { readonly group?: string; readonly time?: string };
   /** Rows of the training data that are held out to evaluate the model; none when absent. */
   readonly heldBack?: HoldoutSpec | undefined;
+  /** A hyperparameter search that precedes the training. */
+  readonly search?: SearchSpec | undefined;
   /** The class of interest, and the threshold for it. */
   readonly wish?: ThresholdSpec | undefined;
   /** The run is watched: every host reports its state several times a second. */
@@ -310,6 +314,8 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   readonly learnt?: DataSummary;
   /** If several models were tried: the best, with its options. */
   readonly chosen?: { readonly model: string; readonly options: ModelOptions };
+  /** The results of a hyperparameter search. Options have their command-line names. */
+  readonly search?: SearchSummary<ModelOptions>;
   /** Quality of the model on unseen rows. */
   readonly unseen?: HoldoutEvaluation;
   readonly modelHash: string;

@@ -176,7 +176,8 @@ async function prepareJob(
   });
   await checkSpill(job, model);
   const from = await openWarmStart(job, model, { world, arena: host.arena });
-  checkHoldoutAllowed(job.heldBack, world, from);
+  // After a search, rank 0 trains alone and has all rows.
+  checkHoldoutAllowed(job.heldBack, job.search ? singleHostWorld(host.threads) : world, from);
   return { job, resumed, world, model, from };
 }
 
@@ -263,6 +264,33 @@ async function switchToSingleHost(
   return { ...prepared, resumed, world: resumed?.world ?? world };
 }
 
+/** Runs a job with a hyperparameter search, for which every host reads all the data. */
+async function searchAndTrain(
+  host: JobHost,
+  loadRequest: LoadRequest,
+  prepared: PreparedJob,
+  train: (loaded: LoadedTraining) => Promise<TrainDone>,
+): Promise<TrainDone> {
+  const { trainWithSearch } = await import('./search/search-job.ts');
+  const { model } = prepared;
+  const hooks = filterHooks(prepared.world, loadRequest.hooks);
+  const world = singleHostWorld(host.threads);
+  return trainWithSearch(host, {
+    ...prepared,
+    job: { ...prepared.job, search: prepared.job.search! },
+    hooks,
+    async load(job) {
+      const read = await readTrainingData(host, model, { job, hooks, world });
+      return finishLoading(host, { ...loadRequest, hooks }, { ...prepared, job, world }, read);
+    },
+    createRequest: (loaded) => {
+      const { data, validation } = loaded;
+      return createTrainingRequest(loaded, { data, validation, test: undefined, from: undefined });
+    },
+    train,
+  });
+}
+
 /** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
 export async function withLoadedTraining(
   host: JobHost,
@@ -271,6 +299,7 @@ export async function withLoadedTraining(
 ): Promise<TrainDone> {
   const prepared = await prepareJob(host, loadRequest);
   const { job, resumed, world, model, from } = prepared;
+  if (job.search !== undefined) return searchAndTrain(host, loadRequest, prepared, train);
   const hooks = filterHooks(world, loadRequest.hooks);
   const mark = host.arena.mark();
   const loaded = await readTrainingData(host, model, { job, hooks, world, from });

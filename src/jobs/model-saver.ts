@@ -3,7 +3,6 @@
 //
 //   onTrained the model is trained but not scored yet; it is saved at once if the run is asked to end
 //   finish    saves the model with its scores, at the end
-import type { Dataset } from '../engine/dataset/dataset.ts';
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import type { EarlyEnd } from '../base/signals.ts';
@@ -175,14 +174,6 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
 function formatRetryNote(reason: string): string {
   const every = `retrying every ${limits.saveRetryMs / 1000} s, until you or --deadline stop the run`;
   return `${reason}\nthe model is kept in memory, and will be saved once space is free; ${every}`;
-}
-
-/** The model with the schema of its table. */
-export function attachSchema(trained: TrainedModel, data: Dataset): TrainedModel {
-  if (data.kind !== 'samples' || data.schema === undefined) return trained;
-  // The model's own schema takes precedence: it may say more about the columns than the file's schema.
-  const { schema = data.schema } = trained.facts;
-  return { ...trained, facts: { ...trained.facts, schema } };
 }
 
 /** Adds the scores on test files to the training's metrics, and the operating point to the model's metadata. */

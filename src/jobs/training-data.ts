@@ -97,7 +97,7 @@ export async function readTrainingData(
   const tableOptions = selectTableOptions(model, job.options);
   const spillPolicy = createSpillPolicy({ ...request, model, host });
   const holdsOutGroups =
-    world.size === 1 && job.heldBack !== undefined && apart?.group !== undefined;
+    world.size === 1 && (job.heldBack ?? job.search) !== undefined && apart?.group !== undefined;
   const group = holdsOutGroups && { group: apart.group };
   const isRanked = 'group' in tableOptions;
   const common = {

@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { readClassLabels } from '../../models/anywhere/labels.ts';
+import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
 import type { ClassReport } from '../../models/metrics/report.ts';
 import type { ClassPredictions, Predictions } from '../../models/core/predictions.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
@@ -12,6 +13,7 @@ import type { FitOptions } from './estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
+import { emptyHistory, type TrainingHistory } from './history.ts';
 import type { ClassLabel, Label, LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import type { Answer, OneRow } from './single-image.ts';
@@ -167,6 +169,20 @@ export class ClassModel<L extends ClassLabel = Label> {
     options: ExplainOptions & { readonly y?: LabelList } = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);
+  }
+
+  /** The minimum probability at which the positive class is predicted. Undefined unless `threshold` or `costs` set it. */
+  get threshold(): number | undefined {
+    return (this.#predictor.fitted.facts['operatingPoint'] as OperatingPoint | undefined)
+      ?.threshold;
+  }
+
+  /**
+   * The training and validation loss after each boosting round, epoch or iteration. Empty for models without
+   * iterations. A loaded model has it only if `fit` had a validation set or held-out rows.
+   */
+  get history(): TrainingHistory {
+    return this.#predictor.fitted.history ?? emptyHistory;
   }
 
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */

@@ -1,5 +1,8 @@
 // Makes the estimator classes of the library: they hold options, and have `clone` and `fit`.
-import { camelCase } from '../../models/core/options.ts';
+import { camelCase, type OptionTable } from '../../models/core/options.ts';
+import { runTable } from '../../models/core/run-options.ts';
+import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
+import { estimatorInfos } from './estimator-info.ts';
 import { registerEstimator } from './fitted-params.ts';
 import type { Fitted } from './fitted.ts';
 import { listOptionNames, warnAboutUnknownOptions, type EstimatorSpec } from './unknown-options.ts';
@@ -42,11 +45,16 @@ const omitTransient = (params: object) =>
   Object.fromEntries(Object.entries(params).filter(([name]) => !transientOptions.has(name)));
 
 /** The saved options of a model, by their names in the library. */
-function readSavedParams({ table }: EstimatorSpec, { options, training }: Fitted): object {
+function readSavedParams({ table }: EstimatorSpec, { options, training, facts }: Fitted): object {
   const named = Object.entries(options).map(([name, value]) => [camelCase(name), value] as const);
   const own = named.filter(([name]) => name !== 'task' && Object.hasOwn(table, name));
   const { seed } = training;
-  return { ...Object.fromEntries(own), ...(seed !== undefined && { seed }) };
+  const point = facts['operatingPoint'] as OperatingPoint | undefined;
+  return {
+    ...Object.fromEntries(own),
+    ...(seed !== undefined && { seed }),
+    ...(point && { positive: point.label, threshold: point.threshold }),
+  };
 }
 
 type FitMethod = (...data: never[]) => Promise<object>;
@@ -60,6 +68,8 @@ export function createEstimatorClass<
   loading: LoadSpec,
 ): new (options?: Instance['params']) => Instance {
   const { task } = loading;
+  const table: OptionTable = { ...runTable, ...spec.table };
+  const info = { prefixes: [''], findOption: (name: string) => table[name] };
   class Estimator {
     static readonly loading: ClassLoadSpec = {
       ...loading,
@@ -72,6 +82,7 @@ export function createEstimatorClass<
     constructor(options: object = {}) {
       warnAboutUnknownOptions(spec.name, listOptionNames(spec), options);
       this.params = options;
+      estimatorInfos.set(this, info);
       for (const [name, fit] of Object.entries(createMembers(options))) {
         const method: FitMethod = async (...data) =>
           registerEstimator(await fit(...data), new Estimator(omitTransient(options)));

@@ -11,6 +11,8 @@ import type { InputData } from './input-data.ts';
 import { NumberModel } from './number-model.ts';
 import { checkTarget, type AnyData } from './rows.ts';
 import type { TargetModel } from './targets-model.ts';
+import { thresholdOptionNames } from './threshold.ts';
+import { readValidationRows, type FitCallOptions } from './validation-rows.ts';
 
 /** The class of fitted models. */
 type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Model;
@@ -31,9 +33,10 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
     const options = { ...params, ...fixed };
     const open = (fitted: Fitted) => new Model(fitted, options);
     return {
-      async fit(X: InputData['X'], y: InputData['y']) {
+      async fit(X: InputData['X'], y: InputData['y'], call: FitCallOptions = {}) {
         checkTarget(y);
-        return open(await fitRows(model, options, { X, y }, labels));
+        const validation = readValidationRows(call, y);
+        return open(await fitRows(model, options, { X, y, validation }, labels));
       },
       fitTargets: (X: InputData['X'], targets: readonly string[] | TargetLists) =>
         fitTargets(model, { X, targets }, { options, labels, open }),
@@ -41,7 +44,8 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
   };
   const open = (fitted: Fitted) => new Model(fitted, {});
   const loading = { task: fixed?.task, predicts: true, open };
-  return createEstimatorClass<Instance>(model, createMembers, loading);
+  const more = labels === 'class' ? thresholdOptionNames : [];
+  return createEstimatorClass<Instance>({ ...model, more }, createMembers, loading);
 }
 
 /** Makes the class of a classifier. */

@@ -8,6 +8,7 @@ import type { AnyLabel, ClassLabel, Label, LabelList, NumberList } from './label
 import type { Numbers } from './matrix.ts';
 import type { NumberModel } from './number-model.ts';
 import type { AnyData, AnyRow, ColumnOf } from './rows.ts';
+import type { FitCallOptions } from './validation-rows.ts';
 
 /** The label type of column T in rows of type R. */
 type ColumnLabel<R, T> = R extends unknown ? Extract<R[T & keyof R], ClassLabel> : never;
@@ -35,6 +36,7 @@ export interface Classifier<Params>
   fit<R extends AnyRow, const T extends string, Y extends LabelList>(
     X: Numbers | readonly R[],
     y: ColumnOf<R, T> | Y,
+    options?: FitCallOptions,
   ): Promise<ClassModel<Predicted<R, T, Y>>>;
 }
 
@@ -49,6 +51,7 @@ export interface Regressor<Params> extends BaseEstimator<Params>, FitTargets<Num
   fit<R extends AnyRow, const T extends string, Y extends LabelList>(
     X: Numbers | readonly R[],
     y: ColumnOf<R, T> | (Y & NumberList),
+    options?: FitCallOptions,
   ): Promise<NumberModel>;
 }
 

@@ -5,14 +5,27 @@ export type { BaseEstimator } from './estimator-class.ts';
 export type * from './estimator-types.ts';
 export * from './factors.ts';
 export type { EstimatorOf, Hyperparameters } from './fitted-params.ts';
+export type { TrainingHistory } from './history.ts';
 export * from './kmeans.ts';
 export { Lda, LdaModel, type LdaEstimator, type LdaFitOptions, type Topic } from './lda.ts';
+export * from './metrics.ts';
 export { Mf, MfModel, type MfEstimator, type MfFitOptions } from './mf.ts';
 export { NumberModel, NumberModel as LassoModel } from './number-model.ts';
-export * from './pipeline.ts';
+export { pipeline, type Pipeline, type PipelineParams, type Step } from './pipeline.ts';
+export { PipelineModel } from './pipeline-model.ts';
 export * from './predicting.ts';
 export type * from './scores.ts';
-export * from './selection.ts';
+export * from './search.ts';
+export type { SearchRange } from '../../models/search/space.ts';
+export type {
+  CandidateResult,
+  CandidateResult as GridResult,
+  SearchSummary,
+} from '../../models/search/tune.ts';
+export { crossValidate, type Estimator, type FoldOptions, type SplitRules } from './selection.ts';
+export * from './split.ts';
+export type { ThresholdOptions } from './threshold.ts';
+export type { FitCallOptions, LabelledData } from './validation-rows.ts';
 export { close } from './shared-hosts.ts';
 export * from './targets-model.ts';
 export type { TargetsSaid as PredictedTargets } from './targets-model.ts';

@@ -19,9 +19,14 @@ import { readSavedPositiveClass, assignPositiveClass } from '../../jobs/positive
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { resolveModelOptions, withDefaults, type FitOptions } from './estimator.ts';
 import { findWarmStart, createTrainRequest, extractFitted, type Fitted } from './fitted.ts';
-import { withInputOnHost, type InputData, type LoadedInput, type Reload } from './input-data.ts';
+import { withCachedInput } from './input-cache.ts';
+import type { InputData, LoadedInput, Reload } from './input-data.ts';
 import { createLabelMetadata, type ClassLabel } from './labels.ts';
 import type { RowsOptions } from './rows.ts';
+import { prepareThreshold } from '../../jobs/holdout-evaluation.ts';
+import { recordHistory } from './history.ts';
+import { toThresholdSpec, type ThresholdOptions } from './threshold.ts';
+import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
 import { explainOrigin } from '../../models/core/origin.ts';
 
 export type Learner = Defined<Samples, OptionTable>;
@@ -31,31 +36,6 @@ function checkTask({ name, table }: Pick<Learner, 'name' | 'table'>, data: Sampl
   if (!('task' in table)) return;
   const words = name.split('-').map((word) => word.charAt(0).toUpperCase() + word.slice(1));
   rejectNumericLabels(data, `${words.join('')}Regressor`);
-}
-
-type ValidationInput = {
-  readonly fit: FitOptions;
-  readonly labels: Labelling;
-  readonly options: ModelOptions;
-  readonly data: Samples;
-};
-
-/** Reads the validation rows for early stopping, if the option `validation` names their file. */
-async function loadValidationSet(
-  session: Session,
-  { coded, groupBy }: Learner,
-  { fit: { table }, labels, options, data }: ValidationInput,
-): Promise<Samples | undefined> {
-  if (options['validation'] === undefined) return undefined;
-  const { readValidationOnHost } = await import('../../jobs/validation.ts');
-  const group = groupBy?.(options);
-  const loadOptions = {
-    labels,
-    ...(coded && { coded }),
-    ...(table && { table }),
-    ...(group !== undefined && { group }),
-  };
-  return readValidationOnHost(session, loadOptions, { options, data });
 }
 
 /** A model, its options, and the rows that it learns from. */
@@ -116,25 +96,45 @@ async function selectModel(
   };
 }
 
+type FitCall = {
+  readonly fit: FitOptions & ThresholdOptions;
+  readonly labels: Labelling;
+  readonly validation: InputData | undefined;
+};
+
 async function fitModel(
   session: Session,
   { model, options, loaded, metrics }: TrainingInput,
-  { fit, labels }: { readonly fit: FitOptions; readonly labels: Labelling },
+  call: FitCall,
 ): Promise<Fitted> {
   const { host } = session;
+  const { fit } = call;
   const leakageWarnings = findLeakageWarnings(host.arena, loaded.data);
   const read = { ...loaded.read, warnings: [...loaded.read.warnings, ...leakageWarnings] };
+  const spec = toThresholdSpec(fit);
   const data = await assignPositiveClass(
     loaded.data,
     { arena: host.arena },
-    readSavedPositiveClass(findWarmStart(fit, model.name)),
+    spec.label ?? readSavedPositiveClass(findWarmStart(fit, model.name)),
   );
   const rowSession = withRowReader(session, { input: { label: 'last' }, data });
-  const validation = await loadValidationSet(session, model, { fit, labels, options, data });
+  const validation = await loadValidationSet(session, model, { ...call, options, data });
   const request = { ...createTrainRequest(host, fit), data, validation, options };
-  const outcome = await model.train(rowSession, request);
+  const hasThreshold = (spec.threshold ?? spec.costs) !== undefined;
+  const findThreshold = hasThreshold && prepareThreshold(rowSession, { model, request }, spec);
+  const recorded = recordHistory(rowSession);
+  const outcome = await model.train(recorded.session, request);
   const scored = { ...outcome, metrics: { ...outcome.metrics, ...metrics } };
-  return { ...extractFitted(session, scored, { fit, options, read }), code: model };
+  const fitted = extractFitted(session, scored, { fit, options, read });
+  const { history } = recorded;
+  return {
+    ...fitted,
+    code: model,
+    ...(findThreshold && { facts: { ...fitted.facts, operatingPoint: await findThreshold() } }),
+    // Each target has a run of its own.
+    ...(data.targets === undefined && { history }),
+    ...(history.validation.length > 0 && { training: { ...fitted.training, history } }),
+  };
 }
 
 /** A warm start standardizes if its model did. */
@@ -153,9 +153,10 @@ function keepLabelTypes(saved: Fitted | undefined, classes: readonly ClassLabel[
 export async function fitRows(
   model: Learner | Chooser,
   fit: FitOptions,
-  input: InputData,
+  { validation, ...input }: InputData & { readonly validation?: InputData | undefined },
   labels: Labelling,
 ): Promise<Fitted> {
+  if (validation !== undefined) checkTakesValidation(model, fit);
   const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;
   const options = resolveModelOptions(model, { ...inheritScaling(saved), ...fit });
   const loadOptions = {
@@ -170,7 +171,7 @@ export async function fitRows(
     ...(Array.isArray(input.targets) && { several: input.targets as readonly string[] }),
   };
   const call = { job: 'fit', options: fit } as const;
-  return withInputOnHost(call, input, loadOptions, async (session, loaded, reload) => {
+  return withCachedInput(call, input, loadOptions, async (session, loaded, reload) => {
     const { data, classes } = loaded;
     if (saved === undefined && labels === 'class') checkTask(model, data);
     const undecided = { fit, options, loaded, reload };
@@ -178,7 +179,7 @@ export async function fitRows(
       'choose' in model
         ? await selectModel(session, model, undecided)
         : await applyDataDefaults(session, model, undecided);
-    const fitted = await fitModel(session, trainingInput, { fit, labels });
+    const fitted = await fitModel(session, trainingInput, { fit, labels, validation });
     return {
       ...fitted,
       facts: {

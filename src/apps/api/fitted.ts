@@ -29,6 +29,7 @@ import type { JobHost } from '../../engine/supervisor/host.ts';
 import { createPolicy } from '../../engine/parameter-server/freshness.ts';
 import { withCallbacks } from './callbacks.ts';
 import { runOnSharedHost, type FitOptions, listWarnings } from './estimator.ts';
+import type { TrainingHistory } from './history.ts';
 import { toLibraryWording } from './option-names.ts';
 import type { LoadedSamples } from '../../data/load/sample-options.ts';
 
@@ -59,6 +60,8 @@ export type Fitted = {
   })[];
   readonly options: Readonly<Record<string, unknown>>;
   readonly summary: FitSummary;
+  /** Loss curves. They are saved, in `training`, only if they include a validation loss. */
+  readonly history?: TrainingHistory;
   /** Other metadata about the training that are saved with the model. */
   readonly training: Readonly<Record<string, unknown>>;
 };
@@ -286,6 +289,7 @@ export function loadFitted(
       ...(code && { code }),
       options,
       summary: createSummary(summary, summary.notes ?? []),
+      ...('history' in training && { history: training['history'] as TrainingHistory }),
       training,
     };
   });

@@ -1,92 +1,17 @@
-// Jobs over files, in the caller's process: the commands of the command line, as functions.
+// Jobs over files: the commands of the command line, as functions.
 import { hostname } from 'node:os';
 import type { JobEvent, JobHooks, TrainDone, TrainJob } from '../../jobs/job.ts';
-import { checkOptions } from '../../models/core/check-option.ts';
-import { camelCase, type ModelOptions } from '../../models/core/options.ts';
-import { runOptions } from '../../models/core/run-options.ts';
-import { shouldStandardize } from '../../jobs/data-defaults.ts';
+import type { Watcher } from '../../jobs/launcher/watcher.ts';
 import { trainJob } from '../../jobs/train.ts';
-import { limits } from '../../base/limits.ts';
 import { findPackageFiles } from '../../base/package-files.ts';
-import { configError, exitCodeOf, toFault } from '../../base/errors.ts';
+import { exitCodeOf, toFault } from '../../base/errors.ts';
 import { isProgramPath } from '../../base/program-path.ts';
-import { catalogue } from '../../models/catalogue.ts';
-import { createPolicy, type Consistency } from '../../engine/parameter-server/freshness.ts';
-import { defaultThreads } from '../../base/threads.ts';
 import { withCallbacks } from './callbacks.ts';
-import { listGivenOptions, runOnSharedHost, withDefaults } from './estimator.ts';
+import { runOnSharedHost } from './estimator.ts';
 import { sharedHostPool } from './shared-hosts.ts';
 import { toLibraryWording } from './option-names.ts';
-import { warnAboutUnknownOptions } from './unknown-options.ts';
-
-/** `everySeconds`: default 300. `fresh`: starts from scratch, even if the folder has a checkpoint. */
-type CheckpointOptions = {
-  readonly directory: string;
-  readonly everySeconds?: number;
-  readonly fresh?: boolean;
-};
-
-function parseCheckpointOptions({ checkpoint }: TrainFilesOptions): Pick<TrainJob, 'checkpoint'> {
-  if (checkpoint === undefined) return {};
-  const options = typeof checkpoint === 'string' ? { directory: checkpoint } : checkpoint;
-  const { directory, everySeconds = 300, fresh = false } = options;
-  if (everySeconds >= 0) return { checkpoint: { directory, everyMs: everySeconds * 1000, fresh } };
-  throw configError('everySeconds must be a number >= 0', everySeconds);
-}
-
-export type TrainFilesOptions = {
-  /** `mlr`, `mf`, or the path of a module that exports `program`. */
-  readonly model: string;
-  readonly data: string | readonly string[];
-  readonly test?: string | readonly string[];
-  /** For tables, the column to predict: its name, or its number from 0. The last one by default. */
-  readonly label?: string | number;
-  /** Directory to save the model in. */
-  readonly out?: string;
-  /** Directory for the model if it cannot be written to `out`. */
-  readonly outElse?: string;
-  /** Directory of a saved model from which training continues. */
-  readonly warmStart?: string;
-  /** Folder for checkpoints: after an interruption, the same call continues from there. */
-  readonly checkpoint?: string | CheckpointOptions;
-  readonly threads?: number;
-  /** Memory limit for data and training, in bytes: rows that do not fit are read from disk. */
-  readonly memory?: number;
-  readonly consistency?: Consistency;
-  readonly staleness?: number;
-  readonly passes?: number;
-  readonly tolerance?: number;
-  readonly seed?: number;
-  readonly audit?: boolean;
-  /** New folder for a log of the run: `perpetuum view`, `diff` and `rerun` read it. */
-  readonly log?: string;
-  /** Ends the run if a kernel writes outside its own memory, and reports the location; slower. */
-  readonly check?: boolean;
-  /** The model's options, as `learningRate` or as `'learning-rate'`. */
-  readonly options?: ModelOptions;
-  readonly signal?: AbortSignal;
-  onEvent?(event: JobEvent): void;
-};
-
-const toList = (paths: string | readonly string[] = []): readonly string[] =>
-  typeof paths === 'string' ? [paths] : paths;
-
-/** Converts the options of a request to their names on the command line. */
-function normalizeOptions({ model: name, options = {} }: TrainFilesOptions) {
-  const model = catalogue.find((candidate) => candidate.name === name);
-  // Users' programs check their options themselves.
-  if (model === undefined) return { specs: [], options };
-  const specs = model.options;
-  const named = Object.entries(options).map(([key, value]) => {
-    const spec = specs.find(
-      (candidate) => candidate.name === key || camelCase(candidate.name) === key,
-    );
-    return [spec?.name ?? key, value] as const;
-  });
-  const validNames = specs.flatMap((spec) => [camelCase(spec.name), spec.name]);
-  warnAboutUnknownOptions(model.name, validNames, options);
-  return { specs, options: Object.fromEntries(named) };
-}
+import { createTrainJob } from './train-job.ts';
+import type { TrainFilesOptions } from './train-options.ts';
 
 /** Converts messages of a job from names of the command line to names of the library. */
 function translateEvent(event: JobEvent): JobEvent {
@@ -94,26 +19,50 @@ function translateEvent(event: JobEvent): JobEvent {
   return hasText ? { ...event, text: toLibraryWording(event.text) } : event;
 }
 
-/** Trains, and logs the run like `--log` if there is a folder for it. */
-async function withLog(
-  directory: string | undefined,
-  { job, hooks }: { readonly job: TrainJob; readonly hooks: JobHooks },
-  train: (job: TrainJob, hooks: JobHooks) => Promise<TrainDone>,
-): Promise<TrainDone> {
-  if (directory === undefined) return train(job, hooks);
+type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
+
+/** Opens the log of a run, like `--log`. */
+async function openLog(
+  directory: string,
+  { job, hooks }: Run,
+  hosts: readonly { readonly rank: number; readonly host: string }[],
+): Promise<Watcher> {
   const { openRunLog } = await import('../../tools/dashboard/run-directory.ts');
   const { watchRun } = await import('../../tools/dashboard/run-lines.ts');
-  const hosts = [{ rank: 0, host: hostname() }];
   const runInfo = { job, hosts, startedAt: new Date().toISOString() };
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
   const log = await openRunLog({ directory, facts: runInfo, rank: 0, logs: 1, warn });
-  const watcher = watchRun({ runInfo, listeners: [log], nowMs: () => performance.now() });
+  return watchRun({ runInfo, listeners: [log], nowMs: () => performance.now() });
+}
+
+async function trainOnThreads(request: TrainFilesOptions, { job, hooks }: Run): Promise<TrainDone> {
+  // These options need threads of their own: the shared ones do not check, record or have another timeout.
+  if (job.check === true || (request.record ?? request.pushTimeout) !== undefined) {
+    await findPackageFiles();
+    return trainJob(job, hooks);
+  }
+  const { threads, consistency, model } = job;
+  const hostRequest = {
+    threads,
+    reproducible: consistency === 'bsp',
+    isCustomProgram: isProgramPath(model),
+  };
+  return sharedHostPool.use({ ...hostRequest, job: 'fit' }, hooks.signal, (host) =>
+    trainJob(job, { ...hooks, makeHost: () => host }),
+  );
+}
+
+async function trainHere(request: TrainFilesOptions, run: Run): Promise<TrainDone> {
+  if (request.log === undefined) return trainOnThreads(request, run);
+  const { job, hooks } = run;
+  const watcher = await openLog(request.log, run, [{ rank: 0, host: hostname() }]);
   const onEvent: JobHooks['onEvent'] = (event) => {
     watcher.event(0, event);
     hooks.onEvent(event);
   };
   try {
-    const result = await train({ ...job, watched: true }, { ...hooks, onEvent });
+    const watched = { job: { ...job, watched: true }, hooks: { ...hooks, onEvent } };
+    const result = await trainOnThreads(request, watched);
     await watcher.end({ exitCode: 0, done: { command: 'train', result } });
     return result;
   } catch (thrown) {
@@ -123,57 +72,26 @@ async function withLog(
   }
 }
 
+async function launchTraining(request: TrainFilesOptions, run: Run): Promise<TrainDone> {
+  const { planLaunch, trainOnHosts } = await import('./train-hosts.ts');
+  const plan = planLaunch(request);
+  const hosts = plan.ranks.map(({ rank, host }) => ({ rank, host }));
+  const watcher = request.log === undefined ? undefined : await openLog(request.log, run, hosts);
+  const job = { ...run.job, ...(watcher && { watched: true }) };
+  return trainOnHosts(request, { ...run, plan, job, watcher });
+}
+
 /**
- * Trains on files.
- *
- *     const options = { lambda: 1e-4 };
- *     const done = await train({ model: 'mlr', data: 'a9a.gz', out: 'model', options });
- *
- * Runs on threads of this process and does not block its event loop.
+ * Trains a model on files, like `perpetuum train`. It runs on threads of this process, without blocking its event loop,
+ * or with `hosts` on several processes or machines.
+ * @example const done = await train({ model: 'boosting', data: 'churn.csv', label: 'churned', out: 'model' });
  * @throws SystemError; match its `code`.
  */
-export async function train(request: TrainFilesOptions): Promise<TrainDone> {
-  checkOptions(runOptions, request);
-  const { specs, options } = normalizeOptions(request);
-  const job: TrainJob = {
-    command: 'train',
-    model: request.model,
-    data: toList(request.data),
-    test: toList(request.test),
-    out: request.out,
-    threads: request.threads ?? defaultThreads(),
-    byWork: request.threads === undefined,
-    ...createPolicy(request.consistency, request.staleness),
-    partitions: undefined,
-    passes: request.passes,
-    tolerance: request.tolerance,
-    seed: request.seed ?? 1,
-    audit: request.audit ?? false,
-    pushTimeoutMs: limits.pushTimeoutMs,
-    input: { label: `${request.label ?? 'last'}` },
-    options: withDefaults(specs, options),
-    ...(specs.length > 0 && { typed: listGivenOptions(options) }),
-    ...(shouldStandardize({ options: specs }, options) && { alike: true }),
-    ...(request.outElse !== undefined && { outElse: request.outElse }),
-    ...(request.warmStart !== undefined && { warmStart: request.warmStart }),
-    ...parseCheckpointOptions(request),
-    ...(request.memory !== undefined && { memory: request.memory }),
-  };
-  const { threads } = job;
-  const hostRequest = { job: 'fit' as const, threads, reproducible: job.consistency === 'bsp' };
-  const isCustomProgram = isProgramPath(job.model);
-  return withCallbacks(request.signal, (signal, call) => {
+export function train(request: TrainFilesOptions): Promise<TrainDone> {
+  return withCallbacks(request.signal, async (signal, call) => {
     const onEvent = (event: JobEvent) => call(() => request.onEvent?.(translateEvent(event)));
-    return withLog(request.log, { job, hooks: { signal, onEvent } }, async (loggedJob, hooks) => {
-      // `check` needs its own threads: the shared ones run kernels that are built without assertions.
-      if (request.check === true) {
-        await findPackageFiles();
-        return trainJob({ ...loggedJob, check: true }, hooks);
-      }
-      return sharedHostPool.use({ ...hostRequest, isCustomProgram }, signal, (host) =>
-        trainJob(loggedJob, { ...hooks, makeHost: () => host }),
-      );
-    });
+    const run = { job: await createTrainJob(request), hooks: { signal, onEvent } };
+    return request.hosts === undefined ? trainHere(request, run) : launchTraining(request, run);
   });
 }
 

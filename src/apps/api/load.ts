@@ -3,6 +3,7 @@
 //     const model = await load('churn');                // a classifier or a regressor
 //     const ratings = await load('factors', Mf);        // the class says what it is
 //     const ridge = await load('ridge', './ridge.mjs'); // or the program
+import { join } from 'node:path';
 import type { Ranged } from '../../models/anywhere/row-model.ts';
 import { SystemError } from '../../base/errors.ts';
 import { findPackageFiles } from '../../base/package-files.ts';
@@ -18,6 +19,9 @@ import type { NumberModel, WithInterval } from './number-model.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import type { AnyRow } from './rows.ts';
 import { loadProgramModel, type ProgramModel, type ProgramOrModule } from './run.ts';
+import { createPipeline } from './pipeline.ts';
+import { PipelineModel, readPipelineCard } from './pipeline-model.ts';
+import { getEstimator, registerEstimator } from './fitted-params.ts';
 import type { RowChecks } from './strict.ts';
 import { TargetsModel, type TargetModel } from './targets-model.ts';
 
@@ -65,25 +69,62 @@ function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsM
   return findEstimator({ ...fitted, ...first!.trained })!.restoreEstimator(model, fitted);
 }
 
+/** Opens a part of a pipeline, whichever class it has. */
+async function loadPart(directory: string): Promise<object> {
+  const pipeline = await loadPipeline(directory);
+  if (pipeline !== undefined) return pipeline;
+  const fitted = await loadFitted(directory);
+  const estimator = findEstimator(fitted);
+  if (estimator !== undefined)
+    return estimator.restoreEstimator(await estimator.open(fitted), fitted);
+  throw new SystemError(
+    'ERR_CHECKPOINT',
+    `${directory} holds ${fitted.model}, which no pipeline can use`,
+  );
+}
+
+/** Undefined if the directory holds no pipeline. */
+async function loadPipeline(directory: string): Promise<PipelineModel | undefined> {
+  const card = readPipelineCard(directory);
+  if (card === undefined) return undefined;
+  const step = (await loadPart(join(directory, 'step'))) as PipelineModel['step'];
+  const model = (await loadPart(join(directory, 'model'))) as PipelineModel['model'];
+  const estimator = createPipeline({ step: getEstimator(step), model: getEstimator(model) });
+  return registerEstimator(new PipelineModel(step, model, card.target), estimator);
+}
+
 /** An estimator class whose `fit` returns a `Model`. */
 type EstimatorClass<Model> = new () => { fit(...data: never): Promise<Model> };
 
 /**
- * Reads a model that `save` or `perpetuum train --out` wrote. `type`: the class that fits such models.
+ * Reads a classifier or a regressor that `save` or `perpetuum train --out` wrote.
+ * @example const model = await load('churn-model');
  * @throws ERR_CHECKPOINT if the directory holds no model, ERR_CONFIG if the model belongs to another class
  */
 export function load(directory: string): Promise<SupervisedModel>;
+/** Reads a saved model of the estimator class `type`, such as `Kmeans`, with the type that its `fit` returns. */
 export function load<Model extends object>(
   directory: string,
   type: EstimatorClass<Model>,
 ): Promise<Model>;
+/** Reads a model of several targets. */
 export function load(directory: string, type: typeof TargetsModel): Promise<TargetsModel>;
+/** Reads a saved pipeline. */
+export function load(directory: string, type: typeof PipelineModel): Promise<PipelineModel>;
 /** Reads a model that your own program has trained. Pass the program, or its module. */
 export function load(directory: string, program: ProgramOrModule): Promise<ProgramModel>;
 export async function load(directory: string, type?: unknown): Promise<object> {
   if (isProgram(type)) return loadProgramModel(directory, type);
   // Checked first, so that missing package files are not reported as an error in the options.
   await findPackageFiles();
+  const pipeline = await loadPipeline(directory);
+  if (pipeline !== undefined) {
+    if (type === undefined || type === PipelineModel) return pipeline;
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${directory} holds a pipeline: use load(…, PipelineModel)`,
+    );
+  }
   const fitted = await loadFitted(directory, type === estimators.Mf ? openLazily : openModel);
   if (fitted.facts['program'] !== undefined) {
     const rule = `${directory} contains ${fitted.model}, a custom algorithm`;

@@ -9,6 +9,7 @@ import { copyNumbers, type FitOptions } from './estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
+import { emptyHistory, type TrainingHistory } from './history.ts';
 import type { NumberList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import type { Answer, OneRow } from './single-image.ts';
@@ -153,6 +154,14 @@ export class NumberModel {
     options: Omit<ExplainOptions, 'label'> & { readonly y?: NumberList } = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);
+  }
+
+  /**
+   * The training and validation loss after each boosting round, epoch or iteration. Empty for models without
+   * iterations. A loaded model has it only if `fit` had a validation set or held-out rows.
+   */
+  get history(): TrainingHistory {
+    return this.#predictor.fitted.history ?? emptyHistory;
   }
 
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */

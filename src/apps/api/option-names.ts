@@ -9,6 +9,9 @@ import { catalogue } from '../../models/catalogue.ts';
 /** Options that have a different name in the library, keyed by their command-line name. */
 const libraryNames: Readonly<Record<string, string>> = {
   class: 'label',
+  cost: 'costs',
+  'search-by': 'search.by',
+  'search-trials': 'search.trials',
   'min-df': 'minDocuments',
   'max-df': 'maxShare',
   ...Object.fromEntries(

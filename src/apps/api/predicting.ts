@@ -19,35 +19,36 @@ import { boosting } from '../../models/trees/boosting/model.ts';
 import { randomForest } from '../../models/trees/forest/model.ts';
 import type { FitOptions } from './estimator.ts';
 import { defineClassifier, defineRegressor } from './estimator-factories.ts';
+import type { ThresholdOptions } from './threshold.ts';
 
 /** Options of a class; the class itself selects the task. */
 type Options<Model extends { readonly table: OptionTable }> = FitOptions &
   Omit<Settings<Model>, 'task'>;
 
 /** Options of `Auto` and `AutoRegressor`. */
-export type AutoFitOptions = Options<typeof auto>;
+export type AutoFitOptions = Options<typeof auto> & ThresholdOptions;
 /** Options of `Logistic`. */
-export type LogisticFitOptions = Options<typeof logistic>;
+export type LogisticFitOptions = Options<typeof logistic> & ThresholdOptions;
 /** Options of `Mlr`. */
-export type MlrOptions = Options<typeof mlr>;
+export type MlrOptions = Options<typeof mlr> & ThresholdOptions;
 /** Options of `Lasso`. */
 export type LassoFitOptions = Options<typeof lasso>;
 /** Options of `ElasticNet`. */
 export type ElasticNetOptions = Options<typeof elasticNet>;
 /** Options of `Svm`. */
-export type SvmFitOptions = Options<typeof svm>;
+export type SvmFitOptions = Options<typeof svm> & ThresholdOptions;
 /** Options of `Svr`. */
 export type SvrFitOptions = Options<typeof svr>;
 /** Options of `RandomForest` and `RandomForestRegressor`. */
-export type ForestFitOptions = Options<typeof randomForest>;
+export type ForestFitOptions = Options<typeof randomForest> & ThresholdOptions;
 /** Options of `Boosting`, `BoostingRegressor` and `BoostingRanker`. */
-export type BoostingFitOptions = Options<typeof boosting>;
+export type BoostingFitOptions = Options<typeof boosting> & ThresholdOptions;
 /** Options of `Neighbours` and `NeighboursRegressor`. */
-export type NeighboursFitOptions = Options<typeof neighbours>;
+export type NeighboursFitOptions = Options<typeof neighbours> & ThresholdOptions;
 /** Options of `Dnn`, `DnnRegressor` and `Autoencoder`. */
-export type DnnFitOptions = Options<typeof dnn>;
+export type DnnFitOptions = Options<typeof dnn> & ThresholdOptions;
 /** Options of `Cnn` and `CnnRegressor`. */
-export type CnnFitOptions = Options<typeof cnn>;
+export type CnnFitOptions = Options<typeof cnn> & ThresholdOptions;
 
 /**
  * Automatic model selection: cross-validates several classifiers and fits the best one.

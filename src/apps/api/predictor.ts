@@ -23,6 +23,7 @@ import {
   saveFitted,
   type Fitted,
 } from './fitted.ts';
+import { withCachedInput } from './input-cache.ts';
 import { withInputOnHost, type InputData, type InputOptions } from './input-data.ts';
 import {
   isImageFile,
@@ -244,7 +245,7 @@ export class Predictor<P> {
     const hasExtraLabels = this.#spec.labels === 'none' && input.y !== undefined;
     const labels = hasExtraLabels ? 'class' : this.#spec.labels;
     const call = { job: 'predict', options: this.#options } as const;
-    return withInputOnHost(call, input, { ...inputOptions, labels, like }, (session, { data }) =>
+    return withCachedInput(call, input, { ...inputOptions, labels, like }, (session, { data }) =>
       body(session, copyModelToHost(session.host, this.fitted), data),
     );
   }

@@ -1,8 +1,6 @@
-// Model selection: cross-validation and grid search.
+// Cross-validation of estimators, and the row selection that searches and splits share with it.
 //
 //     const scores = await crossValidate(new Logistic({ lambda: 1e-3 }), rows, 'churned');
-//     const found = await gridSearch(new Logistic(), { lambda: [1e-4, 1e-3, 1e-2] }, rows, 'churned');
-//     found.model; found.params; found.results;
 import type { Row } from '../../models/anywhere/cells.ts';
 import { DAY_MS } from '../../base/format-day.ts';
 import { trimZeroFraction } from '../../data/cells/categories.ts';
@@ -11,29 +9,35 @@ import { formatPlainCell } from '../../data/convert/tables/cells.ts';
 import { lookUpColumn, toRecord } from '../../data/cells/records.ts';
 import { isCell, isRecord, toCell, toNumber, type DriverValue } from '../../data/cells/values.ts';
 import { configError, SystemError } from '../../base/errors.ts';
-import { createCrossValidationSplits, type Split } from '../../models/metrics/splits.ts';
-import { signedScore } from '../../models/metrics/compare.ts';
+import {
+  createCrossValidationSplits,
+  type RowAttributes,
+  type Split,
+} from '../../models/metrics/splits.ts';
 import { formatRowCount } from '../../models/metrics/format.ts';
 import type { Metrics } from '../../models/core/options.ts';
-import { chooseGridMetric } from './grid-metric.ts';
 import { isMissing, type LabelList } from './labels.ts';
 import { countMatrixRows, takeRows, type Numbers } from './matrix.ts';
 import { isRows, type AnyRow, type ColumnOf } from './rows.ts';
 
-type Data = Numbers | readonly AnyRow[];
-type Target = string | LabelList;
+export type Data = Numbers | readonly AnyRow[];
+export type Target = string | LabelList;
 
-/** A model that can be cross-validated: all but Mf and Lda. */
+/** An estimator that can be cross-validated and tuned: a class of the library except `Mf`, a pipeline, or your own object. */
 export type Estimator<Params, Fitted extends Evaluated> = {
+  /** The estimator's options. */
   readonly params: Params;
+  /** Returns a new estimator with the same options, except for `changes`. */
   clone(changes?: Params): Estimator<Params, Fitted>;
+  /** Fits a model, which must have a `score` method. */
   fit(X: never, y: never): Promise<Fitted>;
 };
-type Evaluated = { score(X: never, y: never): Promise<Metrics> };
 
-export type FoldOptions = {
-  /** Number of folds; default 5. Each fold is evaluated by a model trained on the others. */
-  readonly folds?: number;
+/** A fitted model that can be evaluated. */
+export type Evaluated = { score(X: never, y: never): Promise<Metrics> };
+
+/** Rules for dividing rows into training and test sets. */
+export type SplitRules = {
   /**
    * Keeps the rows of a group, such as one patient's, in the same fold. Either the name of the column with each row's
    * group, or a list with each row's group.
@@ -41,19 +45,19 @@ export type FoldOptions = {
   readonly group?: string | ArrayLike<string | number | bigint | DriverValue>;
   /** Trains on the past and evaluates on the future: the column with the time of each row, or a list of these times. */
   readonly time?: string | ArrayLike<string | number | bigint | DriverValue>;
+  /** Random seed. Default: 1. */
   readonly seed?: number;
+};
+
+/** Options of a cross-validation. */
+export type FoldOptions = SplitRules & {
+  /** Number of folds. Default: 5. */
+  readonly folds?: number;
+  /** Cancels the remaining fits. */
   readonly signal?: AbortSignal;
 };
 
-export type GridOptions = FoldOptions & {
-  /**
-   * The metric that compares all candidates. The default is accuracy, r2, inertia or loss, whichever the model reports.
-   * If all candidates have the same regression loss other than the squared error, it is that loss.
-   */
-  readonly by?: string;
-};
-
-const countRows = (X: Data) => (isRows(X) ? X.length : countMatrixRows(X));
+export const countRows = (X: Data) => (isRows(X) ? X.length : countMatrixRows(X));
 
 /** The labels that guide the split into folds. Unlabelled data gets its row indices instead. */
 function readLabels(X: Data, y: Target | undefined): readonly unknown[] {
@@ -62,7 +66,11 @@ function readLabels(X: Data, y: Target | undefined): readonly unknown[] {
 }
 
 /** Values of a column, or the given list. */
-function readValues<T>(X: Data, source: string | ArrayLike<T>, option: string): readonly unknown[] {
+export function readValues<T>(
+  X: Data,
+  source: string | ArrayLike<T>,
+  option: string,
+): readonly unknown[] {
   const n = countRows(X);
   if (typeof source !== 'string') {
     if (source.length !== n) throw configError(`${option} must have ${n} values`, source.length);
@@ -76,7 +84,7 @@ function readValues<T>(X: Data, source: string | ArrayLike<T>, option: string): 
   return values;
 }
 
-function readGroups(X: Data, { group }: FoldOptions): Int32Array | undefined {
+function readGroups(X: Data, { group }: SplitRules): Int32Array | undefined {
   if (group === undefined) return undefined;
   const numbers = new Map<string, number>();
   return Int32Array.from(readValues(X, group, 'group'), (value, row) => {
@@ -97,7 +105,7 @@ function toTimestamp(value: unknown): number {
   return Number.isNaN(days) ? Date.parse(value) : days * DAY_MS;
 }
 
-function readTimes(X: Data, { time }: FoldOptions): Float64Array | undefined {
+function readTimes(X: Data, { time }: SplitRules): Float64Array | undefined {
   if (time === undefined) return undefined;
   return Float64Array.from(readValues(X, time, 'time'), (value) => {
     const timestamp = toTimestamp(value);
@@ -107,7 +115,7 @@ function readTimes(X: Data, { time }: FoldOptions): Float64Array | undefined {
 }
 
 /** Removes a column from a row. The column may be nested, as in `size.width`. */
-function omitColumn(row: Row, column: string): Row {
+export function omitColumn(row: Row, column: string): Row {
   const others = Object.entries(toRecord(row)).filter(([name]) => name !== column);
   return Object.fromEntries(
     others.map(([name, cell]: [string, unknown]) => {
@@ -127,7 +135,7 @@ function omitGroupColumn(
   return X.map((row) => omitColumn(row as Row, group));
 }
 
-const selectRows = (X: Data, y: Target | undefined, rows: Int32Array) => ({
+export const selectRows = (X: Data, y: Target | undefined, rows: Int32Array) => ({
   X: isRows(X) ? Array.from(rows, (row) => X[row]!) : takeRows(X, Array.from(rows)),
   y: typeof y === 'object' ? Array.from(rows, (row) => y[row]!) : y,
 });
@@ -148,7 +156,64 @@ function explainSingleClass(labels: readonly unknown[], { train, holdout }: Spli
   return new SystemError('ERR_DATA', `${rule}\n${remedy}`);
 }
 
-/** Metrics of each fold, by a model that was fitted to the others. `y`: the labels, or the name of their column. */
+/** The attributes by which rows are divided. `labels` stratify the parts. */
+export const readAttributes = (
+  X: Data,
+  labels: readonly unknown[] | undefined,
+  options: SplitRules,
+): RowAttributes => ({
+  rows: countRows(X),
+  labels,
+  groups: readGroups(X, options),
+  times: readTimes(X, options),
+});
+
+/** The rows and labels of one side of a split. */
+export type Part = ReturnType<typeof selectRows>;
+
+/** The folds of a cross-validation. `features`: the rows without a group column that the model must not see. */
+export function createFolds(
+  params: unknown,
+  { X, y }: { readonly X: Data; readonly y: Target | undefined },
+  options: FoldOptions,
+) {
+  const { folds = 5, seed = 1 } = options;
+  const labels = readLabels(X, y);
+  const splits = createCrossValidationSplits(readAttributes(X, labels, options), { folds, seed });
+  const features = omitGroupColumn(X, options, params as object);
+  return {
+    count: splits.length,
+    features,
+    /** Copies the rows of a fold. */
+    select: (fold: number) => ({
+      train: selectRows(features, y, splits[fold]!.train),
+      test: selectRows(features, y, splits[fold]!.holdout),
+    }),
+    /** Fits a model to the training rows of a fold. */
+    fit: <Fitted extends Evaluated>(
+      model: Pick<Estimator<unknown, Fitted>, 'fit'>,
+      fold: number,
+      train: Part,
+    ) =>
+      model.fit(train.X as never, train.y as never).catch((error: unknown) => {
+        const isDataError = error instanceof SystemError && error.code === 'ERR_DATA';
+        throw (isDataError && explainSingleClass(labels, splits[fold]!, fold + 1)) || error;
+      }),
+  };
+}
+
+/** A model knows the name of its label column. */
+export const scorePart = (fitted: Evaluated, { X, y }: Part): Promise<Metrics> =>
+  fitted.score(X as never, (typeof y === 'string' ? undefined : y) as never);
+
+/** The metrics that `score` of a fitted model returns. */
+type ScoresOf<Fitted extends Evaluated> = Awaited<ReturnType<Fitted['score']>>;
+
+/**
+ * Evaluates an estimator by k-fold cross-validation, and returns the metrics of each fold. `y` is the name of the label
+ * column, or a label for each row. Folds are stratified by class.
+ * @example const scores = await crossValidate(new Logistic(), customers, 'churned', { folds: 10 });
+ */
 export async function crossValidate<
   Params,
   Fitted extends Evaluated,
@@ -156,110 +221,16 @@ export async function crossValidate<
   const T extends string,
 >(
   model: Estimator<Params, Fitted>,
-  X: Numbers | readonly R[],
+  X: Numbers | readonly R[] | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: FoldOptions = {},
-): Promise<Metrics[]> {
-  const { folds = 5, seed = 1 } = options;
-  const labels = readLabels(X, y);
-  const rowInfo = {
-    rows: labels.length,
-    labels,
-    groups: readGroups(X, options),
-    times: readTimes(X, options),
-  };
-  const features = omitGroupColumn(X, options, model.params as object);
+): Promise<ScoresOf<Fitted>[]> {
+  const folds = createFolds(model.params, { X: X as Data, y }, options);
   const scores: Metrics[] = [];
-  for (const [fold, split] of createCrossValidationSplits(rowInfo, { folds, seed }).entries()) {
+  for (let fold = 0; fold < folds.count; fold++) {
     options.signal?.throwIfAborted();
-    const [train, test] = [
-      selectRows(features, y, split.train),
-      selectRows(features, y, split.holdout),
-    ];
-    const fitted = await model.fit(train.X as never, train.y as never).catch((error: unknown) => {
-      const isDataError = error instanceof SystemError && error.code === 'ERR_DATA';
-      throw (isDataError && explainSingleClass(labels, split, fold + 1)) || error;
-    });
-    const truth = typeof test.y === 'string' ? undefined : test.y;
-    scores.push(await fitted.score(test.X as never, truth as never));
+    const { train, test } = folds.select(fold);
+    scores.push(await scorePart(await folds.fit(model, fold, train), test));
   }
-  return scores;
-}
-
-export type GridResult<Params> = {
-  readonly params: Params;
-  /** Means over the folds that have the metric: a fold with one class has no AUC. */
-  readonly metrics: Metrics;
-  readonly folds: readonly Metrics[];
-};
-
-function averageFolds(folds: readonly Metrics[]): Metrics {
-  const names = new Set(folds.flatMap((metrics) => Object.keys(metrics)));
-  return Object.fromEntries(
-    Array.from(names, (name) => {
-      const values = folds.flatMap((metrics) => metrics[name] ?? []);
-      return [name, values.reduce((sum, value) => sum + value, 0) / values.length];
-    }),
-  );
-}
-
-/** All combinations of the grid's values. */
-function* combinations<Params extends object>(
-  grid: Readonly<Record<string, readonly unknown[]>>,
-): Generator<Params> {
-  const [[name, values] = [undefined, []], ...rest] = Object.entries(grid);
-  if (name === undefined) {
-    yield {} as Params;
-    return;
-  }
-  for (const value of values) {
-    for (const others of combinations<Params>(Object.fromEntries(rest))) {
-      yield { [name]: value, ...others };
-    }
-  }
-}
-
-type Grid<Params> = { readonly [K in keyof Params]?: readonly Params[K][] };
-
-type GridSearchResult<Params, Fitted> = {
-  readonly model: Fitted;
-  readonly params: Params;
-  readonly results: readonly GridResult<Params>[];
-};
-
-/**
- * Tries all combinations of options by cross-validation and fits the best one to all rows.
- * @throws ERR_CONFIG for a grid without values or a metric that cannot compare all candidates
- */
-export async function gridSearch<
-  Params extends object,
-  Fitted extends Evaluated,
-  R extends AnyRow,
-  const T extends string,
->(
-  model: Estimator<Params, Fitted>,
-  grid: Grid<Params>,
-  X: Numbers | readonly R[],
-  y?: ColumnOf<R, T> | LabelList,
-  options: GridOptions = {},
-): Promise<GridSearchResult<Params, Fitted>> {
-  const results: GridResult<Params>[] = [];
-  const values = grid as Record<string, readonly unknown[]>;
-  for (const params of combinations<Params>(values)) {
-    const folds = await crossValidate(model.clone(params), X, y, options);
-    results.push({ params, metrics: averageFolds(folds), folds });
-  }
-  if (results.length === 0)
-    throw configError('every hyperparameter in the grid must have at least one value', 'none');
-  const by = chooseGridMetric(
-    values,
-    results.map(({ metrics }) => metrics),
-    options.by,
-  );
-  const value = ({ metrics }: GridResult<Params>) => signedScore(metrics, by);
-  const { params } = results.reduce((best, result) =>
-    value(result) > value(best) ? result : best,
-  );
-  const features = omitGroupColumn(X, options, model.params);
-  return { model: await model.clone(params).fit(features as never, y as never), params, results };
+  return scores as ScoresOf<Fitted>[];
 }

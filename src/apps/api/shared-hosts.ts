@@ -36,7 +36,7 @@ export type HostPool = {
 
 /** Wraps a host for one job. `close` does nothing, so that later jobs can reuse the host. */
 function borrowHost(host: Host): JobHost {
-  const { arena, kernels, module, threads, loaders, world } = host;
+  const { arena, kernels, module, threads, loaders, world, variant } = host;
   return {
     arena,
     kernels,
@@ -44,6 +44,7 @@ function borrowHost(host: Host): JobHost {
     threads,
     loaders,
     world,
+    variant,
     wake: () => host.wake(),
     run: (program, request, hooks) => host.run(program, request, hooks),
     errands: () => host.errands(),

@@ -21,7 +21,7 @@ function hasCustomProgram(modelDirectory: string): boolean {
 /** True for a training that needs a process of its own. */
 const needsOwnProcess = (job: TrainJob) =>
   isProgramPath(job.model) ||
-  (['record', 'spill', 'memory', 'cluster', 'warmStart', 'checkpoint'] as const).some(
+  (['record', 'spill', 'memory', 'cluster', 'warmStart', 'checkpoint', 'search'] as const).some(
     (name) => job[name] !== undefined,
   ) ||
   [job.check, job.watched, job.profiled].includes(true);

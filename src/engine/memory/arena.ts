@@ -58,6 +58,22 @@ export function allocateCleared(arena: Arena, bytes: number): number {
   return at;
 }
 
+/** Allocated bytes of an arena, and their address. */
+export type ArenaRange = { readonly at: number; readonly bytes: Uint8Array };
+
+/** A view of everything that was allocated since the mark `at`. */
+export const viewArenaRange = ({ u8, mark }: Arena, at: number): ArenaRange => ({
+  at,
+  bytes: u8.subarray(at, mark()),
+});
+
+/** Copies a range to the same address of another arena, so that the addresses in it stay valid. */
+export function copyArenaRange({ at, bytes }: ArenaRange, arena: Arena): void {
+  assert(arena.mark() <= at, 'the addresses of the range are free');
+  arena.allocate(at + bytes.length - arena.mark());
+  arena.u8.set(bytes, at);
+}
+
 /** This thread's kernels for zeroing and copying, by memory. Set once the kernels are instantiated. */
 export const byteKernels = new WeakMap<
   WebAssembly.Memory,

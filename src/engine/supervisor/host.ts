@@ -94,6 +94,7 @@ export type JobHost = Pick<
 } & Partial<
     Pick<
       Host,
+      | 'variant'
       | 'endEarly'
       | 'arrived'
       | 'keepState'

@@ -29,7 +29,7 @@ import {
   type RestartOutput,
 } from './restart-machine.ts';
 import { generateSecret } from './secret.ts';
-import { listenToTerminal } from './terminal.ts';
+import { listenToTerminal, type TerminalInput } from './terminal.ts';
 import { WatcherNotifier, type Watcher } from './watcher.ts';
 
 export type LaunchOptions = HostProgram & {
@@ -45,8 +45,10 @@ export type LaunchOptions = HostProgram & {
   readonly secret: Uint8Array | undefined;
   readonly insecure: boolean;
   readonly joinTimeoutMs: number;
-  /** Maximum number of restarts after a lost host. */
-  readonly restartsMax: number;
+  /** Maximum number of restarts after a lost host. By default only a run with checkpoints or spares restarts. */
+  readonly restartsMax: number | undefined;
+  /** Feeds signals and ticks, until the returned function is called. Default: those of this process and its terminal. */
+  readonly listen?: (feed: (input: TerminalInput) => void) => () => void;
   readonly spread?: ReportTargets['spread'];
 };
 
@@ -59,7 +61,7 @@ function createMachine({ plan, job, isCustomProgram, deadlineMs, restartsMax }: 
     hasCheckpoints: job.checkpoint !== undefined,
     deadlineMs,
     silentTicksMax: limits.hostSilenceMs / limits.aliveMs,
-    restartsMax,
+    restartsMax: restartsMax ?? (job.checkpoint || plan.spares.length ? limits.restartsDefault : 0),
   });
 }
 
@@ -79,12 +81,17 @@ function createSettings(options: LaunchOptions): AttemptSettings {
   };
 }
 
+const listenForInput = (
+  { listen, deadlineMs, streams }: LaunchOptions,
+  feed: (input: TerminalInput) => void,
+) => listen?.(feed) ?? listenToTerminal({ deadlineMs, out: streams.out }, feed);
+
 /**
  * Runs the job on all ranks, to its end. Resolves to the exit code; no process is left.
  * @throws ERR_CONFIG when the package for other hosts cannot be read; nothing was started then.
  */
 export function launch(options: LaunchOptions): Promise<number> {
-  const { plan, renderer, job, deadlineMs, spread } = options;
+  const { plan, renderer, job, spread } = options;
   const settings = createSettings(options);
   const machine = createMachine(options);
   const notifier = new WatcherNotifier(options.watcher);
@@ -143,7 +150,7 @@ export function launch(options: LaunchOptions): Promise<number> {
       }
     };
     const feed = (input: LauncherInput) => machine.step(input).forEach(execute);
-    const unlisten = listenToTerminal({ deadlineMs, out: options.streams.out }, (input) => {
+    const unlisten = listenForInput(options, (input) => {
       if (input.kind === 'tick') {
         attempt.sendHeartbeat();
         renderer.tick();

@@ -1,7 +1,7 @@
 // The models that auto compares on a table: first one of each kind, then variants.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Defined } from '../core/define.ts';
-import type { ModelOptions, OptionTable } from '../core/options.ts';
+import { formatOptionFlags, type ModelOptions, type OptionTable } from '../core/options.ts';
 import { weightOf } from '../core/sample-weights.ts';
 import { elasticNet } from '../linear/lasso/model.ts';
 import { logistic } from '../linear/logistic/model.ts';
@@ -92,9 +92,8 @@ export const capFolds = ({ options }: Candidate, rows: number): ModelOptions =>
 
 /** The candidate as a command line, such as `logistic --lambda 0.01 --standardize`. */
 export function formatCandidate({ model, options }: Candidate): string {
-  const words = Object.entries(options).map(([name, value]) => {
-    if (typeof value === 'boolean') return `--${value ? '' : 'no-'}${name}`;
-    return `--${name} ${typeof value === 'number' ? Number(value.toPrecision(3)) : value}`;
+  const rounded = Object.entries(options).map(([name, value]) => {
+    return [name, typeof value === 'number' ? Number(value.toPrecision(3)) : value] as const;
   });
-  return [model.name, ...words].join(' ');
+  return `${model.name} ${formatOptionFlags(Object.fromEntries(rounded))}`.trimEnd();
 }

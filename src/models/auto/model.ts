@@ -21,10 +21,9 @@ import {
   type RowAttributes,
   type Split,
 } from '../metrics/splits.ts';
-import { pickBestEntry, averageMetrics, meanSignedScore, signedScore } from '../metrics/compare.ts';
+import { pickBestEntry, averageMetrics, signedScore } from '../metrics/compare.ts';
 import { checkWarmStart } from '../core/warm-start-checks.ts';
 import type { Defined } from '../core/define.ts';
-import { evaluateModel } from '../core/evaluate.ts';
 import { labellingForTask, resolveTask } from '../core/labels.ts';
 import { resolveMetricKey, metricNames } from '../core/metrics.ts';
 import type { Model, Session, TrainRequest } from '../core/model.ts';
@@ -39,7 +38,8 @@ import {
 } from '../core/options.ts';
 import { pickSampleRows } from '../core/row-sample.ts';
 import { weightsOption } from '../core/sample-weights.ts';
-import { resampleSamples } from '../resample.ts';
+import { runRounds, type Standing } from '../search/rounds.ts';
+import { runTrial } from '../search/trial.ts';
 import { readRowAttributes, takeSamples } from '../core/subset.ts';
 import { listCandidates, formatCandidate, capFolds, type Candidate } from './candidates.ts';
 import { orderCandidates, extrapolateSeconds } from './trials.ts';
@@ -84,12 +84,9 @@ const firstTrialCells = 200_000;
 const finalBudgetFraction = 0.25;
 
 /** A candidate and its results. */
-type Entry = {
+type Entry = Standing & {
   readonly candidate: Candidate;
   readonly name: string;
-  readonly scores: Metrics[];
-  /** Number of rows that each of the scores is based on. */
-  readonly testRowCounts: number[];
   /** Estimated seconds of a training on all rows. */
   seconds: number;
   /** The candidate's score on a sample of the rows. `trialMetrics` holds all metrics of that sample. */
@@ -111,29 +108,14 @@ type Search = {
 async function trainAndScore(
   { session, request }: Search,
   { candidate }: Entry,
-  { train, holdout: test }: Split,
+  split: Split,
 ): Promise<{ metrics: Metrics; seconds: number }> {
-  const { arena } = session.host;
   const { model } = candidate;
-  const all = await request.rowsFor(model);
-  assert(all.rows === request.data.rows, 'models read the same rows');
-  const mark = arena.mark();
-  const started = performance.now();
-  const data = takeSamples(arena, all, train);
-  const quiet: Session = {
-    ...session,
-    arrived: undefined,
-    onProgress: () => undefined,
-    warn: () => undefined,
-    onEvent: (event, thread) => event.kind !== 'progress' && session.onEvent(event, thread),
-  };
-  const options = capFolds(candidate, data.rows);
-  const trained = await model.train(quiet, { ...request, data, test: undefined, options });
-  const seconds = (performance.now() - started) / 1000;
-  const holdout = resampleSamples(arena, takeSamples(arena, all, test));
-  const { metrics } = await evaluateModel(quiet, model, trained.trained, holdout);
-  arena.release(mark);
-  return { metrics, seconds };
+  const data = await request.rowsFor(model);
+  assert(data.rows === request.data.rows, 'models read the same rows');
+  const options = capFolds(candidate, split.train.length);
+  const take = (rows: ArrayLike<number>) => takeSamples(session.host.arena, data, rows);
+  return runTrial(session, { model, request: { ...request, data, options } }, { ...split, take });
 }
 
 function formatEntry({ name, scores, seconds }: Entry, { by, metricLabel }: Search): string {
@@ -201,27 +183,28 @@ async function runTrials(
 }
 
 /** Evaluates candidates fold by fold while there is time; after each fold only the better half continues. */
-async function compare(search: Search, entries: readonly Entry[], splits: readonly Split[]) {
-  const { by } = search;
-  let remaining = orderCandidates(entries, search.secondsLeft());
-  for (const [round, split] of splits.entries()) {
-    for (const entry of remaining) {
+function compare(search: Search, entries: readonly Entry[], splits: readonly Split[]) {
+  const { by, session, request } = search;
+  return runRounds(orderCandidates(entries, search.secondsLeft()), {
+    folds: splits.length,
+    halveBy: () => by,
+    world: session.world,
+    // The time estimates are those of trainings on all threads.
+    lanes: 1,
+    canStart(entry) {
       // Time is reserved for training the best candidate on all rows.
       const reserved = Math.max(entry.seconds, pickBestEntry(entries, by).seconds);
       const isFirst = entry.seconds === 0 && entries.every(({ scores }) => scores.length === 0);
-      if (!isFirst && entry.seconds + reserved > search.secondsLeft()) continue;
+      return isFirst || entry.seconds + reserved <= search.secondsLeft();
+    },
+    async runTrial(entry, fold) {
+      const split = splits[fold]!;
       const { metrics, seconds } = await trainAndScore(search, entry, split);
-      entry.scores.push(metrics);
-      entry.testRowCounts.push(split.holdout.length);
-      entry.seconds = (seconds * search.request.data.rows) / split.train.length;
-      search.log(formatEntry(entry, search));
-    }
-    const ranked = remaining
-      .filter(({ scores }) => scores.length > round)
-      .sort((a, b) => meanSignedScore(b, by) - meanSignedScore(a, by));
-    remaining = ranked.slice(0, Math.max(2, Math.ceil(ranked.length / 2)));
-    if (remaining.length === 0) break;
-  }
+      entry.seconds = (seconds * request.data.rows) / split.train.length;
+      return { metrics, weight: split.holdout.length };
+    },
+    onRecord: (entry) => search.log(formatEntry(entry, search)),
+  });
 }
 
 /**

@@ -145,6 +145,14 @@ export const kebabCase = (name: string) =>
 export const camelCase = (name: string) =>
   name.replace(/-([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
 
+/** Options as a command line, such as `--lambda 0.01 --no-intercept`. */
+export function formatOptionFlags(options: ModelOptions): string {
+  const flags = Object.entries(options).map(([name, value]) =>
+    typeof value === 'boolean' ? `--${value ? '' : 'no-'}${name}` : `--${name} ${value}`,
+  );
+  return flags.join(' ');
+}
+
 export function toOptionSpecs(table: OptionTable): readonly OptionSpec[] {
   return Object.entries(table).map(([name, option]) => ({ name: kebabCase(name), ...option }));
 }

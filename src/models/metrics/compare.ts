@@ -19,6 +19,7 @@ const lowerIsBetter = new Set([
   'distance',
   'objective',
   'meanObjective',
+  'perplexity',
 ]);
 const primaryMetrics = ['accuracy', ...losses, 'r2', 'rmse', 'inertia', 'loss'];
 

@@ -51,7 +51,11 @@ export function formatProgress(
 ): string {
   const { pass, passes, value, values: lambdas = 0 } = values;
   const total = passes === undefined ? '' : `/${passes}`;
-  const metrics = Object.entries(values).filter(([name]) => !isCount(name, values));
+  // With a validation set, the objective is the validation loss again.
+  const repeated = 'heldOutLoss' in values ? ['objective', 'loss'] : [];
+  const metrics = Object.entries(values).filter(
+    ([name]) => !isCount(name, values) && !repeated.includes(name),
+  );
   return [
     ...(verbose ? [`clock ${clock}`] : []),
     ...(isCount('pass', values) ? [`${getStepUnit(model)} ${pass}${total}`] : []),

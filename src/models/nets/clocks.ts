@@ -83,7 +83,12 @@ function trackBestPass({ ctx, workerGroup, partition }: WorkerContext, pass: num
   const best = findBestPass(read, pass);
   state.idle = findPlateauPass(read, pass, options.patience);
   if (partition === 0) {
-    ctx.report({ pass, passes: options.passes, loss: meanLoss(read, pass - 1) });
+    const { seen } = state;
+    const loss = meanLoss(read, pass - 1);
+    // The training loss is the mean over this worker's part of the mini-batches.
+    const curves = options.held > 0 &&
+      seen.rows > 0 && { trainLoss: seen.loss / seen.rows, heldOutLoss: loss };
+    ctx.report({ pass, passes: options.passes, loss, ...curves });
     if (pass >= (state.idle ?? Infinity) + cooldownPasses(options)) ctx.end();
   }
   const isFirst = partition === findHostPartitions(ctx, partition).first;

@@ -192,10 +192,11 @@ const minTrialRows = 50;
 /** True if a trial run must find the number of passes: with few rows, the final training holds none out. */
 export function needsTrialRun({
   data,
-  options: { heldOut, validation, patience, task },
+  validation,
+  options: { heldOut, patience, task },
   passes,
   from,
-}: Pick<TrainRequest<Samples, NetOptionValues>, 'data' | 'options' | 'passes' | 'from'>): boolean {
+}: TrainRequest<Samples, NetOptionValues>): boolean {
   const isUnspecified = (heldOut ?? validation ?? passes) === undefined && patience > 0;
   const isSmall = data.rows >= minTrialRows && data.rows < minHoldoutRows;
   return isUnspecified && isSmall && task !== 'autoencoder' && from === undefined;

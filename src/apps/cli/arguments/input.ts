@@ -1,8 +1,8 @@
 // Arguments of commands that read data: their options, grouped by kind of data, and their files.
 import { parseByteSize } from '../../../base/byte-sizes.ts';
 import { defaultThreads, estimateOverheadBytes } from '../../../base/threads.ts';
-import { canonicalEncoding } from '../../../data/convert/encoding/decoders.ts';
 import { formats } from '../../../data/probe/shapes.ts';
+import { parseDelimiter, parseEncoding } from '../../../jobs/file-options.ts';
 import type { InputOptions } from '../../../jobs/job.ts';
 import { dataDependent, choice, integer, number } from '../../../models/core/options.ts';
 import { listNoEffectWarnings } from './command.ts';
@@ -113,21 +113,6 @@ export const inputGroups: readonly OptionGroup[] = [
   { title: 'Ratings', options: toOptionList(ratingOptions) },
   { title: 'Texts', options: toOptionList(corpusOptions) },
 ];
-
-function parseDelimiter(value: string): string {
-  const character = value === 'tab' || value === '\\t' ? '\t' : value;
-  if (/^[^\r\n"\w.+-]$/.test(character)) return character;
-  const rule =
-    '--delimiter must be tab, or one character other than a-z, A-Z, 0-9, _ . + - and the double quote';
-  throw usageError(`${rule}, got "${value}"`, "for example --delimiter ';'");
-}
-
-function parseEncoding(name: string): NonNullable<ReturnType<typeof canonicalEncoding>> {
-  const encoding = canonicalEncoding(name);
-  if (encoding !== undefined) return encoding;
-  const next = 'for example --encoding windows-1252, iso-8859-2, shift_jis or utf-16le';
-  throw usageError(`--encoding must be the name of an encoding, got "${name}"`, next);
-}
 
 /** 64 means 64x64. */
 function parseImageSize(value: string): NonNullable<InputOptions['imageSize']> {

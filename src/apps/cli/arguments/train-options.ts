@@ -3,6 +3,7 @@ import { limits } from '../../../base/limits.ts';
 import { choice, integer, number } from '../../../models/core/options.ts';
 import { runTable } from '../../../models/core/run-options.ts';
 import { evaluationOptions } from './evaluation-options.ts';
+import { searchOptions } from './search-options.ts';
 import { flag, toOptionList, text, texts, type OptionGroup } from './option.ts';
 
 export const threads = integer('worker threads', {
@@ -154,6 +155,7 @@ export const trainOptions = {
 
 export const trainGroups: readonly OptionGroup[] = [
   { title: 'Evaluation', options: toOptionList(evaluationOptions) },
+  { title: 'Hyperparameter search', options: toOptionList(searchOptions) },
   { title: 'Saving and resuming', options: toOptionList(savingOptions) },
   { title: 'Stopping', options: toOptionList(stoppingOptions) },
   { title: 'Output and monitoring', options: toOptionList(outputOptions) },

@@ -7,6 +7,7 @@ import { parseSeconds } from '../../../base/seconds.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import { shouldStandardize } from '../../../jobs/data-defaults.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
+import { listSearchedValues, type SearchSpec } from '../../../jobs/search/spec.ts';
 import { readingOptions, runSettings } from '../../../models/core/unused.ts';
 import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
 import { createJobRequest, secondsToMs, type Command } from './command.ts';
@@ -15,6 +16,7 @@ import { parseEvaluation } from './evaluation-options.ts';
 import { parseModelOptions, parseProgramOptions } from './model-options.ts';
 import { commonOptions, pickExplicit, resolveValues } from './option.ts';
 import type { CommandOption, Flags, OptionValues } from './option.ts';
+import { parseSearch } from './search-options.ts';
 import type { JobRequest, ModelInfo } from './request.ts';
 import {
   stoppingOptions,
@@ -160,7 +162,9 @@ type TrainArguments = {
   /** Undefined for a user's program whose options are not needed. */
   readonly model: ModelInfo | undefined;
   readonly data: readonly string[];
+  /** Searched options count as given. */
   readonly given: Flags;
+  readonly search: SearchSpec | undefined;
 };
 
 function parseModelFields({ name, model, given }: TrainArguments, set: readonly string[]) {
@@ -196,7 +200,7 @@ function usesDefaults({ name, model, given }: TrainArguments): boolean {
 }
 
 function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
-  const { name, model, data, given } = args;
+  const { name, model, data, given, search } = args;
   const { out, outElse, partitions, passes, tolerance, seed, audit, spill, record } = options;
   const { warmStart, checkpoint, every = '5m', fresh, linkRate } = options;
   checkSaving(options, name);
@@ -210,7 +214,8 @@ function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
     command: 'train',
     model: name,
     data,
-    ...resolveResources(given, [...data, ...evaluation.test]),
+    // A search keeps all cores busy, even with small files.
+    ...resolveResources(given, search ? [] : [...data, ...evaluation.test]),
     // A recorded run always uses all its threads, since a replay needs the same number of threads.
     ...(record === undefined && { byWork: given['threads'] === undefined || usesDefaults(args) }),
     ...createPolicy(consistency, staleness),
@@ -239,6 +244,7 @@ function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
     }),
     ...parseModelFields(args, options.set),
     ...evaluation,
+    ...(search && { search }),
   };
 }
 
@@ -266,8 +272,10 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
   const data = checkData(words.slice(1), context);
   const { hostRank: rank, worldSize: size, master, secret, insecure } = options;
   const joinTimeoutMs = secondsToMs(given['join-timeout']);
+  const search = parseSearch(model, given);
+  const all = { ...given, ...listSearchedValues(search) };
   return {
-    ...createJobRequest(given, createTrainJob({ name, model, data, given }, options)),
+    ...createJobRequest(given, createTrainJob({ name, model, data, given: all, search }, options)),
     join: { rank, size, master, secret, insecure, joinTimeoutMs },
     ...parseWatchOptions(given, options.log),
   };

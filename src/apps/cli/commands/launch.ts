@@ -143,8 +143,7 @@ export async function runLaunch(
     ssh,
     secret: secretFile?.secret,
     insecure: options.insecure,
-    restartsMax:
-      options.maxRestarts ?? (job.checkpoint || options.spares ? limits.restartsDefault : 0),
+    restartsMax: options.maxRestarts,
     joinTimeoutMs: train.join?.joinTimeoutMs ?? limits.joinTimeoutMs,
   });
 }

@@ -18,6 +18,7 @@ import { isConvergenceMetric, stepInfoNames } from '../../../tools/dashboard/rea
 import { metricName, formatStepCount } from '../../../models/metrics/progress.ts';
 import { wrapText, type OutputStyle, formatPairs, metricRows } from './text-layout.ts';
 import { listScoreWarnings } from './score-warnings.ts';
+import { formatSearch } from './search.ts';
 import {
   describeCost,
   formatCount,
@@ -315,6 +316,7 @@ export function formatTraining(done: TrainDone, job: TrainJob, style: OutputStyl
     quiet ? ending + model : ending + advice + formatNextSteps(done, job, program),
     details ? formatDetails(done) : '',
     chosen === undefined || details ? formatPath(done.path) : '',
+    formatSearch(done.search, details),
     formatTrials(done.tried),
     formatTopics(done.topics, details ? Infinity : topicsShown),
     clusters === undefined

@@ -248,7 +248,9 @@ function* runRound(
   const round = { turn, offset, scales, noise: estimateNoise(ctx, state) };
   const begun = yield* beginRound(ctx, isLast ? undefined : histograms, round);
   yield* evaluateRound(ctx, state, metric);
-  ctx.report({ pass: turn, passes: turns, objective: state.objective });
+  const trainLoss = state.loss / Math.max(state.weight, 1e-10);
+  const curves = held > 0 && { trainLoss, heldOutLoss: state.objective };
+  ctx.report({ pass: turn, passes: turns, objective: state.objective, ...curves });
   if (isLast || (held > 0 && turn - state.best.turn >= patience)) return true;
   yield* growAll(ctx, histograms, { begun, round });
   const { sizes, grew } = addTrees(ctx, state.forest);

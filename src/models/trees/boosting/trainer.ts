@@ -8,12 +8,12 @@ import type { TargetEncoder } from '../target-encoding/encoder.ts';
 import { boostGrow } from './program.ts';
 import { type BoostOptions, boostStepNs } from './worker-group.ts';
 
-/** Event handler for an auxiliary run: renames `objective` to `name` in its progress events. */
+/** Event handler for an auxiliary run: its progress events have only `objective`, as `name`. */
 const renameObjective =
   (session: Session, name: string): Session['onEvent'] =>
   (event, thread) => {
     if (event.kind !== 'progress') return session.onEvent(event, thread);
-    const { objective = NaN, ...others } = event.values;
+    const { objective = NaN, trainLoss: _, heldOutLoss: __, ...others } = event.values;
     session.onEvent({ ...event, values: { ...others, [name]: objective } }, thread);
   };
 

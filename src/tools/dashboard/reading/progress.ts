@@ -49,6 +49,14 @@ export function listMetrics(steps: readonly Step[]): readonly string[] {
   return [...counts.keys()].sort((a, b) => rank(a) - rank(b));
 }
 
+const lossCurves = ['trainLoss', 'heldOutLoss'];
+
+/** The metrics to draw for `name`. If a run has a validation set, its loss is drawn as two curves. */
+export function listDrawnMetrics(steps: readonly Step[], name: string): readonly string[] {
+  const hasBoth = steps.some(({ values }) => lossCurves.every((curve) => curve in values));
+  return hasBoth && ['objective', 'loss'].includes(name) ? lossCurves : [name];
+}
+
 export const isHigherBetter = (name: string) =>
   /likelihood|accuracy|precision|recall|auc|ndcg|score|reward|^r2$/i.test(name);
 

@@ -1,6 +1,11 @@
 // The objective against time, passes or clocks, for one run or several.
 import { firstClockTime } from '../../reading/compare.ts';
-import { isHigherBetter, isLowerBetter, listMetrics } from '../../reading/progress.ts';
+import {
+  isHigherBetter,
+  isLowerBetter,
+  listDrawnMetrics,
+  listMetrics,
+} from '../../reading/progress.ts';
 import { metricName } from '../../../../models/metrics/progress.ts';
 import type { Run } from '../../reading/run.ts';
 import { smoothCurve } from '../../reading/smooth.ts';
@@ -46,14 +51,17 @@ export function objectivePanel(onChange: () => void) {
       const offered = axes.filter((one) => one !== 'pass' || hasPasses);
       const axis = against.setOptions(offered, (one) => `by ${one}`)!;
       const several = runs.length > 1;
-      const rawCurves = runs.map((one, i): Curve => {
-        return {
-          name: several ? one.name : metricName(name),
-          ink: runInk(i),
-          points: toPoints(one.run, name, axis, several ? firstClockTime(one.run) : 0),
-        };
-      });
-      const means = rawCurves.map(({ points }) => smoothCurve(points));
+      const drawn = several ? [name] : listDrawnMetrics(steps, name);
+      const rawCurves = runs.flatMap((one, i) =>
+        drawn.map((each, j): Curve => {
+          return {
+            name: several ? one.name : metricName(each),
+            ink: j === 0 ? runInk(i) : 'warm',
+            points: toPoints(one.run, each, axis, several ? firstClockTime(one.run) : 0),
+          };
+        }),
+      );
+      const means = drawn.length > 1 ? [] : rawCurves.map(({ points }) => smoothCurve(points));
       const isNoisy = means.some((points) => points !== undefined);
       const smooth = rawCurves.map((curve, i) => ({ ...curve, points: means[i] ?? curve.points }));
       const pale = rawCurves.map((curve): Curve => ({ ...curve, name: 'each', ink: 'pale' }));

@@ -1,0 +1,153 @@
+// A fitted pipeline, and its saved form: a directory with an ordinary saved model for each part.
+//
+//   pipeline.json   { "format": 1, "target": the label column, if it was given by name }
+//   step/           the transformer
+//   model/          the final model, or another pipeline
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { configError, SystemError } from '../../base/errors.ts';
+import type { Metrics } from '../../models/core/options.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
+import { findFitted } from './fitted.ts';
+import type { LabelList } from './labels.ts';
+import { readValues, type Data } from './selection.ts';
+
+/** The fitted last part of a pipeline. */
+export type FinalModel<Output, Y, P> = {
+  predict(X: Output): Promise<P[]>;
+  score(X: Output, y?: Y): Promise<Metrics>;
+};
+
+type PipelineCard = { readonly format: number; readonly target?: string | undefined };
+
+const cardName = 'pipeline.json';
+const format = 1;
+/** The parts are written here first, so that a failed save leaves the previous pipeline as it was. */
+const stagingName = '.pipeline.partial';
+
+export const readLabelColumn = (X: unknown, name: string) =>
+  readValues(X as Data, name, 'y') as LabelList;
+
+/** A fitted pipeline. It transforms rows, and passes them to its final model. */
+export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
+  /** The fitted transformer. */
+  readonly step: { transform(X: Input): Promise<unknown> };
+  /** The fitted final model. `instanceof` gives its class, such as `ClassModel`. */
+  readonly model: FinalModel<unknown, Y, P>;
+  readonly #target: string | undefined;
+
+  constructor(
+    step: PipelineModel<Input>['step'],
+    model: FinalModel<unknown, Y, P>,
+    target?: string,
+  ) {
+    this.step = step;
+    this.model = model;
+    this.#target = target;
+  }
+
+  /** The prediction of the final model for every row. */
+  readonly predict = async (X: Input): Promise<P[]> =>
+    this.model.predict(await this.step.transform(X));
+
+  /** Evaluates the pipeline. Without `y`, the labels are in the column that was named to `fit`. */
+  readonly score = async (X: Input, y?: Y): Promise<Metrics> => {
+    const target = y === undefined || y === this.#target ? this.#target : undefined;
+    const labels = target === undefined ? y : (readLabelColumn(X, target) as Y);
+    return this.model.score(await this.step.transform(X), labels);
+  };
+
+  /** The class labels, in the order of the predicted probabilities. Empty unless the final model is a classifier. */
+  get classes(): readonly P[] {
+    return (this.model as { readonly classes?: readonly P[] }).classes ?? [];
+  }
+
+  /** Class probabilities of every row. @throws ERR_CONFIG unless the final model is a classifier */
+  async predictProbabilities(X: Input): Promise<number[][]> {
+    const model = this.model as Partial<Pick<PipelineModel, 'predictProbabilities'>>;
+    if (model.predictProbabilities === undefined) {
+      throw configError(
+        'predictProbabilities needs a pipeline that ends in a classifier',
+        'another model',
+      );
+    }
+    return model.predictProbabilities(await this.step.transform(X));
+  }
+
+  /** The hyperparameters of both parts, with the prefixes `step.` and `model.`. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns an unfitted pipeline with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<PipelineModel<Input, Y, P>> {
+    return getEstimator<PipelineModel<Input, Y, P>>(this).clone(changes);
+  }
+
+  /**
+   * Saves both parts in a directory, from which `load` reads them.
+   * @throws ERR_CONFIG if a part is not a model of the library, or the directory holds other files
+   */
+  async save(directory: string): Promise<void> {
+    const parts = Object.entries({ step: this.step, model: this.model } as Record<string, object>);
+    for (const [name, part] of parts) {
+      if (findFitted(part) !== undefined || part instanceof PipelineModel) continue;
+      throw configError('save needs a pipeline of models of the library', `your own ${name}`);
+    }
+    const staging = prepareDirectory(directory);
+    try {
+      for (const [name, part] of parts) await (part as PipelineModel).save(join(staging, name));
+      rmSync(join(directory, cardName), { force: true });
+      for (const [name] of parts) {
+        rmSync(join(directory, name), { recursive: true, force: true });
+        renameSync(join(staging, name), join(directory, name));
+      }
+      const card: PipelineCard = { format, target: this.#target };
+      writeFileSync(join(directory, cardName), `${JSON.stringify(card)}\n`);
+    } finally {
+      rmSync(staging, { recursive: true, force: true });
+    }
+  }
+}
+
+/** Creates the directory, and returns the path to write the parts to. @throws ERR_CONFIG if it holds something else */
+function prepareDirectory(directory: string): string {
+  try {
+    mkdirSync(directory, { recursive: true });
+  } catch (cause) {
+    if (cause instanceof SystemError) throw cause;
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${directory} cannot be created: ${(cause as Error).message}`,
+    );
+  }
+  const names = readdirSync(directory);
+  if (names.length > 0 && !names.includes(cardName) && !names.includes(stagingName)) {
+    throw configError(`${directory} must be empty, or hold a pipeline to replace`, names[0]);
+  }
+  const staging = join(directory, stagingName);
+  rmSync(staging, { recursive: true, force: true });
+  return staging;
+}
+
+/** The card of a saved pipeline; undefined if the directory holds none. @throws ERR_CHECKPOINT */
+export function readPipelineCard(directory: string): PipelineCard | undefined {
+  const path = join(directory, cardName);
+  if (!existsSync(path)) return undefined;
+  try {
+    const card = JSON.parse(readFileSync(path, 'utf8')) as PipelineCard;
+    if (card.format === format) return card;
+  } catch {
+    // Reported below.
+  }
+  const rule = `${path} is corrupt, or was written by a newer version`;
+  throw new SystemError('ERR_CHECKPOINT', `${rule}\nsave the pipeline again, or update perpetuum`);
+}

@@ -1,0 +1,98 @@
+// The validation set of a fit: rows that are passed to `fit`, like XGBoost's `eval_set`, or a file.
+import { configError, SystemError } from '../../base/errors.ts';
+import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
+import type { Model, Session } from '../../models/core/model.ts';
+import type { ModelOptions, OptionTable } from '../../models/core/options.ts';
+import type { FitOptions } from './estimator.ts';
+import { loadInput, type InputData } from './input-data.ts';
+import { rewordError } from './option-names.ts';
+import { checkData } from './rows.ts';
+import type { LabelList } from './labels.ts';
+
+/** Rows with their labels, or with the name of their label column. */
+export type LabelledData = {
+  /** The rows, in the same form as the training rows. */
+  readonly X: object;
+  /** A label for each row, or the name of the label column. Default: the column that was named to `fit`. */
+  readonly y?: string | LabelList | undefined;
+};
+
+/** Options of one call of `fit`. */
+export type FitCallOptions = {
+  /**
+   * A validation set for early stopping of boosting and neural networks: rows with the label column, or `{ X, y }`.
+   * Training stops after `patience` rounds without improvement, and keeps the best round. The model's `history` has
+   * both loss curves.
+   */
+  readonly validation?: LabelledData | object | undefined;
+};
+
+/** The validation rows of a call, if it has any. `trainY`: the second argument of `fit`. @throws ERR_CONFIG */
+export function readValidationRows(
+  options: FitCallOptions,
+  trainY: unknown,
+): InputData | undefined {
+  const [unknown] = Object.keys(options).filter((name) => name !== 'validation');
+  if (unknown !== undefined) {
+    throw configError(
+      'fit takes only the option validation; pass others to the constructor',
+      unknown,
+    );
+  }
+  const { validation } = options;
+  if (validation === undefined) return undefined;
+  if (typeof validation !== 'object' || validation === null) {
+    throw configError('validation must be rows, or { X, y }', validation);
+  }
+  const labelled: LabelledData = 'X' in validation ? validation : { X: validation };
+  const { X, y = typeof trainY === 'string' ? trainY : undefined } = labelled;
+  if (y === undefined) throw configError('validation needs its labels: pass { X, y }', 'only rows');
+  return { X, y } as InputData;
+}
+
+/** @throws ERR_CONFIG for a model without early stopping, or if `validation` names a file, too */
+export function checkTakesValidation(
+  { name, table }: { readonly name: string; readonly table: OptionTable },
+  params: FitOptions & { readonly validation?: unknown; readonly patience?: unknown },
+): void {
+  if (!('validation' in table)) {
+    const rule = `validation is for early stopping of boosting and neural networks, got ${name}`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nevaluate the fitted model with score`);
+  }
+  if (params.patience === 0) throw configError('validation needs a patience above 0', 0);
+  if (params.validation === undefined) return;
+  throw configError('validation must be either a file in the constructor or rows in fit', 'both');
+}
+
+type ValidationSource = {
+  readonly fit: FitOptions;
+  readonly labels: Labelling;
+  readonly options: ModelOptions;
+  readonly data: Samples;
+  readonly validation: InputData | undefined;
+};
+
+/** Loads the validation set with the columns and classes of `data`; undefined if there is none. */
+export async function loadValidationSet(
+  session: Session,
+  { coded, groupBy }: Pick<Model<Samples>, 'coded' | 'groupBy'>,
+  { fit: { table }, labels, options, data, validation }: ValidationSource,
+): Promise<Samples | undefined> {
+  const group = groupBy?.(options);
+  const loadOptions = { labels, ...(group !== undefined && { group }) };
+  if (validation !== undefined) {
+    try {
+      checkData(validation.X);
+      const like = data;
+      const loaded = await loadInput(session, validation, { ...loadOptions, like, compared: true });
+      if (loaded.data.unlabelled !== true) return loaded.data;
+      throw configError('the rows must have the label column', 'none');
+    } catch (error) {
+      throw rewordError(error, (text) => `validation: ${text}`);
+    }
+  }
+  if (options['validation'] === undefined) return undefined;
+  const { readValidationOnHost } = await import('../../jobs/validation.ts');
+  const fileOptions = { ...loadOptions, ...(coded && { coded }), ...(table && { table }) };
+  return readValidationOnHost(session, fileOptions, { options, data });
+}

@@ -1,0 +1,133 @@
+// Training options for a hyperparameter search, and the syntax of its values:
+//
+//   --search depth=4,6,8             a list
+//   --search 'layers=64|64,32'       a list of values that contain commas
+//   --search trees=50..400           a range, of integers if the option takes integers
+//   --search lambda=1e-4..1:log      a logarithmic range
+import { limits } from '../../../base/limits.ts';
+import { parseSeconds } from '../../../base/seconds.ts';
+import {
+  createSearchSpec,
+  defaultSearchFolds,
+  findSearchableOption,
+  type SearchSpec,
+} from '../../../jobs/search/spec.ts';
+import {
+  camelCase,
+  choice,
+  dataDependent,
+  integer,
+  kebabCase,
+  type OptionSpec,
+} from '../../../models/core/options.ts';
+import { defaultTrials, searchMethods } from '../../../models/search/space.ts';
+import { pickExplicit, text, texts, type Flags } from './option.ts';
+import type { ModelInfo } from './request.ts';
+import { readArguments, usageError } from './values.ts';
+
+export const searchOptions = {
+  search: texts(
+    'NAME=VALUES',
+    'tune this option of the model over a list (depth=4,6,8) or a range (trees=50..400, lambda=1e-4..1:log); may be repeated',
+  ),
+  searchMethod: dataDependent(
+    choice('all combinations, random draws, or successive halving over the folds', searchMethods),
+    'grid for lists, else random',
+  ),
+  searchTrials: integer('number of candidates to draw', {
+    min: 1,
+    max: limits.searchCandidatesMax,
+    defaultText: `${defaultTrials.fixed}; a random search with --search-budget up to ${defaultTrials.timed}`,
+  }),
+  searchFolds: integer('cross-validation folds of the search', {
+    default: defaultSearchFolds,
+    min: 2,
+    max: 100,
+  }),
+  searchBy: text('METRIC', 'metric that compares the candidates, such as auc, log-loss or rmse', {
+    defaultText: 'accuracy; for regression r2',
+  }),
+  searchBudget: text('TIME', 'start no trial after this time, such as 60s or 10m', {
+    defaultText: 'no limit',
+  }),
+};
+
+const example = 'for example --search depth=4,6,8 or --search lambda=1e-4..1:log';
+
+const booleans: Readonly<Record<string, boolean>> = {
+  true: true,
+  yes: true,
+  false: false,
+  no: false,
+};
+
+/** Reads one value as the command line reads that of the option. */
+function parseValue(option: OptionSpec, word: string, context: string) {
+  const { name } = option;
+  if (option.type !== 'boolean') {
+    const { given } = readArguments([`--${name}=${word}`], { options: [option], context });
+    return given[name] as string | number;
+  }
+  if (Object.hasOwn(booleans, word)) return booleans[word]!;
+  throw usageError(
+    `--search ${name} takes true and false, got "${word}"`,
+    `write --search ${name}=true,false`,
+  );
+}
+
+function parseValues(
+  option: OptionSpec,
+  values: string,
+  context: string,
+): SearchSpec['space'][string] {
+  const isNumeric = option.type === 'number' || option.type === 'integer';
+  const [, from, to, log] = (isNumeric && /^(.+?)\.\.(.+?)(:log)?$/.exec(values)) || [];
+  if (from === undefined || to === undefined) {
+    const words = values.split(values.includes('|') ? '|' : ',');
+    return words.map((word) => parseValue(option, word.trim(), context));
+  }
+  const [min, max] = [from, to].map((word) => Number(parseValue(option, word, context)));
+  return { min: min!, max: max!, log: log !== undefined };
+}
+
+/** The search that the options ask for; undefined without --search. @throws ERR_CONFIG */
+export function parseSearch(model: ModelInfo | undefined, flags: Flags): SearchSpec | undefined {
+  const { search, ...settings } = pickExplicit(searchOptions, flags);
+  if (search === undefined) {
+    const [dependent] = Object.keys(settings);
+    if (dependent === undefined) return undefined;
+    throw usageError(`--${kebabCase(dependent)} needs --search NAME=VALUES`, example);
+  }
+  if (model === undefined) {
+    throw usageError(
+      '--search varies the options that a program declares',
+      'declare them in its options',
+    );
+  }
+  const space: Record<string, SearchSpec['space'][string]> = {};
+  for (const setting of search) {
+    const [, name, values] = /^([^=]+)=(.+)$/s.exec(setting) ?? [];
+    if (name === undefined || values === undefined) {
+      throw usageError(`--search must be NAME=VALUES, got "${setting}"`, example);
+    }
+    const option = findSearchableOption(model, name);
+    if (name in space || flags[name] !== undefined) {
+      throw usageError(
+        `${name} must be either set or searched, and only once`,
+        'leave one of them out',
+      );
+    }
+    space[name] = parseValues(option, values, `perpetuum train ${model.name}`);
+  }
+  const { searchMethod: method, searchTrials: trials, searchFolds: folds } = settings;
+  const { searchBy: by, searchBudget: budget } = settings;
+  const budgetSeconds = budget === undefined ? undefined : parseSeconds('--search-budget', budget);
+  return createSearchSpec(model, {
+    space,
+    method,
+    trials,
+    folds,
+    by: by && camelCase(by),
+    budgetSeconds,
+  });
+}

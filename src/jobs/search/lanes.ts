@@ -1,0 +1,55 @@
+// The hosts on which the trials of a search run side by side. A host runs one program at a time, so each lane is a host
+// of its own, with a copy of the loaded data at the same addresses.
+import type { Dataset } from '../../engine/dataset/dataset.ts';
+import { copyArenaRange, viewArenaRange } from '../../engine/memory/arena.ts';
+import { Host } from '../../engine/supervisor/host.ts';
+import { limits } from '../../base/limits.ts';
+import { isProgramPath } from '../../base/program-path.ts';
+import type { Session } from '../../models/core/model.ts';
+import { planLanes, reportDivergence } from '../../models/search/tune.ts';
+import type { TrainJob } from '../job.ts';
+
+export type Lanes = {
+  readonly count: number;
+  /** Runs a trial on a lane. Returns the error's message if it diverges, unless that has broken the job's own host. */
+  run<T>(lane: number, trial: (session: Session) => Promise<T>): Promise<T | string>;
+  close(): Promise<void>;
+};
+
+type LaneRequest = { readonly job: TrainJob; readonly data: Dataset; readonly trials: number };
+
+/** Opens the lanes of a host. Data that is large, on disk or under a memory limit is not copied: its host is the only lane. */
+export function openLanes(session: Session, { job, data, trials }: LaneRequest): Lanes {
+  const { arena, threads, variant } = session.host;
+  const loaded = viewArenaRange(arena, arena.layout.arenaAt);
+  const { length } = loaded.bytes;
+  const canCopy =
+    2 * length <= limits.searchCopyBytes && data.spill === undefined && job.memory === undefined;
+  if (variant === undefined || !canCopy) {
+    return { count: 1, run: (_, trial) => trial(session), close: () => Promise.resolve() };
+  }
+  const { lanes, threadsPerLane } = planLanes(threads, trials, length);
+  const hosts = new Map<number, Host>();
+  const openHost = (lane: number) => {
+    const { pushTimeoutMs, check = false } = job;
+    const builtInOnly = !isProgramPath(job.model);
+    const options = { threads: threadsPerLane, loaders: 1, variant, pushTimeoutMs, check };
+    const host = new Host({ ...options, builtInOnly });
+    hosts.set(lane, host);
+    copyArenaRange(loaded, host.arena);
+    return host;
+  };
+  return {
+    count: lanes,
+    run(lane, trial) {
+      const host = hosts.get(lane) ?? openHost(lane);
+      return trial({ ...session, host, world: host.world }).catch(async (error: unknown) => {
+        // A failed run leaves its host unusable.
+        hosts.delete(lane);
+        await host.close();
+        return reportDivergence(error);
+      });
+    },
+    close: async () => void (await Promise.all(Array.from(hosts.values(), (host) => host.close()))),
+  };
+}

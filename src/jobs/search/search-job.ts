@@ -1,0 +1,164 @@
+// `train --search`: finds the best hyperparameters, and continues the job as if they had been requested.
+//
+//   every host   reads all the data once, and runs its share of the trials
+//   rank 0       trains the best candidate on all rows, as a single host would
+import { collective } from '../../base/collective.ts';
+import { SystemError } from '../../base/errors.ts';
+import type { World } from '../../base/world.ts';
+import type { Dataset } from '../../engine/dataset/dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import { createDivision } from '../../models/core/fold-model.ts';
+import type { LooseModel, Model, TrainRequest } from '../../models/core/model.ts';
+import { formatOptionFlags, type ModelOptions } from '../../models/core/options.ts';
+import { explainOrigin } from '../../models/core/origin.ts';
+import { createSplitUnits } from '../../models/core/subset.ts';
+import {
+  createCrossValidationSplits,
+  createHoldoutSplit,
+  selectAttributes,
+  type Split,
+} from '../../models/metrics/splits.ts';
+import { listSearchCandidates } from '../../models/search/space.ts';
+import { runTrial } from '../../models/search/trial.ts';
+import { tune, type CandidateResult, type SearchSummary } from '../../models/search/tune.ts';
+import { choosePrimaryMetric } from '../../models/metrics/compare.ts';
+import { formatMetric } from '../../base/format.ts';
+import { metricName } from '../../models/metrics/progress.ts';
+import { createSession } from '../job-host.ts';
+import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
+import { runOnRankZero } from '../rank-zero.ts';
+import type { LoadedTraining } from '../train-result.ts';
+import { selectTableOptions } from '../training-data.ts';
+import { openLanes } from './lanes.ts';
+import type { SearchSpec } from './spec.ts';
+
+export type SearchContext = {
+  readonly job: TrainJob & { readonly search: SearchSpec };
+  readonly model: LooseModel;
+  readonly world: World;
+  readonly hooks: JobHooks;
+  /** Reads all the data on this host alone. */
+  load(job: TrainJob): Promise<LoadedTraining>;
+  createRequest(loaded: LoadedTraining): TrainRequest<never>;
+  train(loaded: LoadedTraining): Promise<TrainDone>;
+};
+
+/** The job with a candidate's values. `passes` and `tolerance` are fields of the job, not options of the model. */
+function applyCandidate(job: TrainJob, { passes, tolerance, ...options }: ModelOptions): TrainJob {
+  return {
+    ...job,
+    options: { ...job.options, ...options },
+    ...(passes !== undefined && { passes: Number(passes) }),
+    ...(tolerance !== undefined && { tolerance: Number(tolerance) }),
+  };
+}
+
+/** @throws ERR_CONFIG for options that a search cannot honour */
+function checkSearchJob({ job, model }: SearchContext, candidates: readonly ModelOptions[]): void {
+  const conflicts = { checkpoint: job.checkpoint, 'warm-start': job.warmStart, record: job.record };
+  const [conflict] = Object.entries(conflicts).find(([, value]) => value !== undefined) ?? [];
+  if (conflict !== undefined) {
+    const remedy = 'search first, then train with the best values';
+    throw new SystemError('ERR_CONFIG', `--search does not go with --${conflict}\n${remedy}`);
+  }
+  const readings = candidates.map((candidate) => {
+    const { options } = applyCandidate(job, candidate);
+    return JSON.stringify([selectTableOptions(model, options), model.takesPairs?.(options)]);
+  });
+  const other = readings.findIndex((reading) => reading !== readings[0]);
+  if (other < 0) return;
+  const [one, two] = [0, other].map((index) => formatOptionFlags(candidates[index]!));
+  const rule = `--search reads the data once, but ${one} and ${two} read it differently`;
+  throw new SystemError('ERR_CONFIG', `${rule}\nset --task, or search them separately`);
+}
+
+/** Stratifies samples by their labels. */
+const divideData = (arena: Arena, data: Dataset) =>
+  data.kind === 'samples' ? createSplitUnits(arena, data) : createDivision(arena, data);
+
+/** The folds of the search. They leave out the rows of `--test N%`, so that its evaluation is not biased. */
+function createFolds({ host, data, job }: LoadedTraining, folds: number): readonly Split[] {
+  const { facts } = divideData(host.arena, data);
+  const { seed, heldBack } = job;
+  const share = heldBack?.share;
+  if (share === undefined) return createCrossValidationSplits(facts, { folds, seed });
+  const { train: rows } = createHoldoutSplit(facts, { share, seed });
+  const splits = createCrossValidationSplits(selectAttributes(facts, rows), { folds, seed });
+  return splits.map(({ train, holdout }) => {
+    return { train: train.map((i) => rows[i]!), holdout: holdout.map((i) => rows[i]!) };
+  });
+}
+
+function formatProgress(result: CandidateResult<ModelOptions>, by: string | undefined): string {
+  const { params, metrics, folds, error } = result;
+  if (error !== undefined) return `diverged  ${formatOptionFlags(params)}`;
+  const metric = by ?? (choosePrimaryMetric(metrics) || Object.keys(metrics)[0]!);
+  const score = `${metricName(metric)} ${formatMetric(metric, metrics[metric] ?? NaN)}`;
+  const count = `${folds.length} ${folds.length === 1 ? 'fold' : 'folds'}`;
+  return `${score} (${count})  ${formatOptionFlags(params)}`;
+}
+
+async function searchLoaded(
+  { job: { search }, world, createRequest }: SearchContext,
+  loaded: LoadedTraining,
+  candidates: readonly ModelOptions[],
+): Promise<SearchSummary<ModelOptions>> {
+  const { job, host, hooks, data } = loaded;
+  const session = { ...createSession(host, hooks, loaded.world), byWork: job.byWork };
+  const splits = createFolds(loaded, search.folds);
+  const lanes = openLanes(session, { job, data, trials: candidates.length * splits.length });
+  // TypeScript cannot know that the data has the kind that the model reads.
+  const model = loaded.model as unknown as Model<Dataset>;
+  // Interactions without ratings have no error to compare.
+  const isImplicit = data.kind === 'ratings' && data.minimum === data.maximum;
+  const { by = isImplicit ? 'ndcg' : undefined } = search;
+  try {
+    return await tune(candidates, {
+      ...search,
+      by,
+      byOption: '--search-by',
+      world,
+      lanes: lanes.count,
+      runTrial: (candidate, fold, lane) =>
+        lanes.run(lane, async (laneSession) => {
+          const request = createRequest({ ...loaded, job: applyCandidate(job, candidate) });
+          const { arena } = laneSession.host;
+          const take = (rows: ArrayLike<number>) => createDivision(arena, data).take(rows);
+          return (await runTrial(laneSession, { model, request }, { ...splits[fold]!, take }))
+            .metrics;
+        }),
+      onResult(result) {
+        const isDone = result.error !== undefined || result.folds.length === splits.length;
+        if (isDone || search.method === 'halving') session.say?.(formatProgress(result, by));
+      },
+    });
+  } finally {
+    await lanes.close();
+  }
+}
+
+/** Runs a train job that has a search. All hosts of `world` must call this, and all get the result. */
+export async function trainWithSearch(host: JobHost, context: SearchContext): Promise<TrainDone> {
+  const { job, model, world, hooks, load, train } = context;
+  const candidates = listSearchCandidates(job.search.space, { ...job.search, seed: job.seed });
+  checkSearchJob(context, candidates);
+  const needsOrigin = candidates
+    .map((candidate) => explainOrigin(model, applyCandidate(job, candidate).options))
+    .find((reason) => reason !== undefined);
+  const search = async () => {
+    const first = { ...applyCandidate(job, candidates[0]!), needsOrigin };
+    const loaded = await collective(world, 'search data', () => load(first));
+    return { loaded, summary: await searchLoaded(context, loaded, candidates) };
+  };
+  const { loaded, summary } = await (world.size === 1 ? search() : host.workAlone!(search));
+  const refit = async (): Promise<TrainDone> => {
+    // The shares of the time would describe the refit alone.
+    const { timeShares: _, ...done } = await train({
+      ...loaded,
+      job: applyCandidate(loaded.job, summary.params),
+    });
+    return { ...done, search: summary };
+  };
+  return world.size === 1 ? refit() : runOnRankZero(host, { world, hooks }, refit);
+}

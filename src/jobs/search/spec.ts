@@ -1,0 +1,77 @@
+// The hyperparameter search of a train job, as plain data, and its checks.
+import { SystemError } from '../../base/errors.ts';
+import { didYouMean } from '../../base/suggest.ts';
+import { checkOptions } from '../../models/core/check-option.ts';
+import type { ModelOptions, OptionSpec } from '../../models/core/options.ts';
+import { runOptions } from '../../models/core/run-options.ts';
+import {
+  chooseMethod,
+  isRange,
+  resolveSpace,
+  type Sampling,
+  type SearchMethod,
+  type Space,
+} from '../../models/search/space.ts';
+
+export type SearchSpec = Omit<Sampling, 'seed'> & {
+  /** Keyed by the options' command-line names. */
+  readonly space: Space<ModelOptions[string]>;
+  readonly folds: number;
+  /** The metric's key in evaluations, such as `logLoss`. */
+  readonly by?: string | undefined;
+};
+
+export const defaultSearchFolds = 5;
+
+/** Options that name a file or a column, or decide what the labels are. The data is read once, so they are fixed. */
+const fixedOptions = ['task', 'group', 'weights', 'exposure', 'validation', 'centers', 'page'];
+
+type SearchedModel = { readonly name: string; readonly options: readonly OptionSpec[] };
+
+/** The option that a search may vary under this name. @throws ERR_CONFIG if there is none */
+export function findSearchableOption(model: SearchedModel, name: string): OptionSpec {
+  if (model.name === 'auto') {
+    const rule = '--search does not go with auto, which chooses its own candidates';
+    throw new SystemError('ERR_CONFIG', `${rule}\nname a model, such as boosting`);
+  }
+  const searchable = [
+    ...model.options.filter((option) => !fixedOptions.includes(option.name)),
+    ...runOptions.filter((option) => ['passes', 'tolerance'].includes(option.name)),
+  ];
+  const found = searchable.find((option) => option.name === name);
+  if (found !== undefined) return found;
+  const names = searchable.map((option) => option.name);
+  const rule = `--search cannot vary "${name}" of ${model.name}${didYouMean(name, names)}`;
+  throw new SystemError('ERR_CONFIG', `${rule}\nit can vary ${names.join(', ')}`);
+}
+
+type SearchSettings = Omit<SearchSpec, 'method' | 'folds'> & {
+  readonly method?: SearchMethod | undefined;
+  readonly folds?: number | undefined;
+};
+
+/** Checks a search against the options of its model, and fills in the defaults. @throws ERR_CONFIG */
+export function createSearchSpec(model: SearchedModel, settings: SearchSettings): SearchSpec {
+  const { trials, folds = defaultSearchFolds } = settings;
+  const space = resolveSpace(settings.space, (name) => findSearchableOption(model, name));
+  for (const [name, values] of Object.entries(space)) {
+    const option = findSearchableOption(model, name);
+    for (const value of isRange(values) ? [values.min, values.max] : values) {
+      checkOptions([option], { [name]: value });
+    }
+  }
+  const { method = chooseMethod(space, trials) } = settings;
+  if (method === 'grid' && trials !== undefined) {
+    const rule = '--search-trials is for a random search or halving: a grid tries all combinations';
+    throw new SystemError('ERR_CONFIG', `${rule}\nleave it out`);
+  }
+  return { ...settings, space, method, folds };
+}
+
+/** One value of each searched option. Defaults that depend on the given options treat these as given. */
+export const listSearchedValues = (search: SearchSpec | undefined): ModelOptions =>
+  Object.fromEntries(
+    Object.entries(search?.space ?? {}).map(([name, values]) => {
+      return [name, isRange(values) ? values.min : values[0]!];
+    }),
+  );

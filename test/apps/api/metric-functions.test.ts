@@ -1,0 +1,106 @@
+// The exported metric functions against values worked out by hand, and the train/test split.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import * as library from '../../../src/index.ts';
+
+const { trainTestSplit } = library;
+const isNear = (actual: number, expected: number, tolerance = 1e-12) =>
+  assert.ok(Math.abs(actual - expected) < tolerance, `${actual}, not ${expected}`);
+
+test('metrics: of predicted classes', () => {
+  const actual = ['yes', 'yes', 'yes', 'no', 'no', null];
+  const predicted = ['yes', 'no', 'no', 'no', 'no', 'yes'];
+  assert.equal(library.confusionMatrix(actual, predicted), [
+    [2, 0],
+    [2, 1],
+  ]);
+  assert.is(library.classificationReport(actual, predicted).rows, 5);
+  isNear(library.accuracyScore(actual, predicted), 3 / 5);
+  isNear(library.balancedAccuracyScore(actual, predicted), 2 / 3);
+  isNear(library.precisionScore(actual, predicted), 1);
+  isNear(library.precisionScore(actual, predicted, { positive: 'no' }), 1 / 2);
+  isNear(library.recallScore(actual, predicted), 1 / 3);
+  isNear(library.f1Score(actual, predicted), 1 / 2);
+  isNear(library.f1Score(actual, predicted, { average: 'weighted' }), (3 / 2 + 4 / 3) / 5);
+  isNear(library.recallScore([0, 1, 2, 2], [0, 2, 2, 1]), (1 + 0 + 1 / 2) / 3);
+  assert.throws(() => library.accuracyScore([1, 0], [1]), /must be 2 predictions/);
+});
+
+test('metrics: of scores and probabilities', () => {
+  const [actual, p] = [
+    [0, 0, 1, 1],
+    [0.1, 0.4, 0.35, 0.8],
+  ];
+  const columns = p.map((one) => [one, 1 - one]);
+  isNear(library.rocAucScore(actual, p), 3 / 4);
+  isNear(
+    library.rocAucScore(
+      actual,
+      p.map((one) => 1e9 + one),
+    ),
+    3 / 4,
+  );
+  isNear(library.rocAucScore(actual, columns, { classes: [1, 0] }), 3 / 4);
+  isNear(library.averagePrecisionScore(actual, p), (1 + 2 / 3) / 2);
+  // Probabilities are rounded to float32.
+  isNear(library.logLoss(actual, p), -Math.log(0.9 * 0.6 * 0.35 * 0.8) / 4, 1e-6);
+  isNear(library.brierScore(actual, p), (0.01 + 0.16 + 0.4225 + 0.04) / 4, 1e-6);
+  assert.throws(() => library.logLoss(actual, [0, 0, 1, 2]), /probability must be from 0 to 1/);
+  assert.throws(() => library.rocAucScore([1, 1], [0.1, 0.2], { classes: [0, 1] }), /two classes/);
+});
+
+test('metrics: of predicted numbers', () => {
+  const [actual, predicted] = [
+    [1, 2, 3, 6],
+    [1, 3, 5, 1],
+  ];
+  isNear(library.meanSquaredError(actual, predicted), 30 / 4);
+  isNear(library.rootMeanSquaredError(actual, predicted), Math.sqrt(30 / 4));
+  isNear(library.meanAbsoluteError(actual, predicted), 2);
+  isNear(library.medianAbsoluteError(actual, predicted), 1.5);
+  assert.is(library.regressionReport(actual, predicted).guess.value, 3);
+  isNear(library.r2Score(actual, predicted), 1 - 30 / 14);
+});
+
+const rows = Array.from({ length: 100 }, (_, id) => {
+  return { id, sick: id % 10 === 0, patient: `p${id % 20}`, day: (id * 37) % 100 };
+});
+
+test('split: seeded and stratified; every row is on one side', () => {
+  const split = (seed: number) => trainTestSplit(rows, { stratify: 'sick', seed });
+  for (const seed of [1, 2, 3, 4]) {
+    const { train, test } = split(seed);
+    assert.equal([test.length, test.filter(({ sick }) => sick).length], [20, 2]);
+    assert.equal(
+      [...train, ...test].sort((a, b) => a.id - b.id),
+      rows,
+    );
+  }
+  assert.equal(split(1), split(1));
+  assert.not.equal(split(1), split(2));
+  const y = rows.map(({ sick }) => sick);
+  const { XTest, yTest } = trainTestSplit(
+    rows.map(({ id }) => [id]),
+    y,
+    { testSize: 0.5 },
+  );
+  assert.equal(
+    yTest,
+    XTest.map(([id]) => y[id!]),
+  );
+  assert.is(yTest.filter(Boolean).length, 5);
+  assert.throws(() => trainTestSplit(rows, { testSize: 20 }), /between 0 and 1/);
+});
+
+test('split: groups stay together, and the test set is the future', () => {
+  const { train, test } = trainTestSplit(rows, { group: 'patient' });
+  const known = new Set(train.map(({ patient }) => patient));
+  assert.equal([test.length, test.some(({ patient }) => known.has(patient))], [20, false]);
+  const later = trainTestSplit(rows, { time: 'day', testSize: 0.1 }).test;
+  assert.equal(
+    later,
+    rows.filter(({ day }) => day >= 90),
+  );
+});
+
+test.run();

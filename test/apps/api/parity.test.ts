@@ -1,0 +1,261 @@
+// Every option of the command line has a counterpart in the library, or a stated reason why it has none.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { findLoadSpec } from '../../../src/apps/api/estimator-class.ts';
+import { estimatorInfos } from '../../../src/apps/api/estimator-info.ts';
+import { createTrainJob } from '../../../src/apps/api/train-job.ts';
+import { commandNames, listCommandOptions } from '../../../src/apps/cli/arguments/commands.ts';
+import { inputGroups } from '../../../src/apps/cli/arguments/input.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
+import { catalogue } from '../../../src/models/catalogue.ts';
+import { camelCase } from '../../../src/models/core/options.ts';
+import * as library from '../../../src/index.ts';
+import type { TrainFilesOptions } from '../../../src/index.ts';
+
+type Options = Partial<TrainFilesOptions>;
+
+const space = { depth: [2, 3] };
+const searched = '--search depth=2,3';
+
+/** For each option of `train`: the rest of a command line after it, and the same request in the library. */
+const trainCounterparts: Readonly<Record<string, readonly [string, Options]>> = {
+  format: ['csv', { format: 'csv' }],
+  delimiter: [';', { delimiter: ';' }],
+  header: ['', { header: true }],
+  encoding: ['latin1', { encoding: 'latin1' }],
+  sheet: ['2', { sheet: 2 }],
+  label: ['a,b', { label: ['a', 'b'] }],
+  drop: ['a', { table: { drop: ['a'] } }],
+  columns: ['a', { table: { columns: ['a'] } }],
+  categorical: ['a', { table: { categorical: ['a'] } }],
+  numeric: ['a', { table: { numeric: ['a'] } }],
+  text: ['a', { table: { text: ['a'] } }],
+  'tf-idf': ['', { table: { tfIdf: true } }],
+  missing: ['drop', { table: { missing: 'drop' } }],
+  'missing-values': ['99', { table: { missingValues: ['99'] } }],
+  decimal: [',', { table: { decimal: ',' } }],
+  'day-first': ['', { table: { dayFirst: true } }],
+  'time-zone': ['UTC', { table: { timeZone: 'UTC' } }],
+  'join-case': ['', { table: { joinCase: true } }],
+  'image-size': ['4x2', { imageSize: { width: 4, height: 2 } }],
+  user: ['a', { ratings: { user: 'a' } }],
+  item: ['a', { ratings: { item: 'a' } }],
+  rating: ['a', { ratings: { rating: 'a' } }],
+  'text-column': ['a', { texts: { textColumn: 'a' } }],
+  'date-column': ['a', { texts: { dateColumn: 'a' } }],
+  'name-column': ['a', { texts: { nameColumn: 'a' } }],
+  documents: ['lines', { texts: { documents: 'lines' } }],
+  'stop-words': ['none', { texts: { stopWords: 'none' } }],
+  phrases: ['', { texts: { phrases: true }, table: { phrases: true } }],
+  'min-df': ['3', { texts: { minDocuments: 3 } }],
+  'max-df': ['0.5', { texts: { maxShare: 0.5 } }],
+  'min-length': ['3', { texts: { minLength: 3 } }],
+  vocabulary: ['a', { texts: { vocabulary: 'a' } }],
+  test: ['25%', { testSize: 0.25 }],
+  group: ['a', { group: 'a' }],
+  'cross-validate': ['3', { crossValidate: 3 }],
+  time: ['a', { time: 'a' }],
+  threshold: ['0.3', { threshold: 0.3 }],
+  cost: ['fn=5,fp=2', { costs: { falseNegative: 5, falsePositive: 2 } }],
+  positive: ['1', { positive: 1 }],
+  search: ['depth=2..6:log', { search: { space: { depth: { min: 2, max: 6, log: true } } } }],
+  'search-method': [`halving ${searched}`, { search: { space, method: 'halving' } }],
+  'search-trials': [`3 ${searched}`, { search: { space, trials: 3 } }],
+  'search-folds': [`3 ${searched}`, { search: { space, folds: 3 } }],
+  'search-by': [`log-loss ${searched}`, { search: { space, by: 'logLoss' } }],
+  'search-budget': [`2m ${searched}`, { search: { space, budget: 120 } }],
+  out: ['a', { out: 'a' }],
+  'out-else': ['b --out a', { out: 'a', outElse: 'b' }],
+  'warm-start': ['a', { warmStart: 'a' }],
+  checkpoint: ['a', { checkpoint: 'a' }],
+  every: ['9s --checkpoint a', { checkpoint: { directory: 'a', everySeconds: 9 } }],
+  fresh: ['--checkpoint a', { checkpoint: { directory: 'a', fresh: true } }],
+  passes: ['3', { passes: 3 }],
+  tolerance: ['0.1', { tolerance: 0.1 }],
+  seed: ['3', { seed: 3 }],
+  record: ['a', { record: 'a' }],
+  threads: ['3', { threads: 3 }],
+  partitions: ['3', { partitions: 3 }],
+  spill: ['a', { spill: 'a' }],
+  check: ['', { check: true }],
+  'push-timeout': ['3', { pushTimeout: 3 }],
+  consistency: ['bsp', { consistency: 'bsp' }],
+  staleness: ['3', { staleness: 3 }],
+  audit: ['', { audit: true }],
+  'link-rate': ['8', { linkRate: 8 }],
+  'send-early': ['', { sendEarly: true }],
+  'send-order': ['first', { sendOrder: 'first' }],
+  'delta-encoding': ['f16', { deltaEncoding: 'f16' }],
+};
+
+/** Names that the compiler finds in an options type or a class of the library. */
+const namesIn = <T>(names: Readonly<Record<string, keyof T>>) => Object.keys(names);
+
+/** Counterparts that are not compared as jobs, by command. */
+const namedCounterparts: Readonly<Record<string, readonly string[]>> = {
+  train: namesIn<Options>({
+    log: 'log',
+    memory: 'memory',
+    set: 'options',
+    secret: 'secret',
+    insecure: 'insecure',
+    'join-timeout': 'joinTimeout',
+  }),
+  launch: namesIn<Options>({
+    local: 'hosts',
+    host: 'hosts',
+    hosts: 'hosts',
+    port: 'port',
+    secret: 'secret',
+    insecure: 'insecure',
+    'max-restarts': 'maxRestarts',
+    spares: 'spares',
+    'join-timeout': 'joinTimeout',
+    ssh: 'ssh',
+  }),
+  predict: [
+    ...namesIn<library.ClassModel>({ probabilities: 'predictProbabilities' }),
+    ...namesIn<library.FactorModel>({ inverse: 'inverseTransform' }),
+  ],
+  evaluate: namesIn<library.ScoreOptions>({ 'exclude-known': 'exclude', top: 'top' }),
+  explain: namesIn<library.ExplainOptions>({
+    row: 'row',
+    class: 'label',
+    show: 'show',
+    rows: 'rows',
+    page: 'page',
+    title: 'page',
+  }),
+  recommend: [
+    ...namesIn<library.MfModel>({ user: 'recommend', ratings: 'recommend', item: 'similarItems' }),
+    ...namesIn<library.RecommendOptions>({
+      top: 'top',
+      'exclude-known': 'exclude',
+      'min-ratings': 'minRatings',
+    }),
+  ],
+  topics: namesIn<library.LdaModel>({ coherence: 'score', show: 'topics', topic: 'topics' }),
+};
+
+const readingOptions = inputGroups.flatMap(({ options }) => options.map(({ name }) => name));
+
+/** Options without a counterpart, by the reason. `command *` stands for all its options, `* option` for any command. */
+const reasons: Readonly<Record<string, readonly string[]>> = {
+  'a fitted model takes rows from memory, on the threads of the library; a program reads its files itself':
+    [...readingOptions, 'threads', 'memory'].map((name) => `* ${name}`),
+  'a program formats and writes the predictions itself': [
+    'predict out',
+    'predict as',
+    'predict raw',
+    'recommend out',
+  ],
+  'it writes a page for people, from a saved model': [
+    'predict page',
+    'predict title',
+    'predict yes',
+    'evaluate page',
+    'topics page',
+    'topics title',
+  ],
+  'it chooses the words that a listing shows; `topics` has the 20 most relevant': [
+    'topics by',
+    'topics words',
+  ],
+  'the command is a tool for the terminal: it diagnoses, scaffolds, or examines files and runs':
+    'inspect doctor demo status why view diff rerun profile simulate replay new kernel report models'
+      .split(' ')
+      .map((command) => `${command} *`),
+  'a call returns all results as data': ['* json', '* details'],
+  'a program passes AbortSignal.timeout as `signal`': ['* deadline'],
+  'a program gets `onEvent`; `perpetuum view` shows its `log`': ['* dashboard', '* token-file'],
+  "Node's profiler measures a program": ['* profile'],
+  'a host that torchrun, mpirun or srun starts is a process of the command line': [
+    'train host-rank',
+    'train world-size',
+    'train master',
+  ],
+  'it prints a manifest or a plan, and trains nothing': [
+    'kubernetes',
+    'image',
+    'claim',
+    'plain-job',
+    'dry-run',
+  ].map((name) => `launch ${name}`),
+};
+
+const toPlain = (value: unknown) => JSON.parse(JSON.stringify(value)) as Record<string, unknown>;
+
+function parseJob(options: string) {
+  const threads = options.includes('--threads') ? '' : '--threads 1';
+  const line = `train random-forest a.csv --json ${threads} ${options}`;
+  const request = parseCommandLine(line.split(' ').filter(Boolean), catalogue);
+  return toPlain((request as { job: unknown }).job);
+}
+
+const createJob = async (options: Options) =>
+  toPlain(await createTrainJob({ model: 'random-forest', data: 'a.csv', threads: 1, ...options }));
+
+/** `typed` only selects warnings. The library takes `threads` as exact, and the command line as a maximum. */
+const omitHints = ({ typed: _, byWork: __, ...job }: Record<string, unknown>) => job;
+
+test('parity: each counterpart in train() makes the job of its command-line option', async () => {
+  const plain = omitHints(parseJob(''));
+  for (const [name, [rest, options]] of Object.entries(trainCounterparts)) {
+    const expected = omitHints(parseJob(`--${name} ${rest}`));
+    assert.not.equal(expected, plain, name);
+    assert.equal(omitHints(await createJob(options)), expected, name);
+  }
+});
+
+test('parity: train() refuses the numbers and choices that the command line refuses', async () => {
+  const options = ['train', 'launch'].flatMap(listCommandOptions);
+  const direct = options.filter(({ name }) => {
+    const isNamed = namedCounterparts['launch']!.includes(name) && name !== 'local';
+    return (
+      name !== 'threads' && (isNamed || camelCase(name) in (trainCounterparts[name]?.[1] ?? {}))
+    );
+  });
+  for (const { name, minimum, maximum, exclusive, choices } of direct) {
+    const below = minimum === undefined ? [] : [exclusive ? minimum : minimum - 1];
+    const above = maximum === undefined ? [] : [maximum + 1];
+    for (const value of [...below, ...above, ...(choices ? ['other'] : [])]) {
+      const said = await createJob({ [camelCase(name)]: value }).then(() => 'accepted', String);
+      assert.match(said, `${camelCase(name)} must be`, `${name} ${value}: ${said}`);
+    }
+  }
+});
+
+test('parity: every option of every command has a counterpart or a reason', () => {
+  const excused = new Set(Object.values(reasons).flat());
+  const lacking = commandNames.flatMap((command) =>
+    listCommandOptions(command).flatMap(({ name }) => {
+      if (namedCounterparts[command]?.includes(name)) return [];
+      if (command === 'train' && name in trainCounterparts) return [];
+      // The reason for the options that read files does not hold for a training.
+      const isGeneral = command !== 'train' || !readingOptions.includes(name);
+      const keys = [`${command} ${name}`, `${command} *`, ...(isGeneral ? [`* ${name}`] : [])];
+      return keys.some((key) => excused.has(key)) ? [] : [`${command} --${name}`];
+    }),
+  );
+  assert.equal(lacking, []);
+});
+
+test('parity: every model has a class with all its options', () => {
+  const estimators = Object.values(library).flatMap((type) => {
+    const [model] = findLoadSpec(type)?.of.split(' ') ?? [];
+    return model === undefined
+      ? []
+      : [{ model, info: estimatorInfos.get(new (type as new () => object)())! }];
+  });
+  const lacking = catalogue.filter(({ name, options }) => {
+    const { info } = estimators.find(({ model }) => model === name) ?? {};
+    return !options.every((option) => info?.findOption(camelCase(option.name)));
+  });
+  assert.equal(
+    lacking.map(({ name }) => name),
+    ['medlda'],
+    'train() runs it on labelled texts in files',
+  );
+});
+
+test.run();

@@ -1,0 +1,119 @@
+// Searches with estimators, and pipelines that are searched and saved.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createPrng } from '../../../src/base/prng.ts';
+import {
+  Boosting,
+  close,
+  crossValidate,
+  gridSearch,
+  halvingSearch,
+  load,
+  Logistic,
+  Pca,
+  pipeline,
+  PipelineModel,
+  randomSearch,
+  recallScore,
+} from '../../../src/index.ts';
+import { withFolder } from '../../helpers/command.ts';
+
+const prng = createPrng(5);
+// The label follows the column with the smallest variance, which is the last principal component.
+const rows = Array.from({ length: 120 }, () => {
+  const [wide, middle, narrow] = [30 * prng.uniform(), 10 * prng.uniform(), prng.uniform()];
+  return { wide, middle, narrow, sick: narrow + prng.uniform() / 5 > 0.8 };
+});
+const threads = { threads: 1 };
+
+test('random search: the folds of crossValidate, whatever the threads; integer options get integers', async () => {
+  const trees = new Boosting({ trees: 5, earlyStopping: 'no' });
+  const space = { depth: { min: 1, max: 4 }, learningRate: { min: 0.01, max: 1, log: true } };
+  const options = { trials: 3, folds: 3, by: 'logLoss' };
+  const one = await randomSearch(trees, space, rows, 'sick', { ...options, threads: 1 });
+  const two = await randomSearch(trees, space, rows, 'sick', { ...options, threads: 2 });
+  assert.equal(two.results, one.results);
+  assert.is(one.score, Math.min(...one.results.map(({ metrics }) => metrics['logLoss']!)));
+  const last = one.results.at(-1)!;
+  assert.equal(last.folds, await crossValidate(trees.clone(last.params), rows, 'sick', options));
+  assert.equal(one.model.params, { trees: 5, earlyStopping: 'no', ...one.params });
+});
+
+test('search: more candidates do not read the rows more often', async () => {
+  let reads = 0;
+  const watched = rows.map((row) => ({
+    ...row,
+    get wide() {
+      reads += 1;
+      return row.wide;
+    },
+  }));
+  const countReads = async (lambda: number[]) => {
+    reads = 0;
+    await gridSearch(new Logistic({ standardize: true }), { lambda }, watched, 'sick', {
+      folds: 2,
+    });
+    return reads;
+  };
+  assert.is(await countReads([1, 0.1, 0.01, 0.001]), await countReads([1]));
+});
+
+test('search: a scoring function decides, and gets the labels of its rows', async () => {
+  const model = new Logistic({ ...threads, standardize: true, lambda: 0.1 });
+  const found = await halvingSearch(model, { threshold: [0.9, 0.5, 0.01] }, rows, 'sick', {
+    folds: 3,
+    scoring: async (fitted, X, y) => {
+      assert.equal(
+        y,
+        X.map(({ sick }) => sick),
+      );
+      return recallScore(y, await fitted.predict(X));
+    },
+  });
+  assert.equal([found.params, found.by, found.score], [{ threshold: 0.01 }, 'score', 1]);
+  assert.is(found.results[0]!.folds.length, 1);
+});
+
+const reduced = () =>
+  pipeline(new Pca({ ...threads, components: 1, standardize: false }), new Logistic(threads));
+
+test('pipeline: a search varies both parts, and the step never sees the label column', async () => {
+  const grid = { 'step.components': [1, 3], 'model.lambda': [1e3, 1e-4] };
+  const found = await gridSearch(reduced(), grid, rows, 'sick', { folds: 3 });
+  assert.equal(found.params, { 'step.components': 3, 'model.lambda': 1e-4 });
+  assert.equal((found.model.step as unknown as { columns: string[] }).columns, [
+    'wide',
+    'middle',
+    'narrow',
+  ]);
+  assert.throws(
+    () => reduced().clone({ lambda: 1 } as never),
+    /must begin with "step." or "model."/,
+  );
+});
+
+test('pipeline: a saved one predicts the same, also if it is nested or replaces another', async () => {
+  const nested = pipeline(new Pca({ ...threads, components: 3 }), reduced());
+  await withFolder(async (folder) => {
+    const to = join(folder, 'saved');
+    for (const estimator of [nested, reduced()]) {
+      const model = await estimator.fit(rows, 'sick');
+      await model.save(to);
+      const loaded = await load(to, PipelineModel);
+      assert.equal(await loaded.predictProbabilities(rows), await model.predictProbabilities(rows));
+      assert.equal(await loaded.score(rows), await model.score(rows));
+      assert.equal(loaded.classes, [false, true]);
+      assert.is(loaded.params['step.components'], estimator.params['step.components']);
+    }
+    const model = await (await load(to, PipelineModel)).clone().fit(rows, 'sick');
+    mkdirSync(join(folder, 'mine/model'), { recursive: true });
+    assert.match(await model.save(join(folder, 'mine')).then(String, String), /must be empty/);
+    writeFileSync(join(to, 'pipeline.json'), '{');
+    assert.match(await load(to).then(String, String), /pipeline.json is corrupt/);
+  });
+});
+
+test.after(close);
+test.run();

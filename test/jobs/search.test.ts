@@ -1,0 +1,129 @@
+// `train --search` and `train({ search })`: the winner, and that threads and hosts do not change it.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { formatSearch } from '../../src/apps/cli/results/search.ts';
+import { createPrng } from '../../src/base/prng.ts';
+import { close, train, type JobEvent, type SystemError } from '../../src/index.ts';
+import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-search-'));
+const prng = createPrng(3);
+const data = join(folder, 'squares.csv');
+// A checkerboard, which trees of depth 1 cannot learn.
+const lines = Array.from({ length: 240 }, () => {
+  const [x, z] = [prng.uniform(), prng.uniform()];
+  return `${x},${z},${x > 0.4 === z > 0.4 ? 'same' : 'other'}`;
+});
+writeFileSync(data, `x,z,kind\n${lines.join('\n')}\n`);
+
+const run = (line: string, onEvent: (event: JobEvent) => void = () => undefined) =>
+  trainOnSite(parseTrainJob(line), { threads: [1] }, () => ({ onEvent }));
+const boosting = `boosting ${data} --trees 10 --early-stopping no`;
+
+test('search: a grid finds the depth, reads the file once, and gives the model of its winner', async () => {
+  const notes: string[] = [];
+  const { search, modelHash } = await run(
+    `${boosting} --search depth=1,3 --search learning-rate=0.001,0.5 --search-folds 3 --search-by log-loss`,
+    (event) => event.kind === 'facts' && notes.push(event.text),
+  );
+  assert.equal(search!.params, { depth: 3, 'learning-rate': 0.5 });
+  assert.equal(
+    search!.results.map(({ folds }) => folds.length),
+    [3, 3, 3, 3],
+  );
+  assert.is(notes.filter((text) => text.includes('240 rows')).length, 1);
+  assert.is(modelHash, (await run(`${boosting} --depth 3 --learning-rate 0.5`)).modelHash);
+  assert.match(
+    formatSearch(search, false),
+    /^Best of 4 candidates: --depth 3 --learning-rate 0.5\n.*\n +\* +3 +0.5 /,
+  );
+});
+
+test('search: the rows of --test N% take no part in it', async () => {
+  const job = parseTrainJob(`${boosting} --search depth=1,2 --search-folds 2`);
+  const heldBack = { share: 0.25, asked: true };
+  const { search } = await trainOnSite({ ...job, heldBack }, { threads: [1] }, () => ({}));
+  for (const { accuracy } of search!.results.flatMap(({ folds }) => folds)) {
+    assert.ok(Math.abs(90 * accuracy! - Math.round(90 * accuracy!)) < 1e-9, 'a fold has 90 rows');
+  }
+});
+
+const request = {
+  model: 'boosting',
+  data,
+  options: { trees: 10, earlyStopping: 'no' },
+  search: {
+    space: { depth: { min: 1, max: 4 }, learningRate: { min: 0.01, max: 1, log: true } },
+    method: 'halving',
+    trials: 6,
+    folds: 3,
+  },
+} as const;
+
+test('search: the same results on one thread, on two, and on two hosts', async () => {
+  const one = await train({ ...request, threads: 1 });
+  assert.equal(one.search!.results.map(({ folds }) => folds.length).sort(), [1, 1, 1, 2, 3, 3]);
+  for (const place of [{ threads: 2 }, { hosts: 2, threads: 1 }]) {
+    const { search, modelHash, hosts } = await train({ ...request, ...place });
+    assert.equal([search, modelHash, hosts], [one.search, one.modelHash, place.hosts ?? 1]);
+  }
+});
+
+test('search: a candidate that diverges does not end the search', async () => {
+  const { search } = await train({
+    model: 'dnn',
+    data,
+    label: 'x',
+    passes: 10,
+    threads: 1,
+    options: { layers: '4', optimizer: 'momentum', task: 'regression' },
+    search: { space: { learningRate: [1e6, 0.01] }, folds: 2 },
+  });
+  assert.equal(search!.params, { 'learning-rate': 0.01 });
+  assert.ok(search!.results[0]!.error);
+});
+
+test('search: wrong spaces and combinations are refused', async () => {
+  const cases = {
+    '--search dept=1,2': /cannot vary "dept" of boosting.*depth/,
+    '--search depth=0..4': /--depth must be an integer from 1 to 30, got "0"/,
+    '--search depth': /must be NAME=VALUES/,
+    '--search trees=1,2': /either set or searched/,
+    '--search weights=x,z': /cannot vary "weights"/,
+    '--search depth=1..4 --search-method grid': /needs a list of values for depth/,
+    '--search-trials 3': /--search-trials needs --search/,
+    '--search depth=1,2 --search-by rmse': /--search-by must be one of accuracy/,
+    '--search loss=squared,huber': /read it differently/,
+    [`--search depth=1,2 --checkpoint ${join(folder, 'state')}`]: /does not go with --checkpoint/,
+  };
+  for (const [options, message] of Object.entries(cases)) {
+    const refuse = async () => run(`${boosting} ${options}`);
+    const error = (await refuse().catch((thrown: unknown) => thrown)) as SystemError;
+    assert.is(error.code, 'ERR_CONFIG', options);
+    assert.match(error.message, message);
+  }
+});
+
+test('hosts: train reports the fault of a host, and ends when its signal fires', async () => {
+  const listeners = process.listenerCount('SIGINT');
+  const codeOf = (done: Promise<unknown>) => done.then(String, ({ code }: SystemError) => code);
+  const hosts = { model: 'logistic', hosts: 2, threads: 1 };
+  assert.is(await codeOf(train({ ...hosts, data, label: 'none' })), 'ERR_CONFIG');
+  assert.is(await codeOf(train({ ...hosts, data, hosts: 0 })), 'ERR_CONFIG');
+  const stop = new AbortController();
+  const onEvent = () => {
+    assert.is(process.listenerCount('SIGINT'), listeners);
+    stop.abort();
+  };
+  const endless = { ...hosts, model: 'dnn', data, passes: 9999, options: { patience: 0 } };
+  assert.is(await codeOf(train({ ...endless, signal: stop.signal, onEvent })), 'ERR_ABORTED');
+});
+
+test.after(async () => {
+  await close();
+  rmSync(folder, { recursive: true });
+});
+test.run();
