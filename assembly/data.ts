@@ -115,7 +115,7 @@ function unpackU8(d: i32, x: usize, scale: f32, columns: usize, values: usize): 
       const order = v128.load(TO_FRONT + (<usize>(mask & 15) << 4));
       const fourPixels = i32x4.extend_low_i16x8_u(i16x8.extend_low_i8x16_u(v128.load32_zero(x + at + j)));
       v128.store(columns + n, i8x16.swizzle(four, order));
-      v128.store(values + n, i8x16.swizzle(f32x4.mul(scales, f32x4.convert_i32x4_u(fourPixels)), order));
+      v128.store(values + n, i8x16.swizzle(f32x4.mul(scales, f32x4.convert_i32x4_s(fourPixels)), order));
       n += <usize>popcnt(mask & 15) << 2;
       mask >>= 4;
       four = i32x4.add(four, i32x4.splat(4));
@@ -184,7 +184,8 @@ export function loadValue(storage: i32, x: usize, j: usize): f32 {
 export function loadValues4(storage: i32, x: usize, j: usize): v128 {
   if (storage == STORAGE_F32) return v128.load(x + (j << 2));
   const words = i16x8.extend_low_i8x16_u(v128.load32_zero(x + j));
-  return f32x4.convert_i32x4_u(i32x4.extend_low_i16x8_u(words));
+  // The signed conversion is one instruction on x64; the unsigned one is nine.
+  return f32x4.convert_i32x4_s(i32x4.extend_low_i16x8_u(words));
 }
 
 /** Number of evenly spaced rows that `isDense` samples. */

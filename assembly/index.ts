@@ -9,6 +9,8 @@ export { gemm_pack, gemm_pack_rows, gemm } from './linalg/gemm';
 export * from './linalg/products';
 export * from './linalg/basis';
 export { symmetric_eigen } from './linalg/eigen';
+export * from './linalg/leading-eigen';
+export * from './linalg/covariance';
 export { gram_correlate, cholesky, cholesky_solve_vector, cholesky_solve, cholesky_solve_columns } from './linalg/gram';
 export { directory_dense, directory_csr, directory_shuffle, directory_count, directory_entries, directory_gather, directory_weigh, csr_count_columns, columns_moments, row_dense, rows_distances } from './data';
 export * from './linear/columns';
@@ -47,6 +49,7 @@ export * from './margin/rbf';
 export * from './margin/replica';
 export { list_close } from './margin/order';
 export * from './models/kmeans';
+export * from './models/kmeans-dense';
 export { codes_descend, codes_gram, codes_penalty, codes_scale } from './models/codes';
 export { codes_settle } from './models/codes-newton';
 export * from './models/atoms';
@@ -59,7 +62,8 @@ export * from './models/mf-warm-start';
 export * from './models/mf-near';
 export * from './models/mf-choices';
 export { mf_liked, mf_rare } from './models/mf-liked';
-export { mf_rows, mf_moments, mf_rows_error, mf_top } from './models/mf-rows';
+export { mf_rows, mf_moments, mf_rows_error } from './models/mf-rows';
+export * from './models/mf-top';
 export { parse_libsvm } from './parse/libsvm';
 export { parse_ratings } from './parse/ratings';
 export { parse_named_ratings } from './parse/named-ratings';
@@ -69,7 +73,7 @@ export {
 } from './parse/repeated';
 export {
   ids_integers, ids_lines, ids_merge, ids_number, ids_places, ids_slots, ids_texts, ids_values,
-  i32_count, i32_pairs,
+  i32_count,
 } from './parse/ids';
 export { parse_csv } from './parse/csv';
 export { image_add, image_add_wide, image_bytes, image_floats } from './parse/images';

@@ -13,7 +13,12 @@ export type { Explanation } from './models/explain/explanation.ts';
 export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/matrix.ts';
 export type { Row } from './models/anywhere/cells.ts';
 export type { Cell } from './data/convert/tables/cells.ts';
-export type { ItemRating, Recommendation, RecommendOptions, ScoreOptions } from './apps/api/mf.ts';
+export type { ItemRating, RecommendOptions, ScoreOptions } from './apps/api/mf.ts';
+export type {
+  RecommendAllOptions,
+  Recommendation,
+  UserRecommendations,
+} from './apps/api/recommend-all.ts';
 export type { Pair, Pairs, Rating, Triples } from './apps/api/rating-rows.ts';
 export type { Id } from './models/factors/mf/ids.ts';
 export { convert, train } from './apps/api/jobs.ts';

@@ -4,7 +4,7 @@
 /** Σ x y over elements [from, n). */
 // @ts-ignore: decorator
 @inline
-function dot(from: i32, n: i32, x: usize, y: usize): f64 {
+export function dot(from: i32, n: i32, x: usize, y: usize): f64 {
   let two = f64x2.splat(0), at = <usize>from << 3;
   const end = <usize>n << 3;
   for (; at + 16 <= end; at += 16) two = f64x2.add(two, f64x2.mul(v128.load(x + at), v128.load(y + at)));
@@ -15,7 +15,7 @@ function dot(from: i32, n: i32, x: usize, y: usize): f64 {
 /** y ← y + a x for elements [from, n). */
 // @ts-ignore: decorator
 @inline
-function axpy(from: i32, n: i32, a: f64, x: usize, y: usize): void {
+export function axpy(from: i32, n: i32, a: f64, x: usize, y: usize): void {
   const by = f64x2.splat(a), end = <usize>n << 3;
   let at = <usize>from << 3;
   for (; at + 16 <= end; at += 16) v128.store(y + at, f64x2.add(v128.load(y + at), f64x2.mul(by, v128.load(x + at))));
@@ -23,7 +23,7 @@ function axpy(from: i32, n: i32, a: f64, x: usize, y: usize): void {
 }
 
 /** a ← c a − s b, b ← s a + c b, for vectors of n elements. */
-function rotate(n: i32, c: f64, s: f64, a: usize, b: usize): void {
+export function rotate(n: i32, c: f64, s: f64, a: usize, b: usize): void {
   const cc = f64x2.splat(c), ss = f64x2.splat(s);
   let at: usize = 0;
   for (; at + 16 <= <usize>n << 3; at += 16) {
@@ -39,23 +39,32 @@ function rotate(n: i32, c: f64, s: f64, a: usize, b: usize): void {
 }
 
 /**
+ * Replaces elements [first, n) of u by the vector of the reflection I − u uᵀ that maps them to (x, 0, …, 0). Returns x.
+ */
+export function createReflection(first: i32, n: i32, u: usize): f64 {
+  const head = u + (<usize>first << 3), length = sqrt(dot(first, n, u, u)), x = load<f64>(head);
+  const to = x > 0 ? -length : length;
+  if (!(length > 0)) return to;
+  // Scales u so that ‖u‖² = 2.
+  const by = 1 / sqrt(length * (length + abs(x)));
+  store<f64>(head, x - to);
+  for (let at = head; at < u + (<usize>n << 3); at += 8) store<f64>(at, by * load<f64>(at));
+  return to;
+}
+
+/**
  * Makes A tridiagonal by reflections H = I − u uᵀ. Row k of A gets the vector u of reflection k, from column k + 1
  * on. The diagonal goes to `diagonal`, the off-diagonal to `offDiagonal`.
  */
 function tridiagonalize(n: i32, A: usize, diagonal: usize, offDiagonal: usize, work: usize): void {
   const bytes = <usize>n << 3;
   for (let k = 0; k < n; k++) {
-    const u = A + <usize>k * bytes, first = k + 1, head = <usize>first << 3;
+    const u = A + <usize>k * bytes, first = k + 1;
     store<f64>(diagonal + (<usize>k << 3), load<f64>(u + (<usize>k << 3)));
     if (first >= n) break;
-    const length = sqrt(dot(first, n, u, u)), x = load<f64>(u + head);
-    const to = x > 0 ? -length : length;
+    const to = createReflection(first, n, u);
     store<f64>(offDiagonal + (<usize>k << 3), to);
-    if (!(length > 0)) continue;
-    // Scales u so that ‖u‖² = 2.
-    const by = 1 / sqrt(length * (length + abs(x)));
-    store<f64>(u + head, x - to);
-    for (let at = head; at < bytes; at += 8) store<f64>(u + at, by * load<f64>(u + at));
+    if (!(abs(to) > 0)) continue;
     for (let i = first; i < n; i++) store<f64>(work + (<usize>i << 3), dot(first, n, A + <usize>i * bytes, u));
     axpy(first, n, -0.5 * dot(first, n, work, u), u, work);
     for (let i = first; i < n; i++) {
@@ -81,8 +90,14 @@ function accumulate(n: i32, A: usize): void {
   }
 }
 
-/** One QL step on rows [first, last] and their eigenvalues. */
-function step(n: i32, first: i32, last: i32, A: usize, diagonal: usize, offDiagonal: usize): void {
+/** Bytes of a recorded rotation of rows i and i + 1: { cosine f64, sine f64, i i32 }. */
+export const ROTATION: usize = 24;
+
+/**
+ * One QL step on rows [first, last] and their eigenvalues. It rotates the rows of A; if A is 0, it records the rotations
+ * at `log` instead. Returns the end of the log.
+ */
+export function step(n: i32, first: i32, last: i32, A: usize, diagonal: usize, offDiagonal: usize, log: usize): usize {
   const start = diagonal + (<usize>first << 3), e = load<f64>(offDiagonal + (<usize>first << 3));
   const half = (load<f64>(start, 8) - load<f64>(start)) / (2 * e), root = sqrt(half * half + 1);
   let g = load<f64>(diagonal + (<usize>last << 3)) - load<f64>(start) + e / (half < 0 ? half - root : half + root);
@@ -93,7 +108,7 @@ function step(n: i32, first: i32, last: i32, A: usize, diagonal: usize, offDiago
     if (i + 1 < last) store<f64>(offDiagonal + at, r, 8);
     if (r == 0) {
       store<f64>(diagonal + at, load<f64>(diagonal + at, 8) - shift, 8);
-      return;
+      return log;
     }
     s = f / r;
     c = g / r;
@@ -102,10 +117,28 @@ function step(n: i32, first: i32, last: i32, A: usize, diagonal: usize, offDiago
     shift = s * rotated;
     store<f64>(diagonal + at, next + shift, 8);
     g = c * rotated - b;
-    rotate(n, c, s, row, row + (<usize>n << 3));
+    if (A) {
+      rotate(n, c, s, row, row + (<usize>n << 3));
+      continue;
+    }
+    store<f64>(log, c);
+    store<f64>(log, s, 8);
+    store<i32>(log, i, 16);
+    log += ROTATION;
   }
   store<f64>(start, load<f64>(start) - shift);
   store<f64>(offDiagonal + (<usize>first << 3), g);
+  return log;
+}
+
+/** The first row from `first` on whose off-diagonal element is negligible. */
+export function findBlockEnd(n: i32, first: i32, diagonal: usize, offDiagonal: usize): i32 {
+  let last = first;
+  for (; last + 1 < n; last++) {
+    const at = <usize>last << 3, size = abs(load<f64>(diagonal + at)) + abs(load<f64>(diagonal + at, 8));
+    if (abs(load<f64>(offDiagonal + at)) <= 2.3e-16 * size) break;
+  }
+  return last;
 }
 
 /**
@@ -119,13 +152,9 @@ export function symmetric_eigen(n: i32, A: usize, values: usize, work: usize): v
   for (let first = 0; first < n; first++) {
     // 60 steps are enough, unless the matrix contains NaN or infinity.
     for (let steps = 0; steps < 60; steps++) {
-      let last = first;
-      for (; last + 1 < n; last++) {
-        const at = <usize>last << 3, size = abs(load<f64>(values + at)) + abs(load<f64>(values + at, 8));
-        if (abs(load<f64>(offDiagonal + at)) <= 2.3e-16 * size) break;
-      }
+      const last = findBlockEnd(n, first, values, offDiagonal);
       if (last == first) break;
-      step(n, first, last, A, values, offDiagonal);
+      step(n, first, last, A, values, offDiagonal, 0);
     }
   }
 }

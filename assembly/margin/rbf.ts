@@ -4,7 +4,7 @@
 //
 // φ(x)·φ(x′) approximates k(x, x′) (Williams and Seeger 2001), so a linear SVM on φ approximates the kernel SVM.
 import { exp4 } from '../math';
-import { squaredNorm } from '../models/neighbours';
+import { squaredNorm } from '../models/near-distance';
 
 /** out_i ← ‖x_i‖² for `count` rows of d f32. */
 export function rows_squares(count: i32, d: i32, rows: usize, out: usize): void {

@@ -239,32 +239,3 @@ export function mf_rows_error(
   store<f64>(sums, load<f64>(sums) + errors);
   store<f64>(sums, load<f64>(sums, 8) + penalties, 8);
 }
-
-/**
- * Finds the top `most` of n rows by dot product with p, best first; ties go to the earlier row. `found` gets `most` row
- * indices, followed by their scores. Rows whose byte in `marks` is not 0 are skipped. Returns the number of rows found.
- */
-export function mf_top(
-  n: i32, rowBytes: i32, most: i32, marks: usize, p: usize, rows: usize, found: usize,
-): i32 {
-  const scores = found + (<usize>most << 2);
-  let count = 0;
-  for (let i = 0; i < n; i++) {
-    if (load<u8>(marks + <usize>i)) continue;
-    const row = rows + <usize>i * <usize>rowBytes;
-    let sum = f32x4.splat(0);
-    for (let k: usize = 0; k < <usize>rowBytes; k += 16) {
-      sum = madd(v128.load(p + k), v128.load(row + k), sum);
-    }
-    const score = hsum(sum);
-    if (count == most && !(score > load<f32>(scores + (<usize>(most - 1) << 2)))) continue;
-    let at = count < most ? count++ : most - 1;
-    for (; at > 0 && score > load<f32>(scores + (<usize>(at - 1) << 2)); at--) {
-      store<i32>(found + (<usize>at << 2), load<i32>(found + (<usize>(at - 1) << 2)));
-      store<f32>(scores + (<usize>at << 2), load<f32>(scores + (<usize>(at - 1) << 2)));
-    }
-    store<i32>(found + (<usize>at << 2), i);
-    store<f32>(scores + (<usize>at << 2), score);
-  }
-  return count;
-}

@@ -10,7 +10,7 @@
 // bit-identical results.
 import { openRow, rowColumns, rowValues } from '../data';
 import { madd } from '../simd';
-import { ROUNDING, insertNeighbour } from './neighbours';
+import { ROUNDING, insertNeighbour } from './near-distance';
 
 /** Number of query rows processed at once. */
 const QUERY_BLOCK: usize = 16;

@@ -4,19 +4,17 @@
 //
 //   panel   x₀₀ … x₁₅₀  x₀₁ … x₁₅₁  …        x_ij: number j of row i
 //
-// With many columns, gemm.ts computes the products of rows and points. ‖x‖² + ‖y‖² − 2 xy has rounding errors, so it
-// only selects candidates. Their distances are then computed as for few columns, bit-identically. For sparse points,
-// only the nonzero values are multiplied.
-import { gemm, gemm_pack } from '../linalg/gemm';
+// With more columns, products of rows and points select candidates: see near-quantized.ts, and near-zeros.ts for points
+// that are mostly 0. The candidates' distances are then computed as for few columns, bit-identically.
 import { log64 } from '../math';
-import { hsum, madd } from '../simd';
+import { addSquare, insertNeighbour } from './near-distance';
+import { findByQuantizedProducts } from './near-quantized';
+import { areMostlyZeros, findBySparseProducts } from './near-zeros';
 
 const PANEL: usize = 16;
-/** Minimum number of columns for using gemm, and number of points multiplied at once. */
-const MIN_GEMM_COLUMNS: i32 = 32;
-const POINT_BLOCK: i32 = 128;
-/** Rounding error of a squared distance per column, relative to ‖x‖² + ‖y‖². */
-export const ROUNDING: f32 = 2.5e-7;
+/** Minimum numbers of columns for selecting candidates by quantized products, and by sparse products. */
+const MIN_QUANTIZED_COLUMNS: i32 = 12;
+const MIN_SPARSE_COLUMNS: i32 = 32;
 
 /** x ← (x − centre) · scale for `count` rows. */
 export function near_scale(count: i32, d: i32, centres: usize, scales: usize, rows: usize): void {
@@ -34,157 +32,6 @@ function transposePanel(count: i32, d: i32, rows: usize, panel: usize): void {
   }
 }
 
-/** Inserts a point into a list of k entries {squared distance f32, index i32}, sorted nearest first. */
-export function insertNeighbour(list: usize, k: i32, distance: f32, point: i32): void {
-  let at = list + (<usize>(k - 1) << 3);
-  for (; at > list && load<f32>(at - 8) > distance; at -= 8) store<u64>(at, load<u64>(at - 8));
-  store<f32>(at, distance);
-  store<i32>(at, point, 4);
-}
-
-export function squaredNorm(d: i32, x: usize): f32 {
-  let sums = f32x4.splat(0), j: usize = 0;
-  for (; j < <usize>(d & ~3) << 2; j += 16) {
-    const value = v128.load(x + j);
-    sums = madd(value, value, sums);
-  }
-  let sum = hsum(sums);
-  for (; j < <usize>d << 2; j += 4) sum += load<f32>(x + j) * load<f32>(x + j);
-  return sum;
-}
-
-/**
- * sum + x², rounded after each operation. A fused multiply-add could rank points differently from
- * src/models/neighbours/one-row.ts.
- */
-// @ts-ignore: decorator
-@inline
-function addSquare(sum: v128, x: v128): v128 {
-  return f32x4.add(sum, f32x4.mul(x, x));
-}
-
-/** True if any of the next eight values of x or y is nonzero. */
-// @ts-ignore: decorator
-@inline
-function hasAny(x: usize, y: usize): bool {
-  return v128.any_true(v128.or(v128.or(v128.load(x), v128.load(x, 16)), v128.or(v128.load(y), v128.load(y, 16))));
-}
-
-/** ‖x − y‖², added up in the same order as by near_find. Columns in which both are 0 are skipped. */
-function squaredDistance(d: i32, x: usize, y: usize): f32 {
-  let sum = f32x4.splat(0);
-  for (const end = x + (<usize>d << 2); x < end; ) {
-    const chunkEnd = min(end, x + 32);
-    if (chunkEnd == x + 32 && !hasAny(x, y)) {
-      x += 32;
-      y += 32;
-      continue;
-    }
-    for (; x < chunkEnd; x += 4, y += 4) {
-      const difference = f32x4.sub(v128.load32_splat(x), v128.load32_splat(y));
-      sum = addSquare(sum, difference);
-    }
-  }
-  return f32x4.extract_lane(sum, 0);
-}
-
-/** Points count as sparse if fewer than 1 in SPARSE_RATIO values are nonzero. Their zeros are then skipped. */
-const SPARSE_RATIO: i32 = 8;
-
-/** Counts the nonzero values, four at a time. An incomplete last group is ignored. */
-function countNonzeros(values: usize, bytes: usize): i32 {
-  let count = 0;
-  for (const end = values + (bytes & -16); values < end; values += 16) {
-    count += popcnt(i32x4.bitmask(f32x4.ne(v128.load(values), f32x4.splat(0))));
-  }
-  return count;
-}
-
-/** Writes rows by column, padded with zeros to a multiple of four rows. */
-function transposeRows(count: i32, d: i32, rows: usize, to: usize): void {
-  const columnBytes = <usize>(count + 3 & -4) << 2;
-  memory.fill(to, 0, <usize>d * columnBytes);
-  for (let i = 0; i < count; i++, to += 4) {
-    for (let j: usize = 0; j < <usize>d; j++, rows += 4) {
-      const x = load<i32>(rows);
-      if (x) store<i32>(to + j * columnBytes, x);
-    }
-  }
-}
-
-/** Writes the products of a point with `count` rows to z, zBytes apart. columns: from transposeRows. Returns ‖point‖². */
-function multiplySparse(count: i32, d: i32, point: usize, columns: usize, sums: usize, z: usize, zBytes: usize): f32 {
-  const columnBytes = <usize>(count + 3 & -4) << 2, end = point + (<usize>d << 2);
-  let norm: f32 = 0;
-  memory.fill(sums, 0, columnBytes);
-  for (; point < end; point += 4, columns += columnBytes) {
-    while (point + 16 <= end && !v128.any_true(v128.load(point))) {
-      point += 16;
-      columns += columnBytes << 2;
-    }
-    if (point >= end) break;
-    const x = v128.load32_splat(point);
-    if (!v128.any_true(x)) continue;
-    norm += load<f32>(point) * load<f32>(point);
-    for (let i: usize = 0; i < columnBytes; i += 16) v128.store(sums + i, madd(x, v128.load(columns + i), v128.load(sums + i)));
-  }
-  for (let i: usize = 0; i < <usize>count; i++, z += zBytes) store<f32>(z, load<f32>(sums + (i << 2)));
-  return norm;
-}
-
-/** Checks `pointCount` points, and inserts the near ones into a row's neighbour list. z: the row's dot products with them. */
-function filterCandidates(
-  d: i32, x: usize, norm: f32, pointCount: i32, first: i32, points: usize, norms: usize, maxNorm: f32, z: usize, skip: i32, k: i32,
-  list: usize,
-): void {
-  const worst = list + (<usize>(k - 1) << 3), slack = <f32>(d + 8) * ROUNDING * (norm + maxNorm) - norm;
-  let limit = f32x4.splat(load<f32>(worst) + slack);
-  for (let j = 0; j < pointCount; j += 4) {
-    const at = <usize>j << 2, products = v128.load(z + at);
-    let near = i32x4.bitmask(f32x4.lt(f32x4.sub(v128.load(norms + at), f32x4.add(products, products)), limit));
-    if (!near) continue;
-    for (; near; near &= near - 1) {
-      const i = j + ctz(near);
-      if (i >= pointCount || first + i == skip) continue;
-      const distance = squaredDistance(d, x, points + (<usize>i * <usize>d << 2));
-      if (distance < load<f32>(worst)) insertNeighbour(list, k, distance, first + i);
-    }
-    limit = f32x4.splat(load<f32>(worst) + slack);
-  }
-}
-
-/** Like near_find, for many columns. */
-function findWide(
-  count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, selfIndices: usize, k: i32, lists: usize, work: usize,
-): void {
-  const rowBytes = <usize>d << 2, zBytes = <usize>POINT_BLOCK << 2;
-  const norms = work + <usize>count * zBytes, panels = norms + zBytes, rest = panels + <usize>POINT_BLOCK * rowBytes;
-  let isByColumn = false;
-  for (; first < last; first += POINT_BLOCK) {
-    const pointCount = min(POINT_BLOCK, last - first), from = points + <usize>first * rowBytes;
-    let maxNorm: f32 = 0;
-    // The first 8 points decide whether the batch counts as sparse.
-    const probed = min(pointCount, 8), isSparse = count <= POINT_BLOCK && SPARSE_RATIO * countNonzeros(from, <usize>probed * rowBytes) < probed * d;
-    if (isSparse && !isByColumn) transposeRows(count, d, rows, panels);
-    isByColumn = isSparse;
-    for (let i: usize = 0; i < <usize>pointCount; i++) {
-      const point = from + i * rowBytes;
-      const norm = isSparse ? multiplySparse(count, d, point, panels, rest, work + (i << 2), zBytes) : squaredNorm(d, point);
-      store<f32>(norms + (i << 2), norm);
-      maxNorm = max(maxNorm, norm);
-    }
-    if (!isSparse) {
-      gemm_pack(1, d, pointCount, <i32>rowBytes, from, panels);
-      gemm(0, 0, count, pointCount, d, <i32>rowBytes, rows, panels, <i32>zBytes, work, rest);
-    }
-    for (let i: usize = 0; i < <usize>count; i++) {
-      const x = rows + i * rowBytes, skip = selfIndices ? load<i32>(selfIndices + (i << 2)) : -1;
-      const list = lists + i * (<usize>k << 3);
-      filterCandidates(d, x, squaredNorm(d, x), pointCount, first, from, norms, maxNorm, work + i * zBytes, skip, k, list);
-    }
-  }
-}
-
 /**
  * Finds the k nearest of points [first, last) for each of `count` rows, and merges them into the rows' lists. Lists
  * start filled with {infinity, −1}. Ties go to the earlier point. own: for each row, the index (i32) of a point to
@@ -193,8 +40,12 @@ function findWide(
 export function near_find(
   count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
 ): void {
-  if (d >= MIN_GEMM_COLUMNS) {
-    findWide(count, d, rows, first, last, points, own, k, lists, work);
+  if (d >= MIN_SPARSE_COLUMNS && areMostlyZeros(d, first, last, points)) {
+    findBySparseProducts(count, d, rows, first, last, points, own, k, lists, work);
+    return;
+  }
+  if (d >= MIN_QUANTIZED_COLUMNS) {
+    findByQuantizedProducts(count, d, rows, first, last, points, own, k, lists, work);
     return;
   }
   const rowBytes = <usize>d << 2, listBytes = <usize>k << 3;

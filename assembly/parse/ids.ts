@@ -192,19 +192,6 @@ export function ids_places(text: usize, n: i32, wanted: usize, places: usize): v
   }
 }
 
-/** Packs the pairs (x[i], y[i]) in which neither is −1 into `to`, 2 × i32 each. Returns their count. */
-export function i32_pairs(n: i32, x: usize, y: usize, to: usize): i32 {
-  let count = 0;
-  for (let i = 0; i < n; i++) {
-    const a = load<i32>(x + (<usize>i << 2)), b = load<i32>(y + (<usize>i << 2));
-    if ((a | b) < 0) continue;
-    store<i32>(to + (<usize>count << 3), a);
-    store<i32>(to + (<usize>count << 3), b, 4);
-    count++;
-  }
-  return count;
-}
-
 /** Returns the number of i with x[i] = a. */
 export function i32_count(n: i32, a: i32, x: usize): i32 {
   let count = 0;

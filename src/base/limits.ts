@@ -163,6 +163,8 @@ export const limits = {
   idSpan: 524_288,
   /** Most items recommended to a user. */
   recommendedMax: 10_000,
+  /** Recommendations that are computed and held at a time. Each batch prepares the items anew, so it has at least 64 users. */
+  recommendedBatch: 81_920,
   /** The size line of a sparse matrix file may declare at most this many rows plus 16 per entry. */
   emptyRowsMax: 1_048_576,
   /** A push that neither returns nor polls for this long is taken for an endless loop. */

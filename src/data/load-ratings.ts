@@ -30,6 +30,7 @@ import { MIN_TIMESTAMP } from './probe/roles.ts';
 import type { Format, RatingsShape, Probes } from './probe/shapes.ts';
 import { resetSpillFile } from '../engine/dataset/spill/locations.ts';
 
+export { readUserList } from './load/user-list.ts';
 export { findRoleCandidates, isOpinionName } from './probe/roles.ts';
 
 export type LoadedRatings = Ratings & {

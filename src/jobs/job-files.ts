@@ -46,6 +46,8 @@ export function mapJobPaths<J extends Job>(job: J, rename: Rename): J {
     ...('data' in job && { data: list(job.data) }),
     ...('test' in job && { test: list(job.test) }),
     ...('ratings' in job && job.ratings && { ratings: list(job.ratings) }),
+    ...('usersFile' in job &&
+      job.usersFile !== undefined && { usersFile: rename(job.usersFile, 'users') }),
     ...('ranking' in job &&
       job.ranking && { ranking: { ...job.ranking, seen: list(job.ranking.seen) } }),
     ...('input' in job && { input: mapInputPaths(job.input, rename) }),

@@ -213,6 +213,10 @@ export type TopicsJob = Omit<ScoringJob, 'memory'> & {
 export type RecommendJob = ScoringJob & {
   readonly command: 'recommend';
   readonly users: readonly string[];
+  /** File with more users. */
+  readonly usersFile?: string | undefined;
+  /** Instead of named users: all users of the training data. */
+  readonly allUsers?: boolean | undefined;
   /** Instead of users: items to find similar items for. */
   readonly items?: readonly string[] | undefined;
   /** Files with ratings of these users, which replace the users' training ratings. */

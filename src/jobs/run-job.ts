@@ -21,7 +21,7 @@ async function dispatchJob(job: Job, hooks: JobHooks): Promise<JobDone> {
     case 'convert':
       return (await import('./convert.ts')).convertJob(job, hooks);
     case 'recommend':
-      return (await import('./recommend.ts')).recommendJob(job, hooks);
+      return (await import('./recommend/job.ts')).recommendJob(job, hooks);
     case 'simulate': {
       const { simulateJob } = await import('./simulate.ts');
       return { command: 'simulate', result: await simulateJob(job, hooks) };

@@ -32,10 +32,15 @@ export type Work = {
   readonly command: string;
   readonly model?: string | undefined;
   readonly options?: Readonly<Record<string, unknown>>;
+  readonly allUsers?: boolean | undefined;
+  readonly usersFile?: string | undefined;
 };
 
 /** Total size of files up to which threads would cost more time than they save. */
-export function computeInlineBytesLimit({ command, model = '', options = {} }: Work): number {
+export function computeInlineBytesLimit(work: Work): number {
+  const { command, model = '', options = {} } = work;
+  // Recommendations in bulk take time in proportion to users × items.
+  if (work.allUsers === true || work.usersFile !== undefined) return limits.smallJobBytes;
   if (quickCommands.has(command)) return limits.quickJobBytes;
   if (slowModels.has(model)) return limits.slowJobBytes;
   const isSlow =

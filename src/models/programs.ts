@@ -23,7 +23,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'medlda-rotation': async () => (await import('./topics/medlda/program.ts')).medldaRotation,
   'mf-predict': async () => (await import('./factors/mf/predict.ts')).mfPredict,
   'mf-rank': async () => (await import('./factors/mf/evaluate-ranking.ts')).mfRank,
-  'mf-recommend': async () => (await import('./factors/mf/recommend.ts')).mfRecommend,
+  'mf-recommend': async () => (await import('./factors/mf/top-items.ts')).mfRecommend,
   'mf-rows': async () => (await import('./factors/mf/rows/program.ts')).mfRows,
   'mf-sgd': async () => (await import('./factors/mf/sgd.ts')).mfSgd,
   'mlr-batch': async () => (await import('./linear/solvers/softmax-batch/program.ts')).mlrBatch,
@@ -40,6 +40,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'project-rows': async () => (await import('./factors/project.ts')).projectRows,
   'standardize-columns': async () =>
     (await import('./linear/shared/scaled-rows.ts')).standardizeColumns,
+  covariance: async () => (await import('./factors/pca/covariance.ts')).covarianceProgram,
   subspace: async () => (await import('./factors/pca/subspace.ts')).subspaceProgram,
   'topics-read': async () => (await import('./topics/shared/inference.ts')).inferenceProgram,
   'trees-bins': async () => (await import('./trees/bins.ts')).treesBins,

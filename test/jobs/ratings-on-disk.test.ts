@@ -7,7 +7,7 @@ import { withLoaders, type ReadContext } from '../../src/jobs/input.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { readForModel } from '../../src/jobs/applied-model.ts';
 import { formatPredictions } from '../../src/jobs/predictions.ts';
-import { recommendJob } from '../../src/jobs/recommend.ts';
+import { recommendJob } from '../../src/jobs/recommend/job.ts';
 import { openModel } from '../../src/jobs/saved-model.ts';
 import { withSpillCleanup } from '../../src/jobs/spill.ts';
 import { withHost } from '../helpers/hosts.ts';

@@ -101,14 +101,8 @@ onEveryBuild('ids: entries get numbers as they come in the data', (lab) => {
   lab.check('numbers');
 });
 
-onEveryBuild('i32: counts, and pairs without −1', (lab) => {
-  lab.reset();
-  const [x, y] = [Int32Array.of(3, -1, 4, 5), Int32Array.of(1, 2, -1, 6)].map((v) => lab.input(v));
-  const to = lab.output(32);
-  assert.is(lab.kernels.i32_count(4, -1, x!), 1);
-  assert.is(lab.kernels.i32_pairs(4, x!, y!, to), 2);
-  assert.equal([...lab.i32(to, 4)], [3, 1, 5, 6]);
-  lab.check('pairs');
+onEveryBuild('i32: counts', (lab) => {
+  assert.is(lab.kernels.i32_count(4, -1, lab.input(Int32Array.of(3, -1, 4, 5))), 1);
 });
 
 type Rules = readonly [

@@ -1,7 +1,6 @@
 // assembly/models/kmeans.ts, against distances in double precision.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { assignWorkBytes } from '../../src/models/core/work-sizes.ts';
 import { allClose, close, noise, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
 import { listRowPairs, placeRows, randomRows, storages } from '../helpers/samples.ts';
 
@@ -11,7 +10,6 @@ const K = 5;
 const rowBytes = 32;
 const unknown = Infinity;
 
-/** So few pixels are 0 that dense rows are a matrix, also of bytes. */
 const rows = randomRows({ count, columns, classes: 2, seed: 4, ink: 0.95 });
 const X = Array.from({ length: count }, (_, i) => {
   const row = new Float64Array(columns);
@@ -37,7 +35,7 @@ function open(lab: Lab, storage: (typeof storages)[number]) {
   const norms = lab.output(count * 8);
   const [near, lower] = [lab.output(count * 4), lab.output(count * 4)];
   const nearest = lab.output(new Int32Array(count));
-  const work = lab.output(rowBytes + 2 * (columns + 16) * 4 + assignWorkBytes(columns));
+  const work = lab.output(rowBytes + 2 * (columns + 16) * 4);
   const shared = [code, count, directory, columns, scale] as const;
   lab.kernels.rows_distances(...shared, s, m, norms, work);
   const assign = (centres: Float32Array, first: number, moved: number, sums: number) => {

@@ -12,7 +12,9 @@ onEveryBuild('neighbours: the nearest points are found, the first of equal ones 
     [15, 3, 4, 0] as const,
     [16, 2, 20, 0] as const,
     [67, 5, 7, 0] as const,
-    // Products of matrices, of up to 128 points.
+    // Quantized products.
+    [2, 12, 3, 0] as const,
+    [203, 13, 5, 0] as const,
     [67, 32, 7, 0] as const,
     [301, 45, 3, 0] as const,
     // Products of the few numbers that are not 0; in the second case some points have many.
@@ -65,6 +67,70 @@ onEveryBuild('neighbours: the nearest points are found, the first of equal ones 
     }
   }
 });
+
+onEveryBuild(
+  'neighbours: quantized products lose no point, whatever the offsets and sizes',
+  (lab) => {
+    const prng = createPrng(5);
+    const [count, n, d, k] = [70, 300, 20, 4];
+    const cases: Readonly<Record<string, (vector: number, j: number) => number>> = {
+      offset: () => 1e6 + prng.below(9),
+      // The distances within a group are far below the error of the products.
+      groups: (vector, j) => 5000 * ((vector * (j + 1)) % 3) + prng.below(4),
+      outliers: (vector) => (vector % 50 === 0 ? 2 ** 70 : 1) * (1 + prng.below(5)),
+      tiny: () => 2 ** -50 * (1 + prng.below(9)),
+      zeros: () => Number(prng.below(30) === 0),
+    };
+    for (const [name, draw] of Object.entries(cases)) {
+      lab.reset();
+      // The last case has more rows than a block of the sparse search.
+      const columns = name === 'zeros' ? 2 * d : d;
+      const create = (length: number) =>
+        Float32Array.from({ length: length * columns }, (_, i) =>
+          draw(Math.floor(i / columns), i % columns),
+        );
+      const [rows, points] = [create(count), create(n)];
+      const empty = new Int32Array(2 * count * k).fill(-1);
+      new Float32Array(empty.buffer).forEach((_, i, all) => i % 2 === 0 && (all[i] = Infinity));
+      const [lists, work] = [lab.output(empty), lab.output(nearWorkBytes(count, columns))];
+      lab.kernels.near_find(
+        count,
+        columns,
+        lab.input(rows),
+        0,
+        n,
+        lab.input(points),
+        0,
+        k,
+        lists,
+        work,
+      );
+      lab.check(name);
+      for (let i = 0; i < count; i++) {
+        const measure = (point: number) => {
+          let sum = 0;
+          for (let j = 0; j < columns; j++) {
+            const gap = Math.fround(rows[i * columns + j]! - points[point * columns + j]!);
+            sum = Math.fround(sum + Math.fround(gap * gap));
+          }
+          return { point, distance: sum };
+        };
+        const all = Array.from({ length: n }, (_, point) => measure(point));
+        const wanted = all
+          .filter(({ distance }) => distance < Infinity)
+          .sort((a, b) => a.distance - b.distance);
+        const found = lab
+          .i32(lists + i * k * 8, 2 * k)
+          .filter((point, cell) => cell % 2 === 1 && point >= 0);
+        assert.equal(
+          [...found],
+          wanted.slice(0, k).map(({ point }) => point),
+          `${name}, row ${i}`,
+        );
+      }
+    }
+  },
+);
 
 onEveryBuild(
   'neighbours: points as lists of entries have the distances that they have as numbers',

@@ -3,6 +3,7 @@
 //     const model = await new Mf({ rank: 16 }).fit([{ user: 'alice', item: 'Dune', rating: 4 }, …]);
 //     const scores = await model.predict([{ user: 'alice', item: 'Solaris' }]);
 //     const best = await model.recommend('alice', { top: 5, exclude: ['Dune'] });
+//     for await (const { user, items } of model.recommendAll({ top: 5, exclude: ratings })) …
 import { configError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { toCell } from '../../data/cells/values.ts';
@@ -55,17 +56,15 @@ import {
   type Rating,
 } from './rating-rows.ts';
 import type { RatingScores } from './scores.ts';
+import {
+  streamRecommendations,
+  type RecommendAllOptions,
+  type Recommendation,
+  type UserRecommendations,
+} from './recommend-all.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
-
-/** An item, and its predicted rating. */
-export type Recommendation<Item = Id> = {
-  /** The id of the item. */
-  readonly item: Item;
-  /** The predicted rating; for similar items, the cosine similarity. */
-  readonly score: number;
-};
 
 /** Options of `MfModel.recommend`. */
 export type RecommendOptions = {
@@ -192,6 +191,22 @@ export class MfModel<Item extends Id | bigint = Id> {
         score,
       }));
     });
+  }
+
+  /**
+   * The lists of `recommend` for many users, by default for all. They are computed in batches on the worker threads,
+   * as the iterator is consumed.
+   */
+  recommendAll<User extends AnyId = Item>(
+    options: RecommendAllOptions<User> = {},
+  ): AsyncGenerator<UserRecommendations<User, Item>, void, undefined> {
+    if (typeof options !== 'object' || options === null || Symbol.iterator in options) {
+      throw configError('recommendAll takes an object of options, such as { users }', options);
+    }
+    const { top = 10, minRatings = 1 } = options;
+    checkCounts({ top, minRatings });
+    const model = { fitted: this.#fitted, sides: this.#sides, options: this.#options };
+    return streamRecommendations<User, Item>(model, { ...options, top, minRatings });
   }
 
   /** The most similar items, nearest first; the score is the cosine between their factors. */

@@ -21,7 +21,6 @@ export const readerArguments = {
   ids_number: ['n', 'table', 'x'],
   ids_texts: ['table', 'order', 'to'],
   ids_places: ['text', 'n', 'wanted', 'places'],
-  i32_pairs: ['n', 'x', 'y', 'to'],
   i32_count: ['n', 'a', 'x'],
   parse_csv: ['text', 'end', 'state', 'delimiter', 'columns', 'labelColumn', 'keep', 'stride', 'rowsMax', 'labelsMax', 'labelBytesMax', 'labels', 'numeric', 'target', 'x', 'exact'],
   date_read: ['p', 'end', 'forms', 'state'],

@@ -75,7 +75,7 @@ type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
 /** The nearest centre of each row, and its distance. */
 async function findNearestCentres(session: Session, trained: TrainedModel, data: Samples) {
-  const [, means] = await computeScales(session, data, false);
+  const [, means, density] = await computeScales(session, data, false);
   const clusters = trained.facts['clusters'] as number;
   const addresses = [
     tensorAddress(trained, 'scales'),
@@ -87,6 +87,7 @@ async function findNearestCentres(session: Session, trained: TrainedModel, data:
     ...resolveOptions(options, {}),
     ...singlePass,
     clusters,
+    density,
     places: addresses,
   };
   const partitions = defaultPartitionCount(session.world);
@@ -159,10 +160,15 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
     const rule = `--clusters must be at most the number of rows, ${data.rows}`;
     throw new SystemError('ERR_CONFIG', `${rule}, got ${clusters}`);
   }
-  const [scales, means] = await computeScales(session, data, values.standardize, request.from);
+  const [scales, means, density] = await computeScales(
+    session,
+    data,
+    values.standardize,
+    request.from,
+  );
   const addresses = [scales, means, centres] as const;
   const restarts = values.restarts ?? defaultRestarts(data);
-  const lloydOptions = { ...values, clusters, restarts, ...limits, places: addresses };
+  const lloydOptions = { ...values, clusters, restarts, ...limits, density, places: addresses };
   const stepNs = (countEntries(data) * clusters) / 8;
   const runRequest = { data, seed, partitions, options: lloydOptions, stepNs };
   const runResult = await run(session, kmeansProgram, runRequest);
@@ -218,8 +224,8 @@ export const kmeans = defineModel({
       ...values,
       clusters,
       restarts: 1,
-      passes: 1,
-      tolerance: 0,
+      ...defaultLimits,
+      density: 1,
       places: [0, 0, 0],
     };
     const partitions = defaultPartitionCount({ threads: [estimate.threads] });

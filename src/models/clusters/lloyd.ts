@@ -4,51 +4,41 @@
 //   the schedule   centres ← means. On convergence, the next restart begins with new seeds
 import { resumePrng, type PrngState } from '../../base/prng.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { align } from '../../engine/memory/address.ts';
-import { assignWorkBytes } from '../core/work-sizes.ts';
 import { walkPasses } from '../../engine/program/passes.ts';
 import type { ScheduleContext, Setup } from '../../engine/program/program.ts';
 import type { StepState } from '../../engine/program/steps.ts';
 import { mapRows, type AllRows, type MapCall } from '../core/parallel/map-rows.ts';
 import type { ScheduleSteps } from '../core/parallel/phases.ts';
 import { call } from '../core/parallel/call.ts';
+import {
+  assignmentWorkBytes,
+  assignRows,
+  packCentres,
+  packedBytes,
+  packingBytes,
+  planAssignment,
+  type AssignArgs,
+  type AssignmentOptions,
+  type AssignmentShape,
+} from './assignment.ts';
 import { drawSeeds } from './seeds.ts';
 
-export type LloydOptions = {
-  readonly clusters: number;
+export type LloydOptions = AssignmentOptions & {
   readonly seeding: 'parallel' | 'kmeans++';
   readonly restarts: number;
-  readonly batchSize: number;
-  readonly passes: number;
   readonly tolerance: number;
-  /** Addresses of the column scales, the column means and the initial centres (0 if they are to be drawn). */
-  readonly places: readonly [scales: number, means: number, centres: number];
 };
-
-/** Bytes of an array with a number for each centre. */
-const paddedBytes = (centres: number) => align(centres * 4, 16);
 
 /**
  * `drawsPerRound`: rows drawn per seeding round. `drawn`: rows drawn in total. `cells`: length of the sums of a pass, which hold
  * the inertia, then each centre's sum and row count.
  */
-type Shape = {
-  readonly columns: number;
+type Shape = AssignmentShape & {
   readonly rows: number;
   readonly clusters: number;
   readonly drawsPerRound: number;
   readonly drawn: number;
   readonly cells: number;
-};
-
-/** A pass that assigns rows to centres. If `first` is set, it tests only the new centres, numbered from `first`. */
-type AssignArgs = {
-  readonly centres: number;
-  readonly first?: number;
-  /** Upper bound for the distance that a centre has moved since the last pass. */
-  readonly moved?: number;
-  readonly part?: number;
-  readonly parts?: number;
 };
 
 /** State of a run. `random`: state of the random generator that draws the next run's initial centres. */
@@ -58,20 +48,31 @@ type State = RunState & { restart: number; found: readonly number[] };
 
 export const kmeansProgram = mapRows({
   name: 'kmeans',
-  shape({ data, options: { clusters, seeding, places } }: Setup<LloydOptions>): Shape {
+  shape({ data, options }: Setup<LloydOptions>): Shape {
+    const { clusters, seeding, places } = options;
     const { columns, rows } = data as Samples;
     const [rounds, drawsPerRound] =
       seeding === 'kmeans++' ? [2 * clusters, 1] : [5, Math.ceil(clusters / 2)];
     const drawn = places[2] > 0 ? 0 : rounds * drawsPerRound;
-    return { columns, rows, clusters, drawsPerRound, drawn, cells: 1 + clusters * (columns + 1) };
+    const cells = 1 + clusters * (columns + 1);
+    return {
+      rows,
+      clusters,
+      drawsPerRound,
+      drawn,
+      cells,
+      ...planAssignment(data as Samples, options),
+    };
   },
-  perRow: () => ({ norms: 8, near: 4, lower: 4, nearest: 4 }),
-  buffers({ columns, clusters, drawn, cells }) {
+  perRow: ({ groups }) => ({ norms: 8, near: 4, lower: 4 * groups, nearest: 4 }),
+  buffers(shape) {
+    const { columns, clusters, drawn, cells } = shape;
     const centres = clusters * columns * 4;
     return {
       drawn: drawn * columns * 4,
       entries: drawn * 24 + (columns + 16) * 8,
-      w: (columns + 1) * paddedBytes(clusters),
+      w: packedBytes(shape, clusters),
+      packing: packingBytes(shape),
       centres,
       next: centres + 4,
       best: centres,
@@ -80,7 +81,7 @@ export const kmeansProgram = mapRows({
     };
   },
   sums: ({ drawn, cells }) => Math.max(drawn, cells),
-  work: ({ clusters, columns }) => paddedBytes(clusters) + assignWorkBytes(columns),
+  work: (shape) => assignmentWorkBytes(shape, shape.clusters),
   maps: {
     norms({ kernels, arena, options }, rows, shuffles: boolean) {
       const { count, at, sums, work, weights, each, shuffle } = rows;
@@ -110,33 +111,7 @@ export const kmeansProgram = mapRows({
         f64[sums / 8 + i32[nearest + i]!]! += weights === 0 ? 1 : f64[weights / 8 + i]!;
       }
     },
-    assign(
-      ctx,
-      { each, sums, work },
-      { centres, first = -1, moved = Infinity, ...batch }: AssignArgs,
-    ) {
-      each(batch, ([storage, count, directory, d, scale], at, weights) => {
-        call(ctx, 'kmeans_assign', {
-          storage,
-          count,
-          directory,
-          d,
-          scale,
-          K: centres,
-          rowBytes: paddedBytes(centres),
-          w: ctx.buffer('w'),
-          norms: at('norms'),
-          weights,
-          first,
-          moved,
-          near: at('near'),
-          lower: at('lower'),
-          nearest: at('nearest'),
-          sums,
-          work,
-        });
-      });
-    },
+    assign: assignRows,
   },
   *steps(ctx, rows, shape) {
     const { found } = yield* runRestarts(ctx, shape, createCentreSet(ctx, rows, shape));
@@ -170,9 +145,8 @@ function createCentreSet(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
     kernels.kmeans_step(clusters, columns, scales, means, centres, sums, next);
 
   function* assign(from: number, args: AssignArgs): ScheduleSteps<MapCall, void, number> {
-    const bytes = paddedBytes(args.centres);
-    kernels.kmeans_weights(args.centres, columns, bytes, scales, means, from, ctx.buffer('w'));
-    rows.broadcast('w', (columns + 1) * bytes);
+    packCentres(ctx, shape, { from, ...args });
+    rows.broadcast('w', packedBytes(shape, args.centres));
     return yield* rows.map('assign', args.first === undefined ? cells : 1, args);
   }
 

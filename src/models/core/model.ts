@@ -205,7 +205,7 @@ export type RecommendRequest = {
     /** The user's index, or −1 for an unknown user. */
     readonly user: number;
     /** Items that the user knows, which are not recommended. */
-    readonly known: readonly number[];
+    readonly known: ArrayLike<number>;
     /** Ratings that replace the user's training ratings; the rated items are not recommended. */
     readonly ratings?: readonly UserRating[];
   }[];
@@ -366,6 +366,8 @@ export type Model<Data extends Dataset> = {
     trained: TrainedModel,
     request: RecommendRequest,
   ): Promise<readonly Recommendations[]>;
+  /** For models of ratings: the indices of all users of the training data. */
+  listUsers?(session: Session, trained: TrainedModel): Promise<Int32Array>;
   /** For models of ratings: compares the recommended items with the items that users like. */
   ranking?(
     session: Session,

@@ -1,18 +1,10 @@
-// Sizes of the work memory for matrix products: see assembly/linalg/gemm.ts.
+// Sizes of the work memory for matrix products: see assembly/linalg/gemm.ts and quantized.ts.
 
 /** Bytes of the panels that hold op(B), a k × n matrix. */
 export const panelBytes = (k: number, n: number): number => 32 * k * Math.ceil(n / 8);
 
 /** Work memory of a thread: a tile, and 16 strips of 512 columns. */
 export const gemmWorkBytes = 128 + 16 * (16 + 512 * 20);
-
-/** Work memory of kmeans_assign for dense rows of d numbers: a block of 64 rows and 128 centres. */
-export function assignWorkBytes(d: number): number {
-  const [rows, centres, maxColumns] = [64, 128, 8192];
-  const columns = Math.min(d, maxColumns) + 1;
-  const blockBytes = rows * (4 * Math.ceil(columns / 4) + centres + 1) * 4;
-  return blockBytes + panelBytes(columns, centres) + gemmWorkBytes;
-}
 
 /** Work memory of logistic_gram for dense rows: k values from each of 256 rows, and 16 rows of the result. */
 export function gramWorkBytes(k: number): number {
@@ -48,8 +40,45 @@ export function gramDenseBytes(rows: number, columns: number): number {
   );
 }
 
-/** Work memory of near_find: 16 adjacent points, or the products of `count` rows with 128 points. */
-export function nearWorkBytes(count: number, d: number): number {
-  const [side, points] = [16, 128];
-  return d < 32 ? 4 * side * d : 4 * points * (count + 1) + panelBytes(d, points) + gemmWorkBytes;
+/** Bytes of a vector of d 16-bit integers. */
+export const quantizedBytes = (d: number): number => 16 * Math.ceil(d / 8);
+
+/** Rounds a number of vectors up to whole panels. */
+export const padToPanels = (count: number): number => 8 * Math.ceil(count / 8);
+
+/** Most groups of centres that kmeans_assign_dense keeps bounds for. */
+export const maxCentreGroups = 64;
+
+/** Bytes of the centres that kmeans_pack writes. */
+export const packedCentreBytes = (centres: number, d: number): number =>
+  padToPanels(centres) * (8 + quantizedBytes(d)) +
+  4 * maxCentreGroups +
+  centres * 2 * quantizedBytes(d);
+
+/** Work memory of kmeans_assign_dense: a list of rows for each group, 4 × 128 products, and a block of rows. */
+export function assignWorkBytes(d: number): number {
+  const [bytes, maxRows] = [quantizedBytes(d), 128];
+  const rows = bytes > 512 ? maxRows / 4 : maxRows;
+  return 64 + 4 * maxCentreGroups * (1 + maxRows) + 2128 + rows * (32 + 3 * bytes);
 }
+
+/** Work memory of near_find for `count` rows: the most that any of its searches needs. */
+export function nearWorkBytes(count: number, d: number): number {
+  const bytes = quantizedBytes(d);
+  const quantized = 8 * bytes + 16 + padToPanels(count) * (28 + bytes);
+  const sparse = 4 * 128 * (64 + 1) + 4 * 64 * (d + 1);
+  return Math.max(quantized, sparse);
+}
+
+/** Work memory of mf_top_users: 4 × 128 products, a padded row, and the state of `count` users. */
+export function topUsersWorkBytes(count: number, rowBytes: number): number {
+  const bytes = quantizedBytes(rowBytes / 4);
+  return 2048 + 2 * bytes + count * (bytes + 52);
+}
+
+/** Work memory of covariance_add: a tile of products, steps and factors, and d + 8 columns of 512 rows. */
+export const covarianceWorkBytes = (d: number): number =>
+  256 + padToPanels(d) * 20 + (padToPanels(d) + 8) * quantizedBytes(512);
+
+/** Number of f64 that covariance_add sums. */
+export const covarianceCells = (d: number): number => (padToPanels(d) * (padToPanels(d) + 8)) / 2;

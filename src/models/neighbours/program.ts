@@ -1,7 +1,7 @@
 // Searches the nearest points (../core/parallel/points.ts) of rows. Every host does this for all of its rows.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { createRowVisitor } from '../../engine/dataset/rows/blocks.ts';
-import { nearWorkBytes } from '../core/work-sizes.ts';
+import { nearWorkBytes, quantizedBytes } from '../core/work-sizes.ts';
 import {
   defineProgram,
   type Context,
@@ -17,8 +17,15 @@ import { allocateQueryBuffers, transposeRows, type SparseLists } from './sparse-
 import { call } from '../core/parallel/call.ts';
 import { sharedVotes, type Votes } from './votes.ts';
 
-/** Points of one kernel call: about a millisecond. */
+/** Points of one kernel call: a few milliseconds. */
 const chunkPoints = 4096;
+/** Dense points are quantized anew for each chunk of rows, so chunks are as large as the L2 cache allows. */
+const denseChunk = { maxRows: 512, bytes: 256 * 1024 } as const;
+
+function countChunkRows({ columns }: Samples, { listed }: FindOptions): number {
+  const fitting = 2 ** Math.floor(Math.log2(denseChunk.bytes / quantizedBytes(columns)));
+  return listed ? chunkRows : Math.max(chunkRows, Math.min(denseChunk.maxRows, fitting));
+}
 
 type FindOptions = Scaling & {
   /** Address of the points' coordinates. */
@@ -53,19 +60,20 @@ function createState(ctx: Context<FindOptions>) {
   const { arena, options } = ctx;
   const { K, listed: entries } = options;
   const data = ctx.data as Samples;
+  const rows = countChunkRows(data, options);
   return {
-    visit: createRowVisitor(ctx, data, chunkRows),
+    visit: createRowVisitor(ctx, data, rows),
     /** Memory for dense rows, and for their products with points. */
     dense: entries
       ? { rows: 0, products: 0 }
       : {
-          rows: arena.allocate(chunkRows * data.columns * 4),
-          products: arena.allocate(nearWorkBytes(chunkRows, data.columns)),
+          rows: arena.allocate(rows * data.columns * 4),
+          products: arena.allocate(nearWorkBytes(rows, data.columns)),
         },
     turned: entries && allocateQueryBuffers(arena, data),
     work: arena.allocate(unpackBytes(data, 0)),
-    lists: arena.allocate(chunkRows * listLength(options) * 8),
-    scores: arena.allocate(chunkRows * (K + 2) * 4),
+    lists: arena.allocate(rows * listLength(options) * 8),
+    scores: arena.allocate(rows * (K + 2) * 4),
   };
 }
 

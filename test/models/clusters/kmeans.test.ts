@@ -101,6 +101,26 @@ test('bytes, floats and sparse rows have one result', async () => {
   }
 });
 
+test('bounds for groups of centres change nothing: the centres are those of single passes', async () => {
+  const prng = createPrng(5);
+  const X = Array.from({ length: 1500 }, () => Array.from({ length: 12 }, () => prng.uniform()));
+  const options = { clusters: 45, threads: 2, tolerance: 0 };
+  const whole = await new Kmeans({ ...options, passes: 12 }).fit(X);
+  // Each run of two passes moves the centres once, by the first pass, which has no bounds.
+  let stepped = await new Kmeans({ ...options, passes: 1 }).fit(X);
+  for (let pass = 1; pass < 12; pass++) {
+    stepped = await new Kmeans({ ...options, passes: 2, warmStart: stepped }).fit(X);
+  }
+  assert.equal([whole.summary.passes, whole.centres], [12, stepped.centres]);
+  writeFileSync(join(folder, 'groups.csv'), X.map((row) => `${row.join(',')}\n`).join(''));
+  const fit = { data: join(folder, 'groups.csv'), options: { clusters: 45 } };
+  const [one, several] = [
+    await fitSamples(kmeans, [1], fit),
+    await fitSamples(kmeans, [1, 2], fit),
+  ];
+  assert.is(several.hash, one.hash, 'the same on threads and hosts');
+});
+
 test('groups that lie apart are found by the first seeds; restarts never lose', async () => {
   const X = drawRows(1200, 12, 200);
   const one = await new Kmeans({ clusters: 12, threads: 2 }).fit(X);

@@ -219,6 +219,8 @@ test('recommend: many unknown users take no more memory than one', async () => {
         assert.equal(found.at(-1), found[0]);
         return host.arena.mark() - before;
       };
+      // The first call computes the average user, which later calls reuse.
+      await bytesFor(1);
       assert.is(await bytesFor(200), await bytesFor(1));
     });
   });

@@ -20,21 +20,40 @@ const { format, delimiter, header } = fileOptions;
 export const recommend = defineCommand({
   name: 'recommend',
   summary: 'recommends items with a matrix factorization model',
-  usage: ['recommend MODELDIR --user ID [options]', 'recommend MODELDIR --item ID [options]'],
+  usage: [
+    'recommend MODELDIR --user ID [options]',
+    'recommend MODELDIR --users FILE [options]',
+    'recommend MODELDIR --all-users [options]',
+    'recommend MODELDIR --item ID [options]',
+  ],
   about: [
     'MODELDIR is a model saved by perpetuum train mf --out. Prints the items with the ' +
       'highest predicted scores. Unknown users get the top-rated items, with mean ratings ' +
       'shrunk for rarely rated items. Write an ID that starts with a dash as --user=-ID. ' +
       '--ratings folds in the ratings of new users; --item lists similar items.',
   ],
-  everyday: ['user', 'item', 'ratings', 'top', 'exclude-known', 'min-ratings', 'out', 'json'],
+  everyday: [
+    'user',
+    'users',
+    'all-users',
+    'item',
+    'ratings',
+    'top',
+    'exclude-known',
+    'min-ratings',
+    'out',
+    'json',
+  ],
   examples: [
     'train mf ratings.csv --out model',
     'recommend model --user alice --top 10 --exclude-known ratings.csv',
+    'recommend model --all-users --exclude-known ratings.csv --json --out top.jsonl',
     'recommend model --user newcomer --ratings newcomer.csv',
   ],
   options: {
     user: texts('ID', 'user to recommend items to; repeatable'),
+    users: text('FILE', 'file of users: one ID per line, or a table with a user column'),
+    allUsers: flag('all users in the training set'),
     item: texts('ID', 'instead of --user: list items similar to this one; repeatable'),
     ratings: texts('DATA', 'ratings by these users, who can be new; repeatable'),
     top,
@@ -61,11 +80,22 @@ export const recommend = defineCommand({
     const { ratings, excludeKnown, minRatings: leastRatings, out, json, top: topK } = options;
     const [users, items] = [options.user, options.item].map((ids) => [...new Set(ids)]);
     const other = `${context} MODELDIR --item ID lists similar items`;
-    if (users!.length === 0 && items!.length === 0) {
-      throw usageError(`${context} needs a user or an item`, `${example}; ${other}`);
+    const { users: usersFile, allUsers } = options;
+    const hasNamedUsers = users!.length > 0 || usersFile !== undefined;
+    if (!hasNamedUsers && !allUsers && items!.length === 0) {
+      const remedy = `${example}, --users FILE or --all-users; ${other}`;
+      throw usageError(`${context} needs a user or an item`, remedy);
     }
-    const userArguments = [...users!, ...ratings, ...excludeKnown];
-    if (items!.length > 0 && userArguments.length > 0) {
+    if (hasNamedUsers && allUsers) {
+      throw usageError(
+        '--all-users cannot be combined with --user or --users',
+        'remove one of them',
+      );
+    }
+    if (items!.length > 0 && (allUsers || usersFile !== undefined)) {
+      throw usageError('--item cannot be combined with --users or --all-users', other);
+    }
+    if (items!.length > 0 && users!.length + ratings.length + excludeKnown.length > 0) {
       throw usageError(
         '--item cannot be combined with --user, --ratings or --exclude-known',
         other,
@@ -77,6 +107,8 @@ export const recommend = defineCommand({
       command: 'recommend',
       modelDirectory,
       users: users!,
+      ...(usersFile !== undefined && { usersFile }),
+      ...(allUsers && { allUsers }),
       items: items!,
       ratings,
       data: excludeKnown,

@@ -167,7 +167,7 @@ export function readArguments(args: readonly string[], grammar: Grammar) {
     at = next;
     const { name } = option;
     if (option.repeatable === true) {
-      flags[name] = [...((flags[name] as readonly string[]) ?? []), String(value)];
+      ((flags[name] ??= []) as string[]).push(String(value));
       continue;
     }
     const before = texts.get(name);

@@ -112,7 +112,10 @@ export async function computeMoments(session: Session, data: Samples): Promise<C
 /** A column is constant if its standard deviation is below this share of its mean: f32 cannot tell the difference. */
 const constantTolerance = 1e-6;
 
-/** Mean and standard deviation of every column. The deviation of a constant column is 0. */
+/**
+ * Mean and standard deviation of every column, and the share of all values that are not 0. The deviation of a constant
+ * column is 0.
+ */
 export async function computeMeanAndStdDev(session: Session, data: Samples) {
   const { columns } = data;
   const rows = data.weights?.total ?? data.rows;
@@ -122,7 +125,8 @@ export async function computeMeanAndStdDev(session: Session, data: Samples) {
     const variance = moments.squares(j) / rows - mean ** 2;
     return variance > (constantTolerance * mean) ** 2 ? Math.sqrt(variance) : 0;
   });
-  return { means, deviations };
+  const nonzeros = means.reduce((sum, _, j) => sum + moments.count(j), 0);
+  return { means, deviations, density: nonzeros / (rows * columns) };
 }
 
 /**
@@ -157,24 +161,24 @@ export function columnScales(
 }
 
 /**
- * Returns the addresses of two f32 vectors: the column factors (`columnScales`), and the column means. A warm start
- * keeps the factors of its model, `from`.
+ * Returns the addresses of two f32 vectors: the column factors (`columnScales`), and the column means; and the share
+ * of values that are not 0. A warm start keeps the factors of its model, `from`.
  */
 export async function computeScales(
   session: Session,
   data: Samples,
   standardize: boolean,
   from?: TrainedModel,
-): Promise<readonly [scales: number, means: number]> {
+): Promise<readonly [scales: number, means: number, density: number]> {
   const { arena } = session.host;
-  const { means, deviations } = await computeMeanAndStdDev(session, data);
+  const { means, deviations, density } = await computeMeanAndStdDev(session, data);
   const store = (values: Float64Array) => {
     const at = arena.allocate(values.length * 4);
     arena.f32.set(values, at / 4);
     return at;
   };
   const saved = from && tensorAddress(from, 'scales');
-  return [saved ?? store(columnScales(data, { deviations, standardize })), store(means)];
+  return [saved ?? store(columnScales(data, { deviations, standardize })), store(means), density];
 }
 
 /** If the standard deviations of two columns differ by more than this factor, the units seem to differ. */

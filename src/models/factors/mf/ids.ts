@@ -18,10 +18,14 @@ export type IdMap = {
   idOf(row: number): Id | bigint;
 };
 
+export const isId = (id: unknown): id is Id | bigint =>
+  typeof id === 'string'
+    ? id !== ''
+    : typeof id === 'bigint' || (Number.isSafeInteger(id) && Number(id) >= 0);
+
 /** @throws ERR_CONFIG if a value is neither an integer nor a text */
 export function checkId(id: unknown, what: string): asserts id is Id | bigint {
-  if (typeof id === 'bigint') return;
-  if (typeof id === 'string' ? id !== '' : Number.isSafeInteger(id) && Number(id) >= 0) return;
+  if (isId(id)) return;
   throw configError(`${what} must be a string or an integer >= 0`, id === '' ? '""' : id);
 }
 

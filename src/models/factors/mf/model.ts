@@ -45,7 +45,7 @@ import { listDeclaredTensors } from '../../store/stored.ts';
 import { idTensors } from '../../core/metadata.ts';
 import { evaluateRanking } from './evaluate-ranking.ts';
 import { rankingTopK, rankCells, rankingMetrics } from './ranking.ts';
-import { findSimilarItems, recommend } from './recommend.ts';
+import { findSimilarItems, listRatedUsers, recommend } from './recommend.ts';
 import { mfRows } from './rows/program.ts';
 import { mfSgd } from './sgd.ts';
 
@@ -272,6 +272,7 @@ export const mf = defineModel({
   predictsByRows: true,
   recommendsByRows: ['users', 'userBias', 'userChoices'],
   recommend,
+  listUsers: listRatedUsers,
   itemsAlike: findSimilarItems,
   ranking: evaluateRanking,
   state: mfState,

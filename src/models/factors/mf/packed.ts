@@ -1,5 +1,6 @@
 // The facts of a saved factorization, and its rows packed for prediction: consecutive, padded, and with the biases
 // stored inside the rows.
+import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { tensorSize } from '../../store/tensors.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -133,33 +134,49 @@ function* readDiskRuns(arena: Arena, tensor: OnDiskTensor): ReturnType<typeof it
   }
 }
 
+type RowSelection = { readonly factors: FactorSet; readonly only?: readonly number[] | undefined };
+
 /** Packs a model's tensors for mf_predict: user rows [b, 1, f…], item rows [1, b, f…]. `only`: see `selectRowRuns`. */
-export function packRows(
+export const packRows = (
   session: Session,
   trained: TrainedModel,
   side: 'user' | 'item',
-  { factors, only }: { readonly factors: FactorSet; readonly only?: readonly number[] },
-): number {
+  selection: RowSelection,
+): number => runToCompletion(packRowsInSteps(session, trained, side, selection));
+
+/** Rows that are packed in one step. */
+const stepRows = 4096;
+
+/** `packRows` for callers that must not block the event loop. */
+export function* packRowsInSteps(
+  session: Session,
+  trained: TrainedModel,
+  side: 'user' | 'item',
+  { factors, only }: RowSelection,
+): Steps<number> {
   const { arena, kernels } = session.host;
   const count = only?.length ?? factors[`${side}s`];
   const skip = factors.bias ? 2 : 0;
   const rowBytes = packedRowBytes(factors);
   const at = arena.allocate(count * rowBytes);
   if (only || rowBytes > factors.rank * 4) arena.wipe(at, count * rowBytes);
-  const pack = (name: string, bytes: number, column: number) => {
+  function* pack(name: string, bytes: number, column: number): Steps {
     const tensor = trained.tensors.find((candidate) => candidate.name === name);
     if (tensor === undefined) return;
     const { files } = tensor;
     const all = files ? readDiskRuns(arena, { ...tensor, files }) : iterateRowRuns(tensor);
     for (const { first, last, at: from } of only ? selectRowRuns(arena, tensor, only) : all) {
-      const to = at + first * rowBytes + column * 4;
-      kernels.rows_repack(last - first, bytes, bytes, rowBytes, from, to);
+      for (let row = first; row < last; row += stepRows) {
+        const [source, to] = [from + (row - first) * bytes, at + row * rowBytes + column * 4];
+        kernels.rows_repack(Math.min(stepRows, last - row), bytes, bytes, rowBytes, source, to);
+        if (last - first > 1 || row % stepRows === 0) yield;
+      }
     }
-  };
-  pack(factors.tensors[side], factors.rank * 4, skip);
+  }
+  yield* pack(factors.tensors[side], factors.rank * 4, skip);
   if (!factors.bias) return at;
   const [biasColumn, oneColumn] = side === 'user' ? [0, 1] : [1, 0];
-  pack(`${side}Bias`, 4, biasColumn);
+  yield* pack(`${side}Bias`, 4, biasColumn);
   const one = arena.allocate(16);
   arena.f32[one / 4] = 1;
   kernels.rows_repack(count, 4, 0, rowBytes, one, at + oneColumn * 4);

@@ -1,15 +1,11 @@
 // Finds the items that users are most likely to choose and to like, and predicts their ratings. Also finds similar
-// items. Each partition has some of the users, and searches all items for each.
+// items. top-items.ts has the search, and popular.ts the lists of unknown users.
 import { SystemError } from '../../../base/errors.ts';
-import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { upTo } from '../../../base/lists.ts';
-import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
-import { tensorSize } from '../../store/tensors.ts';
-import { align } from '../../../engine/memory/address.ts';
-import type { Arena } from '../../../engine/memory/arena.ts';
-import { defineProgram, type PartitionWork } from '../../../engine/program/program.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { runToCompletion, type Steps } from '../../../base/steps.ts';
+import { allocateFilled, allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import { tensorAddress } from '../../core/warm-start-checks.ts';
-import { getTensorReader } from '../../store/on-disk-rows.ts';
 import type {
   SimilarItemsRequest,
   UserRating,
@@ -19,118 +15,21 @@ import type {
   Session,
   TrainedModel,
 } from '../../core/model.ts';
-import { runLocal } from '../../core/run.ts';
 import { readLocalRows } from '../../store/windows.ts';
 import { loadItemCounts, unpackRatedUsers } from './counts.ts';
 import { solveNewUserRows, sumNewUserChoices } from './new-users.ts';
 import {
   getMfFacts,
   packRows,
+  packRowsInSteps,
   rankingFactors,
   ratingFactors,
   packedRowBytes,
   type FactorSet,
 } from './packed.ts';
+import { findPopularItems } from './popular.ts';
 import { predictRatings, type Scorer } from './predict.ts';
-import { call } from '../../core/parallel/call.ts';
-
-type MfRecommendOptions = {
-  /** Packed factor rows: `ranking` for ranking the items, `ratings` for predicting ratings. */
-  readonly ranking: Pick<Scorer, 'rowBytes' | 'users' | 'items'>;
-  readonly ratings: Scorer;
-  /** Number of items. */
-  readonly itemCount: number;
-  /** items × u8: 1 for items that are never recommended. */
-  readonly rareItemMask: number;
-  readonly users: readonly { readonly user: number; readonly known: readonly number[] }[];
-  readonly top: number;
-};
-
-type SearchRequest = Omit<MfRecommendOptions, 'ranking' | 'ratings'>;
-
-/**
- * An item's score is shrunk towards the mean, as if it had extra ratings equal to the mean. Their count is the average
- * number of ratings per item, but at least `minPriorCount`.
- */
-const minPriorCount = 5;
-
-/** Bytes of a list that mf_top writes: `top` items as i32, then their scores as f32. */
-const topListBytes = (top: number) => top * 8;
-
-/** Reads the first `count` items of a list that mf_top wrote. */
-const readTopList = ({ i32, f32 }: Arena, at: number, top: number, count: number): ScoredItem[] =>
-  Array.from({ length: count }, (_, i) => ({
-    item: i32[at / 4 + i]!,
-    score: f32[at / 4 + top + i]!,
-  }));
-
-/** Addresses of the users' result lists, of their lengths, and of scratch memory. */
-type SearchBuffers = Readonly<Record<'found' | 'counts' | 'scratch', number>>;
-
-const scratchBytes = ({ itemCount, top }: SearchRequest) => align(itemCount, 16) + top * 4 + 16;
-
-type Tools = Pick<Session['host'], 'arena' | 'kernels'>;
-type UserSearch = SearchBuffers & { readonly k: number };
-
-/** Finds the top items for `users[k]`, and writes them to that user's list. */
-function findTopItems(
-  { arena, kernels }: Tools,
-  { itemCount, ranking, rareItemMask, top, users }: Omit<MfRecommendOptions, 'ratings'>,
-  { found: lists, counts, scratch: marks, k }: UserSearch,
-): void {
-  const { user, known } = users[k]!;
-  arena.copy(marks, rareItemMask, itemCount);
-  for (const item of known) arena.u8[marks + item] = 1;
-  const list = lists + k * topListBytes(top);
-  const userRow = ranking.users + user * ranking.rowBytes;
-  const count = kernels.mf_top(
-    itemCount,
-    ranking.rowBytes,
-    top,
-    marks,
-    userRow,
-    ranking.items,
-    list,
-  );
-  arena.i32[counts / 4 + k] = count;
-}
-
-/**
- * Predicts ratings for the items recommended to `users[k]`.
- * `item`: address of the items' row indices; by default the item indices in the user's list.
- */
-function predictTopRatings(
-  tools: Tools,
-  { itemCount, ratings, top, users }: MfRecommendOptions,
-  { found: lists, counts, scratch, k, item }: UserSearch & { readonly item?: number },
-): void {
-  const { i32 } = tools.arena;
-  const [list, count] = [lists + k * topListBytes(top), i32[counts / 4 + k]!];
-  const user = scratch + align(itemCount, 16);
-  i32.fill(users[k]!.user, user / 4, user / 4 + count);
-  const pairs = { count, user, item: item ?? list, value: 0 };
-  predictRatings(tools, ratings, pairs, { out: list + top * 4, sums: 0 });
-}
-
-export const mfRecommend = defineProgram<
-  MfRecommendOptions & Omit<SearchBuffers, 'scratch'>,
-  PartitionWork,
-  number
->({
-  name: 'mf-recommend',
-  tables: () => [],
-  clocks: () => 1,
-  start: (ctx) => ctx.arena.allocate(scratchBytes(ctx.options)),
-  push(ctx, { partition }) {
-    const { options, state: scratch } = ctx;
-    const { found, counts, users } = options;
-    for (let k = partition; k < users.length; k += ctx.partitions) {
-      ctx.poll();
-      findTopItems(ctx, options, { found, counts, scratch, k });
-      predictTopRatings(ctx, options, { found, counts, scratch, k });
-    }
-  },
-});
+import { readList, scanItems, searchUsers, type ItemSearch, type Scorers } from './top-items.ts';
 
 /** Builds a u8 mask of the items with fewer than `minRatings` ratings. Models of earlier versions lack the counts. */
 async function markRareItems(session: Session, trained: TrainedModel, minRatings: number) {
@@ -147,78 +46,6 @@ async function markRareItems(session: Session, trained: TrainedModel, minRatings
   else if (bias) kernels.mf_rare(items, 1, tensorAddress(trained, 'itemBias'), marks);
   else arena.wipe(marks, items);
   return { marks, counts };
-}
-
-/** Number of users sampled to compute the average user, if the rows are on disk. */
-const maxAveragedUsers = 10_000;
-
-/** The user rows to average, contiguous in memory: all of them, or an evenly spaced sample if they are on disk. */
-function loadRowsToAverage({ host: { arena } }: Session, { tensors }: TrainedModel, name: string) {
-  const tensor = tensors.find((candidate) => candidate.name === name)!;
-  const { files, at } = tensor;
-  const { rows, rowBytes } = tensorSize(tensor);
-  if (files === undefined) return { at, count: rows };
-  const { readRow } = getTensorReader({ ...tensor, files });
-  const count = Math.min(rows, maxAveragedUsers);
-  const sample = arena.allocate(count * rowBytes);
-  for (let i = 0; i < count; i++) {
-    arena.u8.set(readRow(Math.floor((i * rows) / count)), sample + i * rowBytes);
-  }
-  return { at: sample, count };
-}
-
-/**
- * Scores of the items for an average user: rows of 16 bytes, which begin with the score as f32. `counts`: address of
- * the items' rating counts, used to shrink the scores of rare items. 0 turns the shrinkage off.
- */
-function scoreItems(
-  session: Session,
-  trained: TrainedModel,
-  { factors, counts }: { readonly factors: FactorSet; readonly counts: number },
-): number {
-  const { arena, kernels } = session.host;
-  const { items, rank, bias, tensors } = factors;
-  const prior = Math.max(
-    minPriorCount,
-    counts === 0 ? 0 : kernels.i32_total(items, counts) / items,
-  );
-  const [means, scores] = [arena.allocate(rank * 8), arena.allocate(items * 16)];
-  const average = loadRowsToAverage(session, trained, tensors.user);
-  const itemRows = tensorAddress(trained, tensors.item);
-  call(session.host, 'mf_liked', {
-    users: average.count,
-    items,
-    rank,
-    prior,
-    counts,
-    userRows: average.at,
-    itemRows,
-    itemBias: bias ? tensorAddress(trained, 'itemBias') : 0,
-    mean: means,
-    scores,
-  });
-  return scores;
-}
-
-/** The items that most users choose and like, with their predicted rating for an average user. */
-function findPopularItems(
-  session: Session,
-  trained: TrainedModel,
-  { marks, counts, top }: Readonly<Record<'marks' | 'counts' | 'top', number>>,
-): readonly ScoredItem[] {
-  const { arena, kernels } = session.host;
-  const { items, mean, minimum, maximum, choices } = getMfFacts(trained);
-  const ratings = scoreItems(session, trained, { factors: ratingFactors(trained), counts });
-  const ranking = choices
-    ? scoreItems(session, trained, { factors: rankingFactors(trained), counts: 0 })
-    : ratings;
-  const [unit, list] = [arena.allocate(16), arena.allocate(topListBytes(top))];
-  arena.f32.set([1, 0, 0, 0], unit / 4);
-  const count = kernels.mf_top(items, 16, top, marks, unit, ranking, list);
-  return readTopList(arena, list, top, count).map(({ item }) => {
-    const score = mean + arena.f32[ratings / 4 + item * 4]!;
-    return { item, score: Math.min(Math.max(score, minimum), maximum) };
-  });
 }
 
 /**
@@ -243,17 +70,20 @@ async function createRatedPredicate(
     });
 }
 
-/** A description of empty ratings: the program reads only factors, but every program gets data. */
-const noRatings = {
-  kind: 'ratings',
-  count: 0,
-  blocks: [],
-  mean: 0,
-  minimum: 0,
-  maximum: 0,
-  userBase: 0,
-  itemBase: 0,
-} as const;
+/** The rows of all users that have ratings in the training data. */
+export async function listRatedUsers(session: Session, trained: TrainedModel): Promise<Int32Array> {
+  const isRated = await createRatedPredicate(session, trained);
+  const rows = new Int32Array(getMfFacts(trained).users);
+  function* selectRows(): Steps<number> {
+    let count = 0;
+    for (let user = 0; user < rows.length; user++) {
+      if (isRated(user)) rows[count++] = user;
+      if (user % 4096 === 0) yield;
+    }
+    return count;
+  }
+  return rows.subarray(0, await runCooperatively(selectRows(), session.signal));
+}
 
 /** The users to recommend for. `known`: their row indices in the model. `newUsers`: the ratings of new users. */
 type RequestedUsers = {
@@ -262,17 +92,17 @@ type RequestedUsers = {
 };
 
 /** Packs the rows of some users, and of all items or of some. */
-function packScorer(
+function* packScorer(
   session: Session,
   trained: TrainedModel,
   factors: FactorSet,
   { users, items }: { readonly users: readonly number[]; readonly items?: readonly number[] },
-): Scorer {
+): Steps<Scorer> {
   const { bias, mean, minimum: low, maximum: high } = getMfFacts(trained);
   return {
     rowBytes: packedRowBytes(factors),
-    users: packRows(session, trained, 'user', { factors, only: users }),
-    items: packRows(session, trained, 'item', { factors, ...(items && { only: items }) }),
+    users: yield* packRowsInSteps(session, trained, 'user', { factors, only: users }),
+    items: yield* packRowsInSteps(session, trained, 'item', { factors, only: items }),
     bias,
     mean,
     low,
@@ -283,124 +113,129 @@ function packScorer(
 }
 
 /** Packs the rows that rank items, and the rows that predict ratings. They may be the same. */
-function packBoth(
+function* packBoth(
   session: Session,
   trained: TrainedModel,
   { known, newUsers }: RequestedUsers,
-): Pick<MfRecommendOptions, 'ranking' | 'ratings'> {
+): Steps<Scorers> {
   const users = [...known, ...newUsers.map(() => -1)];
-  const pack = (factors: FactorSet) => {
-    const rows = packScorer(session, trained, factors, { users });
-    return { to: rows.users + known.length * rows.rowBytes, ...rows };
+  const ratings = yield* packScorer(session, trained, ratingFactors(trained), { users });
+  const ranking = getMfFacts(trained).choices
+    ? yield* packScorer(session, trained, rankingFactors(trained), { users })
+    : ratings;
+  const locateNewRows = ({ items, users: first, rowBytes }: Scorer) => {
+    return { items, to: first + known.length * rowBytes };
   };
-  const ratings = pack(ratingFactors(trained));
-  const ranking = getMfFacts(trained).choices ? pack(rankingFactors(trained)) : ratings;
   if (newUsers.length > 0) {
-    solveNewUserRows(session, trained, newUsers, ratings);
-    if (ranking !== ratings) sumNewUserChoices(session, trained, newUsers, ranking);
+    solveNewUserRows(session, trained, newUsers, locateNewRows(ratings));
+    if (ranking !== ratings) sumNewUserChoices(session, trained, newUsers, locateNewRows(ranking));
   }
   return { ratings, ranking };
 }
 
-/** Writes the lists of all users, and returns their addresses. */
-async function searchAll(
+/** The list of a single user, the usual request in a service. This thread finds it sooner than a run would start. */
+function searchOneUser(
   session: Session,
   trained: TrainedModel,
-  request: SearchRequest,
-  requestedUsers: RequestedUsers,
-) {
+  { itemCount, marks: rare, top }: ItemSearch,
+  {
+    requested,
+    excluded,
+  }: { readonly requested: RequestedUsers; readonly excluded: ArrayLike<number> },
+): ScoredItem[] {
   const { host } = session;
   const { arena } = host;
-  const { users, top } = request;
-  const listMemory = arena.allocate(users.length * topListBytes(top));
-  const lists = { found: listMemory, counts: arena.allocate(users.length * 4) };
-  if (users.length > 1) {
-    const data: Ratings = {
-      ...noRatings,
-      users: getMfFacts(trained).users,
-      items: request.itemCount,
-    };
-    const options = { ...request, ...packBoth(session, trained, requestedUsers), ...lists };
-    await runLocal(session, mfRecommend, { data, partitions: host.threads, options });
-  }
-  if (users.length !== 1) return lists;
-  // A single user, the usual request in a service, is handled in this thread: that is faster than starting a run.
-  // New fields come before the spreads. After them, Node 20 would create new hidden classes for each request, which
-  // stay in memory until a full collection.
-  const userSearch = { scratch: arena.allocate(scratchBytes(request)), k: 0, ...lists };
-  if (requestedUsers.newUsers.length > 0) {
-    const { ranking, ratings } = packBoth(session, trained, requestedUsers);
-    const options = { ranking, ratings, ...request };
-    findTopItems(host, options, userSearch);
-    predictTopRatings(host, options, userSearch);
-    return lists;
-  }
-  const ranking = packScorer(session, trained, rankingFactors(trained), {
-    users: requestedUsers.known,
-  });
-  findTopItems(host, { ranking, ...request }, userSearch);
+  const marks = arena.allocate(itemCount);
+  arena.copy(marks, rare, itemCount);
+  for (let i = 0; i < excluded.length; i++) arena.u8[marks + excluded[i]!] = 1;
+  const users = requested.known;
+  const both =
+    users.length === 0 ? runToCompletion(packBoth(session, trained, requested)) : undefined;
+  const ranking =
+    both?.ranking ??
+    runToCompletion(packScorer(session, trained, rankingFactors(trained), { users }));
+  const rows = { rowBytes: ranking.rowBytes, user: ranking.users, items: ranking.items };
+  const items = scanItems(host, { itemCount, marks, top }, rows).map(({ item }) => item);
   // Only the items of the list need the factors that predict ratings.
-  const items = [
-    ...arena.i32.subarray(listMemory / 4, listMemory / 4 + arena.i32[lists.counts / 4]!),
-  ];
-  const ratings = packScorer(session, trained, ratingFactors(trained), {
-    users: requestedUsers.known,
-    items,
-  });
-  const item = allocateIntegers(arena, upTo(items.length));
-  predictTopRatings(host, { ranking, ratings, ...request }, { item, ...userSearch });
-  return lists;
+  const ratings =
+    both?.ratings ??
+    runToCompletion(packScorer(session, trained, ratingFactors(trained), { users, items }));
+  const count = items.length;
+  const [list, out] = [allocateIntegers(arena, items), arena.allocate(count * 4)];
+  const item = both ? list : allocateIntegers(arena, upTo(count));
+  const pairs = { count, user: allocateFilled(arena, count, 0), item, value: 0 };
+  predictRatings(host, ratings, pairs, { out, sums: 0 });
+  return readList(arena, list, out, count);
+}
+
+/** Returns a function that reads the list of a requested user: first come the known users, then the new ones. */
+async function searchLists(
+  session: Session,
+  trained: TrainedModel,
+  search: ItemSearch,
+  {
+    requested,
+    excluded,
+  }: { readonly requested: RequestedUsers; readonly excluded: readonly ArrayLike<number>[] },
+): Promise<(index: number) => readonly ScoredItem[]> {
+  if (excluded.length < 2) {
+    return (index) =>
+      searchOneUser(session, trained, search, { requested, excluded: excluded[index]! });
+  }
+  const scorers = await runCooperatively(packBoth(session, trained, requested), session.signal);
+  return searchUsers(session, { ...search, ...scorers }, excluded);
+}
+
+/** The first `top` of the popular items that are not excluded. */
+function selectPopular(popular: readonly ScoredItem[], known: ArrayLike<number>, top: number) {
+  const excluded = new Set(Array.from(known));
+  const head = popular.slice(0, top + excluded.size);
+  return head.filter(({ item }) => !excluded.has(item)).slice(0, top);
 }
 
 /** The best items of every user; for unknown users the most popular ones. */
 export async function recommend(
   session: Session,
   trained: TrainedModel,
-  { users: requested, top, leastRatings }: RecommendRequest,
+  { users, top, leastRatings }: RecommendRequest,
 ): Promise<readonly Recommendations[]> {
-  const { items } = getMfFacts(trained);
+  const { items: itemCount } = getMfFacts(trained);
   const isRated = await createRatedPredicate(session, trained);
-  const newUsers = requested.flatMap(({ ratings = [] }) => (ratings.length > 0 ? [ratings] : []));
-  const isKnown = ({ user, ratings = [] }: (typeof requested)[number]) =>
-    ratings.length === 0 && user >= 0 && isRated(user);
-  const requestedUsers = { known: requested.filter(isKnown).map(({ user }) => user), newUsers };
-  let [nextKnown, nextNew] = [0, requestedUsers.known.length];
-  const users = requested.map((entry) => {
-    const { known, ratings = [] } = entry;
-    if (ratings.length === 0) return { user: isKnown(entry) ? nextKnown++ : -1, known };
-    return { user: nextNew++, known: [...known, ...ratings.map(({ item }) => item)] };
+  const kinds = users.map(({ user, ratings = [] }) => {
+    if (ratings.length > 0) return 'new';
+    return user >= 0 && isRated(user) ? 'known' : 'unknown';
   });
-  const { arena } = session.host;
-  const { marks, counts } = await markRareItems(session, trained, leastRatings);
-  const listSize = Math.min(top, items);
-  const request = {
-    itemCount: items,
-    rareItemMask: marks,
-    users: users.filter(({ user }) => user >= 0),
-    top: listSize,
+  const select = (kind: (typeof kinds)[number]) => users.filter((_, i) => kinds[i] === kind);
+  const [knownUsers, newUsers, unknownUsers] = [select('known'), select('new'), select('unknown')];
+  const requested = {
+    known: knownUsers.map(({ user }) => user),
+    newUsers: newUsers.map(({ ratings = [] }) => ratings),
   };
-  const lists = await searchAll(session, trained, request, requestedUsers);
-  const unknownUsers = users.filter(({ user }) => user < 0);
+  const excluded = [
+    ...knownUsers.map(({ known }) => known),
+    ...newUsers.map(({ known, ratings = [] }) => [
+      ...Array.from(known),
+      ...ratings.map(({ item }) => item),
+    ]),
+  ];
+  const { marks, counts } = await markRareItems(session, trained, leastRatings);
+  const search = { itemCount, marks, top: Math.min(top, itemCount) };
+  const getList = await searchLists(session, trained, search, { requested, excluded });
   const maxExcluded = unknownUsers.reduce((max, { known }) => Math.max(max, known.length), 0);
-  const liked =
-    unknownUsers.length > 0
-      ? findPopularItems(session, trained, {
-          marks,
-          counts,
-          top: Math.min(items, top + maxExcluded),
-        })
-      : [];
-  let nextList = 0;
-  return users.map(({ user, known }) => {
-    if (user < 0) {
-      const excluded = new Set(known);
-      return { known: false, items: liked.filter(({ item }) => !excluded.has(item)).slice(0, top) };
+  const popularSearch = { itemCount, marks, counts, top: Math.min(itemCount, top + maxExcluded) };
+  const popular = unknownUsers.length > 0 ? findPopularItems(session, trained, popularSearch) : [];
+  const results: Recommendations[] = [];
+  function* collectLists(): Steps {
+    const next = { known: 0, new: knownUsers.length };
+    for (const [i, kind] of kinds.entries()) {
+      if (kind === 'unknown')
+        results.push({ known: false, items: selectPopular(popular, users[i]!.known, top) });
+      else results.push({ known: true, items: getList(next[kind]++) });
+      if (i % 64 === 63) yield;
     }
-    const k = nextList++;
-    const count = arena.i32[lists.counts / 4 + k]!;
-    const at = lists.found + k * topListBytes(listSize);
-    return { known: true, items: readTopList(arena, at, listSize, count) };
-  });
+  }
+  await runCooperatively(collectLists(), session.signal);
+  return results;
 }
 
 /**
@@ -412,7 +247,7 @@ export async function findSimilarItems(
   trained: TrainedModel,
   { items: requested, top, leastRatings }: SimilarItemsRequest,
 ): Promise<readonly (readonly ScoredItem[])[]> {
-  const { arena, kernels } = session.host;
+  const { arena } = session.host;
   const factors = rankingFactors(trained);
   const rowBytes = packedRowBytes(factors);
   const skip = factors.bias ? 2 : 0;
@@ -427,14 +262,16 @@ export async function findSimilarItems(
     for (let k = skip; k < row.length; k++) row[k]! *= scale;
   }
   const { marks } = await markRareItems(session, trained, leastRatings);
-  const listSize = Math.min(top, factors.items);
-  const list = arena.allocate(topListBytes(listSize) + 16);
+  const search = { itemCount: factors.items, marks, top: Math.min(top, factors.items) };
   return requested.map((item) => {
     const previousMark = arena.u8[marks + item]!;
     arena.u8[marks + item] = 1;
-    const itemRow = rows + item * rowBytes;
-    const count = kernels.mf_top(factors.items, rowBytes, listSize, marks, itemRow, rows, list);
+    const list = scanItems(session.host, search, {
+      rowBytes,
+      user: rows + item * rowBytes,
+      items: rows,
+    });
     arena.u8[marks + item] = previousMark;
-    return readTopList(arena, list, listSize, count).filter(({ score }) => score > 0);
+    return list.filter(({ score }) => score > 0);
   });
 }

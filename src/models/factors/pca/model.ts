@@ -21,13 +21,7 @@ import {
   type OptionValues,
 } from '../../core/options.ts';
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
-import {
-  bufferAddress,
-  viewBufferF64,
-  convergenceFields,
-  resolveLimits,
-  run,
-} from '../../core/run.ts';
+import { bufferAddress, convergenceFields, resolveLimits } from '../../core/run.ts';
 import {
   columnScales,
   momentBytes,
@@ -36,14 +30,21 @@ import {
   warnIfScalesDiffer,
 } from '../../core/parallel/moments.ts';
 import { project } from '../project.ts';
-import type { SubspaceOptions } from './subspace.ts';
-import { resolveDirectionCount, subspaceBytes, subspaceProgram } from './subspace.ts';
+import {
+  allocateDoubles,
+  allocateFloats,
+  assumedComponents,
+  defaultComponents,
+  directionBytes,
+  findDirections,
+  maxComponents,
+} from './directions.ts';
+import { resolveDirectionCount } from './subspace.ts';
 import { createWhitenFacts, computeWhiteningFactors, type WhitenFacts } from './whiten.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
-const maxComponents = 10_000;
 
 const options = {
   components: orShare(
@@ -60,42 +61,30 @@ const options = {
 
 type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
-/**
- * The default number of components, and the number that memory estimates assume if the user asks for a share of the
- * variance, such as 95%.
- */
-const [defaultComponents, assumedComponents] = [10, 100];
-
 /** Writes the column scales and means to the arena, and computes the total variance. */
 async function prepareColumns(session: Session, { data, from, options: { standardize } }: Request) {
   const { arena } = session.host;
   const { means, deviations } = await computeMeanAndStdDev(session, data);
   const remedy = '--standardize puts all features on the same scale';
   if (!standardize && from === undefined) warnIfScalesDiffer(session, data, { deviations, remedy });
-  const allocateFloats = (values: Float64Array) => {
-    const at = arena.allocate((values.length + 4) * 4);
-    arena.f32.set(values, at / 4);
-    return at;
-  };
   const scales = from
     ? Float64Array.from(viewFloats(arena, findTensor(from, 'scales')!))
     : columnScales(data, { deviations, standardize });
   const columnVariances = deviations.map((x, j) => (x * scales[j]!) ** 2);
   const total = columnVariances.reduce((sum, x) => sum + x, 0);
-  const magnitudes = arena.allocate(data.columns * 8);
-  arena.f64.set(
+  const magnitudes = allocateDoubles(
+    arena,
     means.map((mean, j) => scales[j]! * Math.sqrt(mean ** 2 + deviations[j]! ** 2)),
-    magnitudes / 8,
   );
   // Dense numbers are centred before they are multiplied. Bytes and sparse rows are not, so that zeros stay 0.
   const origin = data.storage === 'f32' ? means : new Float64Array(data.columns);
   const addresses = {
     magnitudes,
-    scales: allocateFloats(scales),
-    means: allocateFloats(means),
-    origin: allocateFloats(origin),
+    scales: allocateFloats(arena, scales),
+    means: allocateFloats(arena, means),
+    origin: allocateFloats(arena, origin),
   };
-  return { total, columnVariances, places: addresses };
+  return { total, columnVariances, places: addresses, stats: { means, deviations, scales } };
 }
 
 type PcaFacts = WhitenFacts & { readonly components: number; readonly features: number };
@@ -117,51 +106,6 @@ function getCodingVectors({ host: { arena, kernels } }: Session, trained: Traine
   arena.copy(whitened, vectors, components * features * 4);
   factors.forEach((factor, t) => kernels.f32_scale(features, factor, whitened + t * features * 4));
   return whitened;
-}
-
-type SearchOptions = Omit<SubspaceOptions, 'components'> & {
-  readonly seed: number;
-  readonly partitions: number;
-};
-
-/** Finds the first `components` directions; returns their variances and the results of the run. */
-async function findDirections(
-  session: Session,
-  data: Samples,
-  { components, seed, partitions, ...options }: SearchOptions & { readonly components: number },
-) {
-  const programOptions = { ...options, components };
-  const runResult = await run(session, subspaceProgram, {
-    data,
-    seed,
-    partitions,
-    options: programOptions,
-  });
-  const [gap = NaN, count = 0, ...variances] = viewBufferF64(session, runResult, 'values').slice(
-    0,
-    components + 2,
-  );
-  return { done: runResult, gap, count, variances };
-}
-
-/** Finds the directions that explain `share` of the variance, doubling their number until they suffice. */
-async function findDirectionsForShare(
-  session: Session,
-  data: Samples,
-  { share, total, ...search }: SearchOptions & Readonly<Record<'share' | 'total', number>>,
-) {
-  const limit = Math.min(data.columns, maxComponents);
-  for (
-    let components = Math.min(defaultComponents, limit);
-    ;
-    components = Math.min(limit, 2 * components)
-  ) {
-    const result = await findDirections(session, data, { ...search, components });
-    let [explained, count] = [0, 0];
-    while (count < components && explained < share * total) explained += result.variances[count++]!;
-    if (explained < share * total && components < limit) continue;
-    return { ...result, variances: result.variances.slice(0, Math.max(1, count)) };
-  }
 }
 
 /** Eigenvalues are exact up to about this share. */
@@ -195,7 +139,12 @@ async function train(session: Session, request: Request): Promise<FitResult> {
     ? 0
     : resolveDirectionCount(data, { option: 'components', requested, usual: defaultComponents });
   if (from !== undefined) checkShape(from, 'components', componentCount);
-  const { total, columnVariances, places: addresses } = await prepareColumns(session, request);
+  const {
+    total,
+    columnVariances,
+    places: addresses,
+    stats,
+  } = await prepareColumns(session, request);
   const initialVectors = from === undefined ? 0 : tensorAddress(from, 'components');
   const search = { initialVectors, ...limits, seed, partitions, ...addresses };
   const biasFactor = (data.rows - 1) / data.rows;
@@ -208,13 +157,12 @@ async function train(session: Session, request: Request): Promise<FitResult> {
     gap,
     count,
     variances,
-  } = isShare
-    ? await findDirectionsForShare(session, data, {
-        ...search,
-        share: requested,
-        total: total / biasFactor,
-      })
-    : await findDirections(session, data, { ...search, components: componentCount });
+  } = await findDirections(session, data, {
+    ...search,
+    components: isShare ? requested : componentCount,
+    total: total / biasFactor,
+    stats,
+  });
   const components = variances.length;
   const explained = biasFactor * variances.reduce((sum, x) => sum + x, 0);
   const shares = variances.map((variance) => (total > 0 ? (biasFactor * variance) / total : 0));
@@ -302,7 +250,7 @@ export const pca = defineModel({
     const components =
       requested < 1 ? Math.min(assumedComponents, sizeEstimate.data.columns) : requested;
     const partitions = defaultPartitionCount({ threads: [sizeEstimate.threads] });
-    return momentBytes(sizeEstimate) + subspaceBytes(sizeEstimate, { components, partitions });
+    return momentBytes(sizeEstimate) + directionBytes(sizeEstimate, { components, partitions });
   },
   state(stored) {
     const [count, features] = [stored.count('components', 1), stored.count('features', 1)];

@@ -3,6 +3,7 @@ import {
   assignWorkBytes,
   descentWorkBytes,
   nearWorkBytes,
+  packedCentreBytes,
 } from '../../../models/core/work-sizes.ts';
 import type { TimingCases } from '../case.ts';
 
@@ -32,7 +33,49 @@ export const distances: TimingCases = {
         lower: lab.allocate(4 * rows),
         nearest: lab.allocate(4 * rows),
         sums: lab.allocate(8 * (1 + K * (d + 1))),
-        work: lab.allocate(assignWorkBytes(d)),
+        work: lab.allocate(4 * K + 8 * (d + 16)),
+      };
+    },
+  },
+  kmeans_assign_dense: {
+    per: 'element',
+    bytes: 4,
+    args(lab, elements) {
+      const data = lab.dense(elements, 2);
+      const { count: rows, d } = data;
+      const [s, m] = [lab.floats(d, () => 1), lab.floats(d, () => 0)];
+      const [packed, work] = [
+        lab.allocate(packedCentreBytes(K, d)),
+        lab.allocate(assignWorkBytes(d)),
+      ];
+      lab.kernels.kmeans_pack(K, d, 1, 0, s, m, lab.floats(K * d), packed, work);
+      const norms = lab.allocate(8 * rows);
+      lab.kernels.rows_distances(
+        data.storage,
+        rows,
+        data.directory,
+        d,
+        data.scale,
+        s,
+        m,
+        norms,
+        work,
+      );
+      return {
+        ...data,
+        K,
+        groups: 1,
+        s,
+        m,
+        packed,
+        norms,
+        first: -1,
+        hasBounds: 0,
+        near: lab.allocate(4 * rows),
+        lower: lab.allocate(4 * rows),
+        nearest: lab.allocate(4 * rows),
+        sums: lab.allocate(8 * (1 + K * (d + 1))),
+        work,
       };
     },
   },

@@ -1,0 +1,60 @@
+// The distance that ranks neighbours, and the lists of the nearest points. All searches of neighbours.ts end here, so
+// they find the same points.
+import { hsum, madd } from '../simd';
+
+/** Rounding error of a squared distance per column, relative to ‖x‖² + ‖y‖². */
+export const ROUNDING: f32 = 2.5e-7;
+
+/** Inserts a point into a list of k entries {squared distance f32, index i32}, sorted nearest first. */
+export function insertNeighbour(list: usize, k: i32, distance: f32, point: i32): void {
+  let at = list + (<usize>(k - 1) << 3);
+  for (; at > list && load<f32>(at - 8) > distance; at -= 8) store<u64>(at, load<u64>(at - 8));
+  store<f32>(at, distance);
+  store<i32>(at, point, 4);
+}
+
+export function squaredNorm(d: i32, x: usize): f32 {
+  let sums = f32x4.splat(0), j: usize = 0;
+  for (; j < <usize>(d & ~3) << 2; j += 16) {
+    const value = v128.load(x + j);
+    sums = madd(value, value, sums);
+  }
+  let sum = hsum(sums);
+  for (; j < <usize>d << 2; j += 4) sum += load<f32>(x + j) * load<f32>(x + j);
+  return sum;
+}
+
+/**
+ * sum + x², rounded after each operation. A fused multiply-add could rank points differently from
+ * src/models/neighbours/one-row.ts.
+ */
+// @ts-ignore: decorator
+@inline
+export function addSquare(sum: v128, x: v128): v128 {
+  return f32x4.add(sum, f32x4.mul(x, x));
+}
+
+/** True if any of the next eight values of x or y is nonzero. */
+// @ts-ignore: decorator
+@inline
+function hasAny(x: usize, y: usize): bool {
+  return v128.any_true(v128.or(v128.or(v128.load(x), v128.load(x, 16)), v128.or(v128.load(y), v128.load(y, 16))));
+}
+
+/** ‖x − y‖², added up in the same order as by near_find. Columns in which both are 0 are skipped. */
+export function squaredDistance(d: i32, x: usize, y: usize): f32 {
+  let sum = f32x4.splat(0);
+  for (const end = x + (<usize>d << 2); x < end; ) {
+    const chunkEnd = min(end, x + 32);
+    if (chunkEnd == x + 32 && !hasAny(x, y)) {
+      x += 32;
+      y += 32;
+      continue;
+    }
+    for (; x < chunkEnd; x += 4, y += 4) {
+      const difference = f32x4.sub(v128.load32_splat(x), v128.load32_splat(y));
+      sum = addSquare(sum, difference);
+    }
+  }
+  return f32x4.extract_lane(sum, 0);
+}

@@ -1,0 +1,49 @@
+// Reads the file of `recommend --users`: one id a line, or a table whose header names a user column.
+import { SystemError } from '../../base/errors.ts';
+import { readDocument } from '../convert/document.ts';
+import { splitCells } from '../probe/cells.ts';
+import { findRoleCandidates } from '../probe/roles.ts';
+import { withSession, type LoadHost } from './session.ts';
+
+const delimiters = ['\t', ';', ','];
+
+/** The user column of a header line, and the delimiter; undefined if the line names none. */
+function findUserColumn(header: string) {
+  const delimiter = delimiters.find((candidate) => header.includes(candidate)) ?? '\n';
+  const names = splitCells(header, delimiter);
+  const [column = names.findIndex((name) => /^ids?$/i.test(name))] = findRoleCandidates(
+    'user',
+    names,
+  ).best;
+  return column < 0 ? undefined : { column, delimiter };
+}
+
+/**
+ * The ids in a file, in its order. `isUser`: true for an id of the model; such a first line is never a header.
+ * @throws ERR_DATA if the file cannot be read, or has no id
+ */
+export async function readUserList(
+  path: string,
+  host: LoadHost,
+  {
+    isUser,
+    signal,
+  }: { readonly isUser: (id: string) => Promise<boolean>; readonly signal: AbortSignal },
+): Promise<readonly string[]> {
+  const { text } = await withSession(host, { signal }, async ({ files }) =>
+    readDocument(path, await files.fetchFile(path), undefined),
+  );
+  const lines = text.split(/[\r\n]+/).filter((line) => line.trim() !== '');
+  const header = lines[0]?.trim() ?? '';
+  const named = findUserColumn(header);
+  const table = named && !(await isUser(header)) ? named : undefined;
+  // Without a table the whole line is the id, since ids may contain commas.
+  const { column = 0, delimiter = '\n' } = table ?? {};
+  const cells = lines.slice(table ? 1 : 0).map((line) => splitCells(line, delimiter)[column] ?? '');
+  const ids = cells.filter((id) => id !== '');
+  if (ids.length > 0) return ids;
+  throw new SystemError(
+    'ERR_DATA',
+    `${path}: --users needs a file with one user ID per line, but it has none`,
+  );
+}

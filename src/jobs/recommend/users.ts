@@ -1,0 +1,175 @@
+// The input of the recommend job: its users, the items that they know, and their new ratings.
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { allocateIds, lookUpIds, readIdTexts } from '../../data/load/ids.ts';
+import { readUserList } from '../../data/load-ratings.ts';
+import type { LoaderPool } from '../../data/loader-pool.ts';
+import { extractPreprocessing, type Preprocessing } from '../../data/preprocessing.ts';
+import type { IdTexts, RatingBlock } from '../../engine/dataset/dataset.ts';
+import { allocateRatingReader } from '../../engine/dataset/rows/rating-reader.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import type { RecommendRequest, UserRating } from '../../models/core/model.ts';
+import { groupByUser, type ItemsByUser } from '../../models/core/recommend-batches.ts';
+import type { AppliedModel } from '../applied-model.ts';
+import { readRatings, withLoaders, type ReadContext } from '../input.ts';
+import type { JobHooks, RecommendJob } from '../job.ts';
+import { createScoringSpillPolicy } from '../memory/scoring.ts';
+import { withSpillCleanup } from '../spill.ts';
+
+type RatingsContext = Pick<ReadContext, 'host' | 'pool' | 'hooks' | 'spillPolicy'> & {
+  readonly job: RecommendJob;
+  /** The job's users. */
+  readonly ids: readonly string[];
+  readonly preprocessing: Preprocessing<'ratings'>;
+};
+
+/** The users or the items of a model. */
+export type Side = {
+  readonly size: number;
+  readonly base: number;
+  readonly texts: IdTexts | undefined;
+};
+
+/** Maps ids to indices; −1 for an id that is not in the training data. */
+export async function findIds(
+  { arena }: JobHost,
+  pool: LoaderPool,
+  ids: readonly string[],
+  { size, base, texts }: Side,
+): Promise<readonly number[]> {
+  if (texts !== undefined) return lookUpIds(ids, { size, texts }, { arena, pool });
+  return ids.map((id) => {
+    const number = /^\d+$/.test(id) ? Number(id) - base : -1;
+    return number >= 0 && number < size ? number : -1;
+  });
+}
+
+/** Returns a function that maps indices to ids. It knows only the indices in `indices`. */
+export function resolveIds(
+  host: JobHost,
+  { base, texts }: Side,
+  indices: Iterable<number>,
+): (index: number) => string {
+  if (texts === undefined) return (index) => String(index + base);
+  const names = readIdTexts(host, texts, indices);
+  return (index) => names.get(index) ?? '';
+}
+
+/** Reads the ratings of the job's users, even if the model does not know them. `use` may list their blocks repeatedly. */
+async function withUserBlocks<T>(
+  { hooks, job, ids, preprocessing, ...context }: RatingsContext,
+  { paths, values }: { readonly paths: readonly string[]; readonly values: 'ignored' | 'optional' },
+  use: (listBlocks: () => Iterable<RatingBlock>) => Promise<T>,
+): Promise<T> {
+  const { arena } = context.host;
+  // Passes on only loading progress: notes about other users' ratings do not matter here.
+  const quiet: JobHooks = {
+    ...hooks,
+    onEvent: (event) => event.kind === 'load' && hooks.onEvent(event),
+  };
+  const userIds = allocateIds(arena, ids);
+  const like = { ...preprocessing, users: ids.length, userBase: 0, userIds };
+  const reading = { ...context, hooks: quiet, input: job.input, values };
+  const ratings = await readRatings(reading, paths, like);
+  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
+  return withSpillCleanup(ratings, warn, () => {
+    const reader = allocateRatingReader(arena, ratings);
+    return use(function* () {
+      for (const block of ratings.blocks) yield reader.read(block);
+    });
+  });
+}
+
+/** New ratings by the position of their user. They replace the user's training ratings. */
+async function readUserRatings(
+  context: RatingsContext,
+): Promise<ReadonlyMap<number, ReadonlyMap<number, number>>> {
+  const { job, ids, hooks, host } = context;
+  const byUser = new Map<number, Map<number, number>>();
+  const { ratings: paths = [] } = job;
+  if (paths.length === 0) return byUser;
+  const { i32, f32 } = host.arena;
+  await withUserBlocks(context, { paths, values: 'optional' }, (listBlocks) => {
+    for (const { count, user, item, value } of listBlocks()) {
+      for (let k = 0; k < count; k++) {
+        const [u, i] = [i32[user / 4 + k]!, i32[item / 4 + k]!];
+        if (u < 0 || i < 0) continue;
+        if (!byUser.has(u)) byUser.set(u, new Map());
+        // The last rating of an item counts.
+        byUser.get(u)!.set(i, f32[value / 4 + k]!);
+      }
+    }
+    return Promise.resolve();
+  });
+  const unrated = ids.filter((_, u) => !byUser.has(u));
+  // Of all users, few are expected to have new ratings.
+  if (job.allUsers === true ? byUser.size === 0 : unrated.length > 0) {
+    const text = `${paths.join(', ')}: ${unrated.slice(0, 5).join(', ')} has not rated any item that the model knows`;
+    hooks.onEvent({ kind: 'warning', text });
+  }
+  return byUser;
+}
+
+/** For each of the job's users, the items that the user has already rated in `job.data`. */
+async function readKnownItems(context: RatingsContext): Promise<ItemsByUser | undefined> {
+  const { job, ids, host, hooks } = context;
+  if (job.data.length === 0) return undefined;
+  const view = (at: number, count: number) => host.arena.i32.subarray(at / 4, at / 4 + count);
+  return withUserBlocks(context, { paths: job.data, values: 'ignored' }, (listBlocks) => {
+    function* listPairs() {
+      for (const { count, user, item } of listBlocks())
+        yield { users: view(user, count), items: view(item, count) };
+    }
+    return runCooperatively(groupByUser(ids.length, listPairs), hooks.signal);
+  });
+}
+
+/** The ids of the job's users, without duplicates, and their indices in the model. */
+async function listUsers(
+  job: RecommendJob,
+  { host, session, trained, model }: AppliedModel,
+  {
+    side,
+    pool,
+    signal,
+  }: { readonly side: Side; readonly pool: LoaderPool; readonly signal: AbortSignal },
+): Promise<{ readonly ids: readonly string[]; readonly rows: ArrayLike<number> }> {
+  if (job.allUsers === true) {
+    const rows = await model.listUsers!(session, trained);
+    return { ids: Array.from(rows, resolveIds(host, side, rows)), rows };
+  }
+  const isUser = async (id: string) => (await findIds(host, pool, [id], side))[0]! >= 0;
+  const { usersFile } = job;
+  const listed =
+    usersFile === undefined
+      ? []
+      : await readUserList(usersFile, { arena: host.arena, pool }, { isUser, signal });
+  const ids = [...new Set([...job.users, ...listed])];
+  return { ids, rows: await findIds(host, pool, ids, side) };
+}
+
+/** Reads the job's files. `describe` returns the request for the user at a position of `ids`. */
+export function readUsers(job: RecommendJob, applied: AppliedModel, hooks: JobHooks) {
+  const { host, trained } = applied;
+  const preprocessing = extractPreprocessing('ratings', trained);
+  const side = {
+    size: preprocessing.users,
+    base: preprocessing.userBase,
+    texts: preprocessing.userIds,
+  };
+  const spillPolicy = createScoringSpillPolicy({ ...applied, job });
+  const read = async (pool: LoaderPool) => {
+    const { ids, rows } = await listUsers(job, applied, { side, pool, signal: hooks.signal });
+    const context = { host, pool, hooks, job, ids, preprocessing, spillPolicy };
+    const [known, rated] = [await readKnownItems(context), await readUserRatings(context)];
+    const describe = (position: number): RecommendRequest['users'][number] => ({
+      user: rows[position]!,
+      known: known?.(position) ?? [],
+      ratings: Array.from(rated.get(position) ?? [], ([item, rating]): UserRating => ({
+        item,
+        rating,
+      })),
+    });
+    return { ids, describe };
+  };
+  return withLoaders(host, read, [...job.data, ...(job.ratings ?? [])]);
+}

@@ -1,0 +1,133 @@
+// Finds the principal directions: from the covariance matrix if the data is tall and dense (covariance.ts), otherwise by
+// block Lanczos (subspace.ts), which also refines a result of the covariance matrix that misses the tolerance.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Session } from '../../core/model.ts';
+import { bufferAddress, run, viewBufferF64 } from '../../core/run.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
+import {
+  computeCovarianceVectors,
+  covarianceProgram,
+  suitsCovariance,
+  type ColumnStats,
+} from './covariance.ts';
+import { subspaceBytes, subspaceProgram, type SubspaceOptions } from './subspace.ts';
+
+export const [defaultComponents, maxComponents] = [10, 10_000];
+/** Number of components that estimates of time and memory assume for a share of the variance, such as 95%. */
+export const assumedComponents = 100;
+
+type SearchOptions = Omit<SubspaceOptions, 'components'> & {
+  readonly seed: number;
+  readonly partitions: number;
+};
+
+/** Finds the first `components` directions; returns their variances and the results of the run. */
+async function runLanczos(
+  session: Session,
+  data: Samples,
+  { components, seed, partitions, ...options }: SearchOptions & { readonly components: number },
+) {
+  const programOptions = { ...options, components };
+  const runResult = await run(session, subspaceProgram, {
+    data,
+    seed,
+    partitions,
+    options: programOptions,
+  });
+  const [gap = NaN, count = 0, ...variances] = viewBufferF64(session, runResult, 'values').slice(
+    0,
+    components + 2,
+  );
+  return { done: runResult, gap, count, variances };
+}
+
+/** Finds the directions that explain `share` of the variance, doubling their number until they suffice. */
+async function runLanczosForShare(
+  session: Session,
+  data: Samples,
+  { share, total, ...search }: SearchOptions & Readonly<Record<'share' | 'total', number>>,
+) {
+  const limit = Math.min(data.columns, maxComponents);
+  for (
+    let components = Math.min(defaultComponents, limit);
+    ;
+    components = Math.min(limit, 2 * components)
+  ) {
+    const result = await runLanczos(session, data, { ...search, components });
+    let [explained, count] = [0, 0];
+    while (count < components && explained < share * total) explained += result.variances[count++]!;
+    if (explained < share * total && components < limit) continue;
+    return { ...result, variances: result.variances.slice(0, Math.max(1, count)) };
+  }
+}
+
+/** Copies values to the arena as f32, with the padding that kernels may read. */
+export function allocateFloats(arena: Arena, values: Float64Array): number {
+  const at = arena.allocate((values.length + 4) * 4);
+  arena.f32.set(values, at / 4);
+  return at;
+}
+
+export function allocateDoubles(arena: Arena, values: Float64Array): number {
+  const at = arena.allocate(values.length * 8);
+  arena.f64.set(values, at / 8);
+  return at;
+}
+
+type DirectionRequest = SearchOptions & {
+  /** A number of directions, or the share of the variance that they explain. */
+  readonly components: number;
+  /** Total variance of the scaled columns. */
+  readonly total: number;
+  readonly stats: ColumnStats;
+};
+
+async function runCovariance(session: Session, data: Samples, request: DirectionRequest) {
+  const { components, stats, seed, partitions } = request;
+  const { arena } = session.host;
+  const { origin, factors, scales, means } = computeCovarianceVectors(data, stats);
+  const options = {
+    ...(components < 1 ? { components: data.columns, share: components } : { components }),
+    origin: allocateFloats(arena, origin),
+    factors: allocateFloats(arena, factors),
+    scales: allocateDoubles(arena, scales),
+    means: allocateDoubles(arena, means),
+  };
+  const stepNs = (data.rows * data.columns * (data.columns + 64)) / 64;
+  const done = await run(session, covarianceProgram, { data, seed, partitions, options, stepNs });
+  const cells = viewBufferF64(session, done, 'values');
+  const [gap = NaN, found = 0] = cells;
+  return { done, gap, count: 1, variances: Array.from(cells.subarray(2, 2 + found)) };
+}
+
+/** Returns the run that has the directions, their variances, the gap, and the number of passes, `count`. */
+export async function findDirections(session: Session, data: Samples, request: DirectionRequest) {
+  const { components, total, stats: _, ...search } = request;
+  const { tolerance, passes } = search;
+  const isShare = components < 1;
+  if (suitsCovariance(data, { components: isShare ? assumedComponents : components, tolerance })) {
+    const direct = await runCovariance(session, data, request);
+    const found = direct.variances.length;
+    if (found > 0) {
+      if (direct.gap <= tolerance || passes === 1) return direct;
+      const start = { initialVectors: bufferAddress(direct.done, 'vectors'), passes: passes - 1 };
+      const refined = await runLanczos(session, data, { ...search, ...start, components: found });
+      return { ...refined, count: refined.count + 1 };
+    }
+  }
+  return isShare
+    ? runLanczosForShare(session, data, { ...search, share: components, total })
+    : runLanczos(session, data, { ...search, components });
+}
+
+/** Bytes that `findDirections` allocates beside the data. */
+export function directionBytes(
+  estimate: SizeEstimate,
+  { components, partitions }: Readonly<Record<'components' | 'partitions', number>>,
+): number {
+  const lanczos = subspaceBytes(estimate, { components, partitions });
+  if (!suitsCovariance(estimate.data, { components, tolerance: 1 })) return lanczos;
+  const options = { components };
+  return lanczos + estimateBufferBytes(covarianceProgram, estimate, { options, partitions });
+}
