@@ -162,7 +162,7 @@ const library = [
 function listEntries(folder, suffix) {
   if (!existsSync(join(root, folder))) return [];
   return readdirSync(join(root, folder), { recursive: true })
-    .filter((name) => name.endsWith(suffix) && !name.startsWith('node_modules'))
+    .filter((name) => name.endsWith(suffix) && !name.includes('node_modules'))
     .map((name) => ({
       in: join(root, folder, name),
       out: name.replace(/\.ts$/, '').replaceAll(/[\\/]/g, '-'),
@@ -455,7 +455,7 @@ export async function bundleUnitTests(isSelected) {
     write: false,
   });
   const program = Object.keys(metafile.inputs)
-    .filter((path) => /^test\/(?!node_modules)/.test(path))
+    .filter((path) => /^test\/(?!.*node_modules)/.test(path))
     .some((path) => packagePattern.test(readFileSync(join(root, path), 'utf8')));
   const actors = outputFiles.some(
     ({ path, text }) => path.endsWith('.js') && siblingPattern.test(text),

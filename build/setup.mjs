@@ -90,6 +90,11 @@ export function setupTests() {
   if (!existsSync(link)) symlinkSync('..', link, 'junction');
 }
 
+/** Installs the database drivers that only the long tests use. */
+export function setupDrivers() {
+  install(join(root, 'test/drivers'));
+}
+
 /** Runs a program of an installed package with Node; returns its exit status. */
 export function runTool(script, arguments_, options = {}) {
   const result = spawnSync(process.execPath, [join(root, script), ...arguments_], {

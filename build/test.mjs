@@ -10,7 +10,7 @@ import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { featureOptions, root, setup, setupTests } from './setup.mjs';
+import { featureOptions, root, setup, setupDrivers, setupTests } from './setup.mjs';
 import { countTests, mapToSources, runNode, takeChildCpuSeconds } from './test-process.mjs';
 import { checkTiers, isQuick, recordDurations, sortByDuration } from './test-tiers.mjs';
 
@@ -34,6 +34,7 @@ if (!options.all) delete process.env.NODE_EXTRA_CA_CERTS;
 
 setup();
 setupTests();
+if (options.all) setupDrivers();
 const { buildKernels } = await import('./kernels.mjs');
 const { bundleProgram, bundleTests, bundleUnitTests, listTests } = await import('./bundle.mjs');
 

@@ -11,6 +11,7 @@ export type { ExplainOptions } from './apps/api/explain-request.ts';
 export type { ClassReport, NumberReport } from './models/metrics/report.ts';
 export type { Explanation } from './models/explain/explanation.ts';
 export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/matrix.ts';
+export type { ArrowTable, Columns, Data, Table } from './apps/api/rows.ts';
 export type { Row } from './models/anywhere/cells.ts';
 export type { Cell } from './data/convert/tables/cells.ts';
 export type { ItemRating, RecommendOptions, ScoreOptions } from './apps/api/mf.ts';

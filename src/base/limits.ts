@@ -51,6 +51,17 @@ export const limits = {
   memoryBytes: 4096 * MiB,
   /** Bytes of text per parse task. Data blocks follow the chunks, so this also determines the number of blocks. */
   chunkBytes: 1 * MiB,
+  /** Cells of 8 bytes in a batch of a program's table. Like a chunk, a batch is one task of a thread. */
+  batchCells: 128 * KiB,
+  /** Bytes of a stream's batches that stay in memory until they are loaded. The rest go to a temporary file. */
+  streamMemoryBytes: 64 * MiB,
+  /** A call copies this many cells of a table, or numbers of a matrix, before it returns; the rest in time slices. */
+  capturedCells: 32 * KiB,
+  capturedNumbers: 2 * MiB,
+  /** A stream must have the column to predict within this many rows. */
+  targetSearchRows: 100_000,
+  /** Time that a failed or aborted call waits for its stream to close. */
+  streamCloseMs: 2000,
   /** Maximum size of a zip file's directory: enough for about a million files. */
   zipDirectoryBytes: 128 * MiB,
   /** Maximum size of the parts of a workbook that are read whole: its shared strings, and its list of sheets. */

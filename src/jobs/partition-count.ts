@@ -2,12 +2,15 @@
 // number depends on the data size, which is known only after the first read. With one partition, rank 0 trains alone.
 import { collective } from '../base/collective.ts';
 import type { Corpus, Samples } from '../engine/dataset/dataset.ts';
+import type { TrainJob } from './job.ts';
 import type { ResumeInfo } from './checkpoint/checkpoint.ts';
 import { listValidationFiles } from './job-files.ts';
-import { estimateMemory, type Training } from './memory/estimate.ts';
+import { estimateMemory, type Training as SizedTraining } from './memory/estimate.ts';
 import { computeMemoryBudget, estimateRowBytes } from './memory/budget.ts';
 import { canReadAgain } from './read-again.ts';
 import type { TrainingData } from './training-data.ts';
+
+type Training = SizedTraining & { readonly job: TrainJob };
 
 /** Rank 0 trains alone only if that needs at most this fraction of its memory. The rest covers estimation errors. */
 const singleHostShare = 0.5;

@@ -13,7 +13,7 @@ import { defineUnsupervised } from './estimator-factories.ts';
 import type { Numbers } from './matrix.ts';
 import type { DnnFitOptions } from './predicting.ts';
 import { Predictor } from './predictor.ts';
-import type { AnyRow } from './rows.ts';
+import type { AnyRow, Data } from './rows.ts';
 import type { RowChecks } from './strict.ts';
 
 /** Copies the numbers of each row out of the host's memory. */
@@ -38,7 +38,7 @@ export class AutoencoderModel {
   }
 
   /** The code of every row. @throws ERR_CONFIG when X lacks columns. */
-  transform<R extends AnyRow>(X: Numbers | readonly R[]): Promise<number[][]> {
+  transform<R extends AnyRow>(X: Data<R>): Promise<number[][]> {
     return this.#predictor.predict(X);
   }
 
@@ -56,7 +56,7 @@ export class AutoencoderModel {
   }
 
   /** Evaluates the reconstruction. `loss` is 0 if nothing is lost, and 0.5 if everything is. */
-  async score<R extends AnyRow>(X: Numbers | readonly R[]): Promise<Metrics> {
+  async score<R extends AnyRow>(X: Data<R>): Promise<Metrics> {
     return (await this.#predictor.evaluate(X)).metrics;
   }
 

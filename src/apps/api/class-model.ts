@@ -15,10 +15,9 @@ import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-p
 import type { Fitted, FitSummary } from './fitted.ts';
 import { emptyHistory, type TrainingHistory } from './history.ts';
 import type { ClassLabel, Label, LabelList } from './labels.ts';
-import type { Numbers } from './matrix.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor } from './predictor.ts';
-import type { AnyRow } from './rows.ts';
+import type { AnyRow, Data } from './rows.ts';
 import { forEachCooperatively } from './slices.ts';
 import { toLibraryWording } from './option-names.ts';
 import type { RowChecks } from './strict.ts';
@@ -110,13 +109,13 @@ export class ClassModel<L extends ClassLabel = Label> {
   }
 
   /** The most likely label of every row. @throws ERR_CONFIG when X lacks columns. */
-  predict<R extends AnyRow>(X: Numbers | readonly R[], checks: RowChecks = {}): Promise<L[]> {
+  predict<R extends AnyRow>(X: Data<R>, checks: RowChecks = {}): Promise<L[]> {
     return this.#predictor.predict(X, checks);
   }
 
   /** Class probabilities of every row, in the order of `classes`. */
   async predictProbabilities<R extends AnyRow>(
-    X: Numbers | readonly R[],
+    X: Data<R>,
     checks: RowChecks = {},
   ): Promise<number[][]> {
     checkCalibrated(this.#predictor.fitted);
@@ -146,15 +145,12 @@ export class ClassModel<L extends ClassLabel = Label> {
    * Evaluates the model on labelled rows: accuracy and log loss. For rows as objects, labels are in the column that
    * was predicted, or in `y`. Rows without a label are left out.
    */
-  async score<R extends AnyRow>(
-    X: Numbers | readonly R[],
-    y?: LabelList,
-  ): Promise<ClassificationScores> {
+  async score<R extends AnyRow>(X: Data<R>, y?: LabelList): Promise<ClassificationScores> {
     return (await this.#predictor.evaluate(X, y)).metrics as ClassificationScores;
   }
 
   /** Reports metrics per class and the confusion matrix, beside a baseline that predicts the most frequent label. */
-  async report<R extends AnyRow>(X: Numbers | readonly R[], y?: LabelList): Promise<ClassReport> {
+  async report<R extends AnyRow>(X: Data<R>, y?: LabelList): Promise<ClassReport> {
     const { report } = await this.#predictor.evaluate(X, y);
     if (report?.kind === 'classes') return report;
     throw configError('at least one row must have a label', 'none');
@@ -165,7 +161,7 @@ export class ClassModel<L extends ClassLabel = Label> {
    * permutation importance. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
    */
   explain<R extends AnyRow>(
-    X?: Numbers | readonly R[],
+    X?: Data<R>,
     options: ExplainOptions & { readonly y?: LabelList } = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);

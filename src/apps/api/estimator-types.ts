@@ -5,9 +5,8 @@ import type { ClassModel } from './class-model.ts';
 import type { BaseEstimator } from './estimator-class.ts';
 import type { FitTargets } from './fit-targets.ts';
 import type { AnyLabel, ClassLabel, Label, LabelList, NumberList } from './labels.ts';
-import type { Numbers } from './matrix.ts';
 import type { NumberModel } from './number-model.ts';
-import type { AnyData, AnyRow, ColumnOf } from './rows.ts';
+import type { AnyData, AnyRow, ColumnOf, Data } from './rows.ts';
 import type { FitCallOptions } from './validation-rows.ts';
 
 /** The label type of column T in rows of type R. */
@@ -34,7 +33,7 @@ export interface Classifier<Params>
    * @throws ERR_CONFIG for invalid arguments, ERR_DATA for unusable labels, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList>(
-    X: Numbers | readonly R[],
+    X: Data<R>,
     y: ColumnOf<R, T> | Y,
     options?: FitCallOptions,
   ): Promise<ClassModel<Predicted<R, T, Y>>>;
@@ -49,7 +48,7 @@ export interface Regressor<Params> extends BaseEstimator<Params>, FitTargets<Num
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList>(
-    X: Numbers | readonly R[],
+    X: Data<R>,
     y: ColumnOf<R, T> | (Y & NumberList),
     options?: FitCallOptions,
   ): Promise<NumberModel>;
@@ -63,7 +62,7 @@ export interface SupervisedTransformer<Params, Model> extends BaseEstimator<Para
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList>(
-    X: Numbers | readonly R[],
+    X: Data<R>,
     y: ColumnOf<R, T> | Y,
   ): Promise<Model>;
 }

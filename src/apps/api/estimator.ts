@@ -40,6 +40,8 @@ export type FitOptions = {
   readonly warmStart?: FittedModel;
   /** Overrides the inferred column types, and selects the feature columns. */
   readonly table?: TableOptions;
+  /** Memory limit in bytes for a table and the training on it. Rows that do not fit are read from disk. Default: 80% of the machine's. */
+  readonly memory?: number;
   /** Cancels the fit, which then rejects with ERR_ABORTED. */
   readonly signal?: AbortSignal;
   /** Called after each epoch or boosting round with its metrics, such as `{ pass, objective }`. */
@@ -49,8 +51,9 @@ export type FitOptions = {
 };
 
 /** The options of a fit that also apply to its model's predictions. */
-export function predictionOptions({ threads, consistency }: FitOptions): FitOptions {
+export function predictionOptions({ threads, consistency, memory }: FitOptions): FitOptions {
   return {
+    ...(memory !== undefined && { memory }),
     ...(threads !== undefined && { threads }),
     ...(consistency !== undefined && { consistency }),
   };

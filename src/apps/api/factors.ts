@@ -21,7 +21,7 @@ import type { InputData } from './input-data.ts';
 import type { LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import { Predictor } from './predictor.ts';
-import { checkTarget, type AnyRow } from './rows.ts';
+import { checkTarget, type AnyRow, type Data } from './rows.ts';
 
 /** Options of `Dml`. */
 export type DmlFitOptions = FitOptions & Settings<typeof dml>;
@@ -75,7 +75,7 @@ export class FactorModel {
   }
 
   /** Encodes each row as one number per factor. @throws ERR_CONFIG when X lacks columns */
-  transform<R extends AnyRow>(X: Numbers | readonly R[]): Promise<Float32Array[]> {
+  transform<R extends AnyRow>(X: Data<R>): Promise<Float32Array[]> {
     return this.#predictor.predict(X);
   }
 
@@ -88,10 +88,7 @@ export class FactorModel {
   }
 
   /** Evaluates the reconstruction error, like `perpetuum evaluate`. A learned distance needs the labels y. */
-  async score<R extends AnyRow>(
-    X: Numbers | readonly R[],
-    y?: string | LabelList,
-  ): Promise<Metrics> {
+  async score<R extends AnyRow>(X: Data<R>, y?: string | LabelList): Promise<Metrics> {
     return (await this.#predictor.evaluate(X, y)).metrics;
   }
 

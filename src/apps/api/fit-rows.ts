@@ -21,7 +21,8 @@ import { resolveModelOptions, withDefaults, type FitOptions } from './estimator.
 import { findWarmStart, createTrainRequest, extractFitted, type Fitted } from './fitted.ts';
 import { withCachedInput } from './input-cache.ts';
 import type { InputData, LoadedInput, Reload } from './input-data.ts';
-import { createLabelMetadata, type ClassLabel } from './labels.ts';
+import { tableName } from './tables/load-table.ts';
+import { createLabelMetadata, restoreClassTypes, type ClassLabel } from './labels.ts';
 import type { RowsOptions } from './rows.ts';
 import { prepareThreshold } from '../../jobs/holdout-evaluation.ts';
 import { recordHistory } from './history.ts';
@@ -149,6 +150,19 @@ function keepLabelTypes(saved: Fitted | undefined, classes: readonly ClassLabel[
   return classes.map((label, k) => savedLabels?.[k] ?? label);
 }
 
+/** Restores the caller's label types in each target's classes. A trained model stores all classes as strings. */
+function restoreLabelTypes(fitted: Fitted, cells: ReadonlyMap<string, Iterable<unknown>>): Fitted {
+  type TargetMetadata = { readonly name: string; readonly facts: Fitted['facts'] };
+  const targets = (fitted.facts['targets'] as readonly TargetMetadata[]).map(
+    ({ name, facts }): TargetMetadata => {
+      const classes = (facts['classes'] ?? fitted.facts['classes']) as readonly string[];
+      const labels = restoreClassTypes(classes, cells.get(name) ?? []);
+      return { name, facts: { ...facts, ...createLabelMetadata(labels, classes) } };
+    },
+  );
+  return { ...fitted, facts: { ...fitted.facts, targets } };
+}
+
 /** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
 export async function fitRows(
   model: Learner | Chooser,
@@ -168,6 +182,10 @@ export async function fitRows(
     group: model.groupBy?.(options),
     ...selectRowColumns(model, options),
     needsOrigin: explainOrigin(model, options),
+    createSpillPolicy: async (session: Session) => {
+      const { createFitSpillPolicy } = await import('../../jobs/memory/library.ts');
+      return createFitSpillPolicy(session, { model, options, memory: fit.memory, name: tableName });
+    },
     ...(Array.isArray(input.targets) && { several: input.targets as readonly string[] }),
   };
   const call = { job: 'fit', options: fit } as const;
@@ -179,7 +197,11 @@ export async function fitRows(
       'choose' in model
         ? await selectModel(session, model, undecided)
         : await applyDataDefaults(session, model, undecided);
+    // Training may take hours, and needs the memory.
+    await reload?.release?.();
     const fitted = await fitModel(session, trainingInput, { fit, labels, validation });
+    if (labels === 'class' && loaded.labelsByTarget)
+      return restoreLabelTypes(fitted, loaded.labelsByTarget);
     return {
       ...fitted,
       facts: {

@@ -11,9 +11,8 @@ import type { ExplainOptions } from './explain-request.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
-import type { Numbers } from './matrix.ts';
 import { Predictor } from './predictor.ts';
-import type { AnyRow } from './rows.ts';
+import type { AnyRow, Data } from './rows.ts';
 import type { ClusteringScores } from './scores.ts';
 import { addOffsets } from '../../data/offsets/saved.ts';
 
@@ -51,18 +50,18 @@ export class KmeansModel {
   }
 
   /** The cluster of every row, from 0. @throws ERR_CONFIG when X lacks columns. */
-  predict<R extends AnyRow>(X: Numbers | readonly R[]): Promise<number[]> {
+  predict<R extends AnyRow>(X: Data<R>): Promise<number[]> {
     return this.#predictor.predict(X);
   }
 
   /** Evaluates the clusters. `inertia` is the sum of squared distances to the centres; `meanDistance` is their mean. */
-  async score<R extends AnyRow>(X: Numbers | readonly R[]): Promise<ClusteringScores> {
+  async score<R extends AnyRow>(X: Data<R>): Promise<ClusteringScores> {
     return (await this.#predictor.evaluate(X)).metrics as ClusteringScores;
   }
 
   /** Describes each cluster: its centre in the columns' units, and its size in `X` or in the training data. */
   explain<R extends AnyRow>(
-    X?: Numbers | readonly R[],
+    X?: Data<R>,
     options: Pick<ExplainOptions, 'show' | 'page'> = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);

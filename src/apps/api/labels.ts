@@ -1,11 +1,10 @@
-// Labels that the caller passes as a list: drops rows with a missing label, and finds the classes.
+// Labels as the caller passes them: which are missing or invalid, and which classes they make.
 import { configError } from '../../base/errors.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
 import { findCategory, indexCategories, mergeSpellings } from '../../data/cells/categories.ts';
 import { toCell, toNumber, type DriverValue } from '../../data/cells/values.ts';
 import type { SavedLabels } from '../../models/anywhere/labels.ts';
 import { isMissingLabel } from '../../data/missing.ts';
-import { checkNumbers, countMatrixRows, takeRows, type Numbers } from './matrix.ts';
 
 export type Label = string | number;
 /** Types of class labels. Predictions have the same types. */
@@ -26,13 +25,6 @@ export function isMissing(value: unknown): boolean {
   return label === null || label === undefined || Number.isNaN(label);
 }
 
-type LabelledRows = {
-  readonly X: Numbers;
-  readonly y: Labels;
-  /** Notes about rows that were left out. */
-  readonly notes: readonly string[];
-};
-
 const isLabel = (cell: unknown): cell is ClassLabel =>
   typeof cell === 'string' ||
   typeof cell === 'boolean' ||
@@ -47,30 +39,6 @@ export function checkLabel(label: unknown, i: number, labels: 'class' | 'number'
   }
   if (isLabel(toCell(label))) return;
   throw configError(`y[${i}] must be a string, number or boolean`, label);
-}
-
-/** Selects the rows that have a label. @throws ERR_CONFIG if labels and rows differ in number, or all labels are missing */
-export function selectLabelledRows(
-  X: Numbers,
-  y: Labels,
-  labels: 'class' | 'number',
-): LabelledRows {
-  const count = countMatrixRows(X);
-  if (y.length !== count) throw configError(`y must have ${count} labels`, y.length);
-  const rows: number[] = [];
-  for (let i = 0; i < count; i++) {
-    if (isMissing(y[i])) continue;
-    checkLabel(y[i], i, labels);
-    rows.push(i);
-  }
-  if (rows.length === count) return { X, y, notes: [] };
-  if (rows.length === 0) throw configError('y must have labels', `only missing values (${count})`);
-  // Checked before rows are left out, so that messages have the caller's row numbers.
-  checkNumbers(X);
-  const dropped = count - rows.length;
-  const note =
-    dropped === 1 ? 'dropped 1 row with no label' : `dropped ${dropped} rows with no label`;
-  return { X: takeRows(X, rows), y: rows.map((row) => y[row]), notes: [note] };
 }
 
 const listDistinct = (y: Labels) => [...new Set(Array.from(y, toCell))] as ClassLabel[];

@@ -4,13 +4,10 @@
 //     model.topics[0].words;                             // of the largest topic, best first
 //     const [shares] = await model.transform(['a bridge']);   // one for each topic
 import { assert } from '../../base/assert.ts';
-import { configError } from '../../base/errors.ts';
-import { loadCorpus, type LoadedCorpus } from '../../data/load-corpus.ts';
 import type { Settings } from '../../models/core/options.ts';
 import { lda } from '../../models/topics/lda/model.ts';
 import { listSavedTopics } from '../../models/topics/lda/saved.ts';
 import type { Session, TrainedModel } from '../../models/core/model.ts';
-import type { JobHost } from '../../engine/supervisor/host.ts';
 import { createEstimatorClass, type BaseEstimator } from './estimator-class.ts';
 import {
   runOnSharedHost,
@@ -29,7 +26,7 @@ import {
   type Fitted,
   type FitSummary,
 } from './fitted.ts';
-import { readTable, writeTable } from './table-text.ts';
+import { loadTexts, withTextList, type Texts } from './texts.ts';
 import type { TopicScores } from './scores.ts';
 import type { TextOptions } from '../../data/corpus/options.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
@@ -50,24 +47,6 @@ export type Topic = {
 };
 
 const WORDS = 20;
-
-function checkTexts(texts: readonly string[]): void {
-  const invalid = Array.isArray(texts) ? texts.findIndex((text) => typeof text !== 'string') : 0;
-  if (invalid >= 0) throw configError(`texts[${invalid}] must be a string`, texts[invalid]);
-}
-
-/** Copies texts into a host as one document each, also empty ones. */
-export async function loadTexts(
-  host: JobHost,
-  texts: readonly string[],
-  options: Parameters<typeof loadCorpus>[1],
-): Promise<LoadedCorpus> {
-  const { text } = await writeTable({ rows: texts.map((text) => ({ text })) });
-  const format = { format: 'csv' as const, delimiter: ',', header: true, textColumn: 'text' };
-  return readTable(host, text, (path, source, reader) =>
-    loadCorpus([path], { ...options, ...format, ...source }, reader),
-  );
-}
 
 /** Lists all topics of a model that is loaded in the session's host. */
 async function listTopics(session: Session, trained: TrainedModel): Promise<readonly Topic[]> {
@@ -98,10 +77,9 @@ export class LdaModel {
   }
 
   /** The topic distribution of each text. Words outside the vocabulary are ignored. */
-  async transform(texts: readonly string[]): Promise<number[][]> {
-    checkTexts(texts);
-    if (texts.length === 0) return [];
+  transform(texts: Texts): Promise<number[][]> {
     return this.#withModel(texts, async (session, trained, snapshot) => {
+      if (snapshot.length === 0) return [];
       const like = extractPreprocessing('corpus', trained);
       // If no text has a known word, the loader assumes a wrong corpus and throws. Here such input is valid, so
       // append a dummy text with a known word. Its result is dropped below.
@@ -117,8 +95,7 @@ export class LdaModel {
    * Evaluates the topics on texts. `perplexity`: how well they predict the words; lower is better. `coherence`: how
    * often the words of a topic occur in the same texts, as NPMI from −1 to 1.
    */
-  async score(texts: readonly string[]): Promise<TopicScores> {
-    checkTexts(texts);
+  score(texts: Texts): Promise<TopicScores> {
     return this.#withModel(texts, async (session, trained, snapshot) => {
       const like = extractPreprocessing('corpus', trained);
       const data = await loadTexts(session.host, snapshot, { like, signal: session.signal });
@@ -127,10 +104,11 @@ export class LdaModel {
   }
 
   #withModel<T>(
-    data: readonly string[],
+    texts: Texts,
     body: (session: Session, trained: TrainedModel, texts: readonly string[]) => Promise<T>,
   ): Promise<T> {
-    return withModelOnHost({ fitted: this.#fitted, options: this.#options, data }, body);
+    const call = { fitted: this.#fitted, options: this.#options };
+    return withTextList(texts, undefined, (data) => withModelOnHost({ ...call, data }, body));
   }
 
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
@@ -151,7 +129,6 @@ export class LdaModel {
 
 /** @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words */
 async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<LdaModel> {
-  checkTexts(texts);
   const { stopWords, minDocuments, maxShare, minLength, phrases } = fit;
   const options = resolveModelOptions(lda, fit);
   const words = { stopWords, minDocuments, maxShare, minLength, phrases };
@@ -172,7 +149,7 @@ export interface LdaEstimator extends BaseEstimator<LdaFitOptions> {
    * @example const model = await new Lda({ topics: 20 }).fit(texts);
    * @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words
    */
-  fit(texts: readonly string[]): Promise<LdaModel>;
+  fit(texts: Texts): Promise<LdaModel>;
 }
 
 /**
@@ -181,7 +158,9 @@ export interface LdaEstimator extends BaseEstimator<LdaFitOptions> {
  */
 export const Lda = createEstimatorClass<LdaEstimator>(
   { ...lda, more: ['stopWords', 'minDocuments', 'maxShare', 'minLength', 'phrases'] },
-  (params: LdaFitOptions) => ({ fit: (texts: readonly string[]) => fitLda(params, texts) }),
+  (params: LdaFitOptions) => ({
+    fit: (texts: Texts) => withTextList(texts, params.signal, (list) => fitLda(params, list)),
+  }),
   {
     open: async (fitted) => new LdaModel(fitted, await withModelOnHost({ fitted }, listTopics), {}),
   },

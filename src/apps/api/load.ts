@@ -14,10 +14,9 @@ import { findLoadSpec } from './estimator-class.ts';
 import * as estimators from './estimators.ts';
 import { loadFitted, type Fitted } from './fitted.ts';
 import type { AnyLabel } from './labels.ts';
-import type { Numbers } from './matrix.ts';
 import type { NumberModel, WithInterval } from './number-model.ts';
 import type { Answer, OneRow } from './single-image.ts';
-import type { AnyRow } from './rows.ts';
+import type { AnyRow, Data } from './rows.ts';
 import { loadProgramModel, type ProgramModel, type ProgramOrModule } from './run.ts';
 import { createPipeline } from './pipeline.ts';
 import { PipelineModel, readPipelineCard } from './pipeline-model.ts';
@@ -34,8 +33,8 @@ const isProgram = (type: unknown): type is ProgramOrModule =>
  */
 type SupervisedModel = (ClassModel<AnyLabel> | NumberModel) &
   Pick<ClassModel<AnyLabel>, 'classes' | 'predictProbabilities' | 'probabilitiesOf'> & {
-    predict<R extends AnyRow>(X: Numbers | readonly R[], checks?: RowChecks): Promise<AnyLabel[]>;
-    predict<R extends AnyRow>(X: Numbers | readonly R[], checks: WithInterval): Promise<Ranged[]>;
+    predict<R extends AnyRow>(X: Data<R>, checks?: RowChecks): Promise<AnyLabel[]>;
+    predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<Ranged[]>;
     predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, AnyLabel>;
     predictOne<R extends OneRow>(row: R, checks: WithInterval): Ranged;
   };

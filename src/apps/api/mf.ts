@@ -5,6 +5,7 @@
 //     const best = await model.recommend('alice', { top: 5, exclude: ['Dune'] });
 //     for await (const { user, items } of model.recommendAll({ top: 5, exclude: ratings })) …
 import { configError } from '../../base/errors.ts';
+import { awaitAllSettled } from '../../base/lists.ts';
 import { limits } from '../../base/limits.ts';
 import { toCell } from '../../data/cells/values.ts';
 import { extendRatings } from '../../data/load/extend-ids.ts';
@@ -43,12 +44,10 @@ import {
   type Fitted,
   type FitSummary,
 } from './fitted.ts';
-import { checkTriples, indexIds, copyRatingsToArena, mapIdsToRows } from './ratings.ts';
+import { checkLengths, loadRatings, mapIdsToRows } from './ratings.ts';
 import {
   convertRating,
-  toPairArrays,
-  toTriples,
-  warnOfUnusedAmount,
+  readRatings,
   type AnyId,
   type AnyNumber,
   type AnyPairs,
@@ -124,11 +123,10 @@ export class MfModel<Item extends Id | bigint = Id> {
 
   /** Predicted ratings, clipped to the range of the training ratings. Unknown ids get the mean. */
   async predict(pairs: AnyPairs): Promise<number[]> {
-    const arrays = toPairArrays(pairs);
+    const arrays = await readRatings(pairs, { withRatings: false });
     if (arrays.users.length === 0 && arrays.items.length === 0) return [];
-    const triples = { ...arrays, ratings: new Float32Array(arrays.users.length) };
-    return this.#withModel(triples, async (session, trained, snapshot) => {
-      const data = copyRatingsToArena(session.host.arena, snapshot, this.#sides);
+    return this.#withModel(async (session, trained) => {
+      const { data } = await loadRatings(session, arrays, this.#sides);
       return copyNumbers(await mf.predict(session, trained, data, { probabilities: false }));
     });
   }
@@ -139,16 +137,18 @@ export class MfModel<Item extends Id | bigint = Id> {
    */
   async score(ratings: Ratable, { exclude, top = 10 }: ScoreOptions = {}): Promise<RatingScores> {
     checkCounts({ top });
-    return this.#withModel(toTriples(ratings), async (session, trained, snapshot) => {
-      const { arena } = session.host;
-      const data = copyRatingsToArena(arena, snapshot, this.#sides);
-      const errors = (await mf.evaluate(session, trained, data)) as RatingScores;
-      if (exclude === undefined) return errors;
-      const pairs = toPairArrays(exclude);
-      const known = { ...pairs, ratings: new Float32Array(pairs.users.length) };
-      const seen = copyRatingsToArena(arena, known, this.#sides);
+    const [arrays, known] = await awaitAllSettled([
+      readRatings(ratings, { withRatings: true }),
+      ...(exclude === undefined ? [] : [readRatings(exclude, { withRatings: false })]),
+    ]);
+    const scores = await this.#withModel(async (session, trained) => {
+      const { data } = await loadRatings(session, arrays!, this.#sides);
+      const errors = await mf.evaluate(session, trained, data);
+      if (known === undefined) return errors;
+      const { data: seen } = await loadRatings(session, known, this.#sides);
       return { ...errors, ...(await evaluateRanking(session, trained, { data, seen, top })) };
     });
+    return scores as RatingScores;
   }
 
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
@@ -224,7 +224,7 @@ export class MfModel<Item extends Id | bigint = Id> {
         typeof id === 'string' ? `"${id}"` : id,
       );
     }
-    return this.#withModel(undefined, async (session, trained) => {
+    return this.#withModel(async (session, trained) => {
       const query = { items: [row], top, leastRatings: minRatings };
       const [similar = []] = await findSimilarItems(session, trained, query);
       return similar.map((neighbour) => ({
@@ -234,11 +234,8 @@ export class MfModel<Item extends Id | bigint = Id> {
     });
   }
 
-  #withModel<D, T>(
-    data: D,
-    body: (session: Session, trained: TrainedModel, data: D) => Promise<T>,
-  ): Promise<T> {
-    return withModelOnHost({ fitted: this.#fitted, options: this.#options, data }, body);
+  #withModel<T>(body: (session: Session, trained: TrainedModel) => Promise<T>): Promise<T> {
+    return withModelOnHost({ fitted: this.#fitted, options: this.#options }, body);
   }
 }
 
@@ -282,16 +279,12 @@ function restoreIdTypes(all: IdMaps, saved: IdMaps, batch: IdMaps): IdMaps {
 /** @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges */
 async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
   const options = resolveModelOptions(mf, params);
-  const { areEvents: events, ...triples } = toTriples(ratings);
-  checkTriples(triples);
-  const warning = events ? warnOfUnusedAmount(ratings) : undefined;
-  return runOnSharedHost('fit', params, triples, async (host, session, snapshot) => {
-    if (warning !== undefined) session.warn(warning);
-    const sides = {
-      users: indexIds(snapshot.users, 'users'),
-      items: indexIds(snapshot.items, 'items'),
-    };
-    const copied = copyRatingsToArena(host.arena, snapshot, sides);
+  const arrays = await readRatings(ratings, { signal: params.signal, withRatings: true });
+  checkLengths(arrays);
+  const events = arrays.ratings === undefined;
+  return runOnSharedHost('fit', params, undefined, async (host, session) => {
+    if (arrays.warning !== undefined) session.warn(arrays.warning);
+    const { data: copied, sides } = await loadRatings(session, arrays);
     const mode = (options['implicit'] ?? events) === true ? 'sum' : 'mean';
     const mark = host.arena.mark();
     const mergeResult = mergePairs(host, { data: copied, mode });

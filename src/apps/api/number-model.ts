@@ -11,10 +11,9 @@ import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-p
 import type { Fitted, FitSummary } from './fitted.ts';
 import { emptyHistory, type TrainingHistory } from './history.ts';
 import type { NumberList } from './labels.ts';
-import type { Numbers } from './matrix.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor, missingIntervalRule } from './predictor.ts';
-import type { AnyRow } from './rows.ts';
+import type { AnyRow, Data } from './rows.ts';
 import type { RowChecks } from './strict.ts';
 import type { RegressionScores } from './scores.ts';
 import { getLabelOffset } from '../../models/core/label-offset.ts';
@@ -87,11 +86,11 @@ export class NumberModel {
    * The predicted numbers. With `interval: true`, each comes with the bounds of its prediction interval.
    * @throws ERR_CONFIG when X lacks columns, or the model has no interval.
    */
-  predict<R extends AnyRow>(X: Numbers | readonly R[], checks: WithInterval): Promise<Ranged[]>;
+  predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<Ranged[]>;
   /** The predicted number of every row. @throws ERR_CONFIG when X lacks columns. */
-  predict<R extends AnyRow>(X: Numbers | readonly R[], checks?: RowChecks): Promise<number[]>;
+  predict<R extends AnyRow>(X: Data<R>, checks?: RowChecks): Promise<number[]>;
   predict<R extends AnyRow>(
-    X: Numbers | readonly R[],
+    X: Data<R>,
     checks: RowChecks & { readonly interval?: boolean } = {},
   ): Promise<number[] | Ranged[]> {
     if (checks.interval !== true) return this.#predictor.predict(X, checks);
@@ -114,10 +113,7 @@ export class NumberModel {
   }
 
   /** The predicted numbers with the bounds of their prediction intervals. @throws ERR_CONFIG for a model without `interval` */
-  predictIntervals<R extends AnyRow>(
-    X: Numbers | readonly R[],
-    checks: RowChecks = {},
-  ): Promise<Ranged[]> {
+  predictIntervals<R extends AnyRow>(X: Data<R>, checks: RowChecks = {}): Promise<Ranged[]> {
     return this.predict(X, { ...checks, interval: true });
   }
 
@@ -131,15 +127,12 @@ export class NumberModel {
    * that was predicted, or in `y`. Rows without one are left out. A ranking model is evaluated by ndcg, and needs
    * the group column in the rows.
    */
-  async score<R extends AnyRow>(
-    X: Numbers | readonly R[],
-    y?: NumberList,
-  ): Promise<RegressionScores> {
+  async score<R extends AnyRow>(X: Data<R>, y?: NumberList): Promise<RegressionScores> {
     return (await this.#predictor.evaluate(X, y)).metrics as RegressionScores;
   }
 
   /** Reports the errors separately for small and large target values, beside a baseline that predicts the mean. */
-  async report<R extends AnyRow>(X: Numbers | readonly R[], y?: NumberList): Promise<NumberReport> {
+  async report<R extends AnyRow>(X: Data<R>, y?: NumberList): Promise<NumberReport> {
     const { report } = await this.#predictor.evaluate(X, y);
     if (report?.kind === 'numbers') return report;
     throw configError('scoring needs a regression model and at least one labeled row', 'none');
@@ -150,7 +143,7 @@ export class NumberModel {
    * permutation importance. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
    */
   explain<R extends AnyRow>(
-    X?: Numbers | readonly R[],
+    X?: Data<R>,
     options: Omit<ExplainOptions, 'label'> & { readonly y?: NumberList } = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);

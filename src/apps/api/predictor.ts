@@ -32,14 +32,17 @@ import {
   type ImageFile,
   type OneRow,
 } from './single-image.ts';
-import type { Numbers } from './matrix.ts';
-import { isEmpty, isRows } from './rows.ts';
+import { countMatrixRows, type Numbers } from './matrix.ts';
+import { isMatrix } from './rows.ts';
+import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import { createRowCheck, type RowChecks } from './strict.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { listOffsets, restoreIntercept } from '../../data/offsets/saved.ts';
 
 /** Copies predictions of all rows out of the host's memory. */
 type PredictionReader<T> = (predictions: Predictions) => T[] | Promise<T[]>;
+
+type Command = 'predict' | 'evaluate';
 
 type PredictorSpec<P> = {
   readonly labels: Labelling;
@@ -123,11 +126,22 @@ export class Predictor<P> {
     { probabilities, checks }: { readonly probabilities: boolean; readonly checks: RowChecks },
     read: PredictionReader<T>,
   ): Promise<T[]> {
-    if (isEmpty(X)) return [];
-    const inputOptions = { check: createRowCheck(this.fitted, checks) };
-    return this.#withInput({ X }, inputOptions, async (session, trained, data) =>
-      read(await predictRows(session, this.#model, trained, data, { probabilities })),
-    );
+    const inputOptions = {
+      check: createRowCheck(this.fitted, checks),
+      ifEmpty: [],
+      command: 'predict' as const,
+    };
+    const predictParts = async (session: Session, trained: TrainedModel, data: Samples) => {
+      const parts: T[][] = [];
+      // Parts bound the memory of the predictions, the time for copying them, and the rows that are read from disk.
+      for (const [, part] of iterateParts(session.host, data)) {
+        parts.push(
+          await read(await predictRows(session, this.#model, trained, part, { probabilities })),
+        );
+      }
+      return parts.length === 1 ? parts[0]! : ([] as T[]).concat(...parts);
+    };
+    return this.#withInput({ X }, inputOptions, predictParts);
   }
 
   /** The prediction for a row, or a promise of it for an image file. */
@@ -171,7 +185,7 @@ export class Predictor<P> {
 
   /** Reconstructs rows from codes. @throws ERR_CONFIG if the codes have the wrong length, or cannot be inverted */
   async restore(codes: Numbers): Promise<P[]> {
-    if (isEmpty(codes)) return [];
+    if (isMatrix(codes) && countMatrixRows(codes) === 0) return [];
     const { fitted } = this;
     const { codes: coding } = this.#model;
     if (coding === undefined)
@@ -197,10 +211,10 @@ export class Predictor<P> {
   /** Compares predictions with labels: a column of the rows, or y. Rows without a label are left out. */
   evaluate(X: InputData['X'], y?: InputData['y']): Promise<Evaluation> {
     const { labels } = this.#spec;
-    const inputOptions = { compared: true, group: this.#group };
+    const inputOptions = { compared: true, group: this.#group, command: 'evaluate' as const };
     return this.#withInput({ X, y }, inputOptions, (session, trained, data) => {
       if (labels !== 'none' && data.unlabelled === true) {
-        const rule = isRows(X)
+        const rule = !isMatrix(X)
           ? 'the rows must contain the target column, or y must be given'
           : `y must have the ${labels === 'class' ? 'labels' : 'numbers'}`;
         throw configError(rule, 'neither');
@@ -234,19 +248,44 @@ export class Predictor<P> {
     return this.#model.groupBy?.(this.fitted.facts);
   }
 
+  async #createSpillPolicy(session: Session, command: Command) {
+    const { createPredictionSpillPolicy } = await import('../../jobs/memory/library.ts');
+    const { memory } = this.#options;
+    return createPredictionSpillPolicy(session, {
+      model: this.#model,
+      trained: this.fitted,
+      memory,
+      command,
+    });
+  }
+
   /** Passes rows to `body` in a host, converted like the training data. */
   #withInput<T>(
     input: InputData,
-    inputOptions: Pick<InputOptions, 'compared' | 'check' | 'group'>,
+    {
+      ifEmpty,
+      command,
+      ...inputOptions
+    }: Pick<InputOptions, 'compared' | 'check' | 'group'> & {
+      readonly ifEmpty?: T;
+      readonly command?: Command;
+    },
     body: (session: Session, trained: TrainedModel, data: Samples) => Promise<T>,
   ): Promise<T> {
     const like = extractPreprocessing('samples', this.fitted);
     // A learned distance does not need labels for predictions, but is evaluated with them.
     const hasExtraLabels = this.#spec.labels === 'none' && input.y !== undefined;
     const labels = hasExtraLabels ? 'class' : this.#spec.labels;
-    const call = { job: 'predict', options: this.#options } as const;
-    return withCachedInput(call, input, { ...inputOptions, labels, like }, (session, { data }) =>
-      body(session, copyModelToHost(session.host, this.fitted), data),
+    const call = { job: 'predict', options: this.#options, ...(ifEmpty && { ifEmpty }) } as const;
+    // Only predictions and evaluations go through the rows part by part.
+    const spilling = command && {
+      createSpillPolicy: (session: Session) => this.#createSpillPolicy(session, command),
+    };
+    return withCachedInput(
+      call,
+      input,
+      { ...inputOptions, ...spilling, labels, like },
+      (session, { data }) => body(session, copyModelToHost(session.host, this.fitted), data),
     );
   }
 }

@@ -10,11 +10,11 @@ import type { Fitted } from './fitted.ts';
 import { loadInput } from './input-data.ts';
 import { readIdMaps } from '../../models/factors/mf/ids.ts';
 
-import { loadTexts } from './lda.ts';
+import { loadTexts } from './texts.ts';
 import type { ClassLabel } from './labels.ts';
 import type { Numbers } from './matrix.ts';
-import { indexIds, copyRatingsToArena } from './ratings.ts';
-import { toTriples, type Ratable } from './rating-rows.ts';
+import { loadRatings } from './ratings.ts';
+import { readRatings, type Ratable } from './rating-rows.ts';
 import type { LoadedSamples } from '../../data/load/sample-options.ts';
 import { extendRatings } from '../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
@@ -102,17 +102,14 @@ async function loadTable(
   return { data, read, ...(isClass && { labels: classes }) };
 }
 
-function loadPairs(
+async function loadPairs(
   { session }: Destination,
   ratings: Ratable,
   { known, from }: LoadRequest,
-): LoadedProgramData {
-  const triples = toTriples(ratings);
-  const sides = known
-    ? readIdMaps(known.fitted)
-    : { users: indexIds(triples.users, 'users'), items: indexIds(triples.items, 'items') };
+): Promise<LoadedProgramData> {
+  const arrays = await readRatings(ratings, { signal: session.signal, withRatings: true });
+  const { data } = await loadRatings(session, arrays, known && readIdMaps(known.fitted));
   const { arena } = session.host;
-  const data = copyRatingsToArena(arena, triples, sides);
   return { data: from ? extendRatings(arena, data, extractPreprocessing('ratings', from)) : data };
 }
 

@@ -9,45 +9,60 @@ import { maxIdSpan } from '../../data/probe/ratings.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { checkId, createIntegerIdMap, createListedIdMap } from '../../models/factors/mf/ids.ts';
 import type { Id, IdMap, IdMaps } from '../../models/factors/mf/ids.ts';
-import { convertRating, type PlainTriples } from './rating-rows.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import type { Session } from '../../models/core/model.ts';
+import { convertRating, type RatingArrays } from './rating-rows.ts';
+import { forEachRange, type Steps } from './slices.ts';
 
 /** Integer ids below this limit are used directly as row indices in `tensor`. Existing programs rely on it. */
 const directIdsMax = 4_194_304;
 
+/** Converting an id takes as long as copying this many numbers. */
+const idCost = 16;
+
+/** @throws ERR_CONFIG for a value that cannot be an id */
+function readId(ids: ArrayLike<unknown>, k: number, side: string): Id | bigint {
+  const id = toCell(ids[k]);
+  // The usual ids skip `checkId`, whose message would cost more than the rest.
+  if (typeof id === 'string' ? id !== '' : typeof id === 'number' && id >>> 0 === id)
+    return id as Id;
+  checkId(id, `${side}[${k}]`);
+  return id;
+}
+
 /** The distinct user ids or item ids of all ratings. `side` says which, for messages. */
-export function indexIds(ids: ArrayLike<Id | bigint>, side: string): IdMap {
+function* indexIds(ids: ArrayLike<unknown>, side: string): Steps<IdMap> {
   let highest = 0;
-  for (let k = 0; k < ids.length; k++) {
-    const id = ids[k];
-    checkId(id, `${side}[${k}]`);
-    highest = Math.max(highest, typeof id === 'number' ? id : Infinity);
-  }
+  yield* forEachRange(ids.length, idCost, (first, last) => {
+    for (let k = first; k < last; k++) {
+      const id = readId(ids, k, side);
+      highest = Math.max(highest, typeof id === 'number' ? id : Infinity);
+    }
+  });
   const limit = Math.max(directIdsMax, maxIdSpan(ids.length));
   if (highest < Math.min(limit, limits.columnsMax)) return createIntegerIdMap(highest + 1);
   // If both 7 and '7' occur, the first one is kept.
   const idByText = new Map<string, Id | bigint>();
-  for (let k = 0; k < ids.length; k++) {
-    const id = ids[k]!;
-    if (!idByText.has(String(id))) idByText.set(String(id), id);
-  }
+  yield* forEachRange(ids.length, idCost, (first, last) => {
+    for (let k = first; k < last; k++) {
+      const id = readId(ids, k, side);
+      if (!idByText.has(String(id))) idByText.set(String(id), id);
+    }
+  });
   return createListedIdMap([...idByText.values()]);
 }
 
 /** Maps ids to row indices, −1 for unknown ids. @throws ERR_CONFIG for a value that cannot be an id */
 export function mapIdsToRows(ids: ArrayLike<unknown>, known: IdMap, side: string): Int32Array {
   const rows = new Int32Array(ids.length);
-  for (let k = 0; k < rows.length; k++) {
-    const id = toCell(ids[k]);
-    checkId(id, `${side}[${k}]`);
-    rows[k] = known.rowOf(id);
-  }
+  for (let k = 0; k < rows.length; k++) rows[k] = known.rowOf(readId(ids, k, side));
   return rows;
 }
 
 const blockRatings = 65_536;
 
-export function checkTriples(triples: PlainTriples): void {
-  const { users, items, ratings } = triples;
+/** @throws ERR_CONFIG unless the arrays have one length */
+export function checkLengths({ users, items, ratings = users }: RatingArrays): void {
   const count = ratings.length;
   if (count > 0 && users.length === count && items.length === count) return;
   const rule = 'users, items and ratings must have the same length, at least 1';
@@ -55,28 +70,28 @@ export function checkTriples(triples: PlainTriples): void {
   throw new SystemError('ERR_CONFIG', `${rule}, got ${lengths}`);
 }
 
-/** Copies triples into the arena; unknown ids become −1. */
-export function copyRatingsToArena(arena: Arena, triples: PlainTriples, known: IdMaps): Ratings {
-  checkTriples(triples);
-  const count = triples.ratings.length;
-  const user = mapIdsToRows(triples.users, known.users, 'users');
-  const item = mapIdsToRows(triples.items, known.items, 'items');
+/** Copies ratings into the arena; unknown ids become −1. */
+function* copyRatings(arena: Arena, arrays: RatingArrays, known: IdMaps): Steps<Ratings> {
+  const { ratings } = arrays;
+  const count = arrays.users.length;
   const blocks = [];
   let [sum, minimum, maximum] = [0, Infinity, -Infinity];
-  for (let first = 0; first < count; first += blockRatings) {
-    const size = Math.min(blockRatings, count - first);
-    const at = { user: arena.allocate(size * 4), item: arena.allocate(size * 4) };
-    const value = arena.allocate(size * 4);
-    arena.i32.set(user.subarray(first, first + size), at.user / 4);
-    arena.i32.set(item.subarray(first, first + size), at.item / 4);
-    for (let k = 0; k < size; k++) {
-      const rating = convertRating(triples.ratings[first + k], first + k);
-      arena.f32[value / 4 + k] = rating;
-      sum += rating;
-      minimum = Math.min(minimum, rating);
-      maximum = Math.max(maximum, rating);
-    }
-    blocks.push({ count: size, ...at, value });
+  for (let start = 0; start < count; start += blockRatings) {
+    const size = Math.min(blockRatings, count - start);
+    const [user = 0, item = 0, value = 0] = [0, 1, 2].map(() => arena.allocate(size * 4));
+    yield* forEachRange(size, 2 * idCost, (first, last) => {
+      const { i32, f32 } = arena;
+      for (let i = first, k = start + first; i < last; i++, k++) {
+        i32[user / 4 + i] = known.users.rowOf(readId(arrays.users, k, 'users'));
+        i32[item / 4 + i] = known.items.rowOf(readId(arrays.items, k, 'items'));
+        const rating = ratings === undefined ? 1 : convertRating(ratings[k], k);
+        f32[value / 4 + i] = rating;
+        sum += rating;
+        minimum = Math.min(minimum, rating);
+        maximum = Math.max(maximum, rating);
+      }
+    });
+    blocks.push({ count: size, user, item, value });
   }
   const { users, items } = known;
   return {
@@ -93,4 +108,19 @@ export function copyRatingsToArena(arena: Arena, triples: PlainTriples, known: I
     ...(users.texts !== undefined && { userIds: allocateIds(arena, users.texts) }),
     ...(items.texts !== undefined && { itemIds: allocateIds(arena, items.texts) }),
   };
+}
+
+/** Copies ratings into the session's host, in slices. Without `known`, their own ids are numbered. @throws ERR_CONFIG */
+export async function loadRatings({ host, signal }: Session, arrays: RatingArrays, known?: IdMaps) {
+  checkLengths(arrays);
+  function* load() {
+    const sides = known ?? {
+      users: yield* indexIds(arrays.users, 'users'),
+      items: yield* indexIds(arrays.items, 'items'),
+    };
+    return { data: yield* copyRatings(host.arena, arrays, sides), sides };
+  }
+  const loaded = await runCooperatively(load(), signal);
+  arrays.checkUnchanged?.();
+  return loaded;
 }

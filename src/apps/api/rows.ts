@@ -1,27 +1,53 @@
-// Rows as objects: `[{ age: 34, city: 'Paris', income: null }]`. They are written as a table and read like a file,
-// so that a column means the same in a program and on the command line.
+// The kinds of data that `fit` and `predict` take: rows of numbers, or a table with named columns. A table is read like
+// a file, so that a column means the same in a program and on the command line.
 import { isNumberArray, type Row } from '../../models/anywhere/cells.ts';
 import { configError } from '../../base/errors.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
-import { loadSamples } from '../../data/load-samples.ts';
-import type { JobHost } from '../../engine/supervisor/host.ts';
-import { countMatrixRows, type Matrix, type Numbers } from './matrix.ts';
-import { toRowWording, readTable, type TableText } from './table-text.ts';
-import {
-  isForTraining,
-  type LoadedSamples,
-  type SamplesOptions,
-} from '../../data/load/sample-options.ts';
+import type { Matrix, Numbers } from './matrix.ts';
+import type { SamplesOptions } from '../../data/load/sample-options.ts';
 import type { Preprocessing } from '../../data/preprocessing.ts';
+import { unknownFormError } from './tables/sources.ts';
 
 /** Any object with a field for each column, including interface types. Not an array: that is a row of numbers. */
 export type AnyRow = object & { readonly [Symbol.iterator]?: never };
+
+/** A table or a record batch of the package apache-arrow. */
+export type ArrowTable<R = Row> = {
+  readonly schema: { readonly fields: readonly { readonly name: string }[] };
+  readonly numRows: number;
+  toArray(): readonly { toJSON(): R }[];
+};
+
+/** A table by columns: an array, a typed array or an Arrow vector for each, all of one length. */
+export type Columns<R = Row> = { readonly [K in keyof R]: object & ArrayLike<R[K]> };
+
+/** An array. Declared as one, it would make TypeScript take the cells of a `Record` for rows. */
+type Batch<R> = { readonly length: number; at(index: number): R | undefined };
+
+/** An item of a stream of rows: one row, or a batch of them. */
+type Item<R> = R | Batch<R> | ArrowTable<R>;
+
+/**
+ * A table with named columns: a list of objects; an iterable or async iterable of objects or of batches, such as a
+ * database cursor; an Arrow table; or an object of arrays. An iterable is read once, and closed after an error.
+ */
+export type Table<R> =
+  | readonly R[]
+  | (object & Iterable<Item<R>>)
+  | AsyncIterable<Item<R>>
+  | { read(rows: number): Promise<readonly R[]>; close(): unknown }
+  | { yieldRowObjects(): AsyncIterable<readonly R[]> }
+  | ArrowTable<R>
+  | Columns<R>;
+
+/** Rows of numbers, or a table whose rows have the type R. */
+export type Data<R> = Numbers | Table<R>;
 
 /**
  * Data for `fit` without labels. It has no type parameter, so that `fit` can be called on a union with supervised
  * models. `Row` is included so that an object literal in the call may have any columns.
  */
-export type AnyData = Numbers | readonly (AnyRow | Row)[];
+export type AnyData = Data<AnyRow | Row> | Columns<Record<string, unknown>>;
 
 type FieldName<R> = R extends unknown ? keyof R : never;
 
@@ -30,27 +56,26 @@ export type ColumnOf<R, T extends string> = string extends T
   ? T
   : T & (FieldName<R> | `${FieldName<R> & string}.${string}`);
 
-export function isRows(data: Numbers | readonly AnyRow[]): data is readonly AnyRow[] {
+/** True for a list of objects. */
+export function isRows(data: Data<AnyRow>): data is readonly AnyRow[] {
   if (!Array.isArray(data) || data.length === 0) return false;
   const [first] = data as readonly (AnyRow | Matrix[number])[];
   return typeof first === 'object' && first !== null && !isNumberArray(first);
 }
 
-/** Run-time check for untyped data, from JavaScript or a request. @throws ERR_CONFIG unless it is a list of rows */
-export function checkData(data: unknown): void {
+/** False for a table. @throws ERR_CONFIG for untyped data, from JavaScript or a request, that is neither */
+export function isMatrix(data: unknown): data is Numbers {
+  if (typeof data !== 'object' || data === null || ArrayBuffer.isView(data))
+    throw unknownFormError(data);
   if (Array.isArray(data)) {
     const [first] = data as readonly unknown[];
-    if (data.length === 0 || (typeof first === 'object' && first !== null)) return;
+    if (data.length === 0 || (typeof first === 'object' && first !== null)) return !isRows(data);
     throw configError('rows[0] must be an object, or a list of numbers', first);
   }
-  if (typeof data === 'object' && data !== null && ('shape' in data || 'rowStart' in data)) return;
-  throw configError('the data must be a list of rows', data);
-}
-
-/** True if there are no rows. @throws ERR_CONFIG if X is not a list of rows */
-export function isEmpty(X: Numbers | readonly object[]): boolean {
-  checkData(X);
-  return Array.isArray(X) ? X.length === 0 : countMatrixRows(X as Numbers) === 0;
+  // An object of arrays may have a column named `shape`.
+  const isFlat =
+    'shape' in data && 'data' in data && typeof (data.shape as unknown[] | null)?.[0] === 'number';
+  return isFlat || ('rowStart' in data && 'index' in data && 'value' in data);
 }
 
 /** Run-time check for callers without types. @throws ERR_CONFIG if `fit` gets nothing to predict */
@@ -83,25 +108,4 @@ export function checkNamed(like: Preprocessing<'samples'> | undefined): void {
   if (like === undefined || like.schema !== undefined) return;
   const rule = `the model was trained on a numeric matrix: X must be rows of ${like.columns} numbers`;
   throw configError(rule, 'objects');
-}
-
-/** Reads rows into a host's memory. @throws ERR_DATA `rows[2]: …` */
-export function loadRowText(
-  host: JobHost,
-  { text, target }: TableText,
-  rowOptions: RowsOptions,
-  signal: AbortSignal,
-): Promise<LoadedSamples> {
-  return readTable(host, text, async (path, source, reader) => {
-    const format = { format: 'csv', delimiter: ',', header: true } as const;
-    const label = isForTraining(rowOptions) ? target : undefined;
-    const options = { ...rowOptions, ...source, ...format, signal, label };
-    const loaded = await loadSamples([path], options, reader);
-    const translate = (text: string) => toRowWording(text).replace(`${path}: `, '');
-    return {
-      ...loaded,
-      notes: (loaded.notes ?? []).map(translate),
-      warnings: loaded.warnings.map(translate),
-    };
-  });
 }

@@ -1,4 +1,7 @@
 // Runs long loops in the caller's thread in slices, and yields to the event loop between them.
+import { setImmediate } from 'node:timers/promises';
+import { SystemError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 
 /** Number of steps between two checks of the elapsed time. */
@@ -23,3 +26,80 @@ export function forEachCooperatively(
   }
   return syncCount === count ? undefined : runCooperatively(remaining(), undefined);
 }
+
+/** Work that yields wherever it may pause, as `runCooperatively` takes it. */
+export type Steps<T = void> = Generator<void, T>;
+
+/** Runs all steps: before it returns if `atOnce`, and else in slices. */
+export async function runSteps<T>(
+  steps: Steps<T>,
+  { atOnce, signal }: { readonly atOnce: boolean; readonly signal: AbortSignal | undefined },
+): Promise<T> {
+  if (!atOnce) return runCooperatively(steps, signal);
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+/** Numbers that a step handles: well below a millisecond of work. */
+const STEP_NUMBERS = 1 << 15;
+
+/** Calls `step` with consecutive ranges of 0 … count − 1, and yields after each. `width`: numbers per index. */
+export function* forEachRange(
+  count: number,
+  width: number,
+  step: (first: number, last: number) => void,
+): Steps {
+  const size = Math.ceil(STEP_NUMBERS / Math.max(1, width));
+  for (let first = 0; first < count; first += size) {
+    step(first, Math.min(count, first + size));
+    yield;
+  }
+}
+
+/** The result of a step that is usually synchronous: a promise only if the caller must wait. */
+export type Pending = Promise<void> | undefined;
+
+/** Calls `step` with 0 … count − 1. The calls are synchronous until one of them returns a promise. */
+export function forEachInTurn(count: number, step: (index: number) => Pending): Pending {
+  let next = 0;
+  const advance = (): Pending => {
+    while (next < count) {
+      const pending = step(next++);
+      if (pending !== undefined) return pending;
+    }
+    return undefined;
+  };
+  const finish = async (first: Promise<void>) => {
+    for (let pending: Pending = first; pending !== undefined; pending = advance()) await pending;
+  };
+  const pending = advance();
+  return pending && finish(pending);
+}
+
+/** Cells between two checks of the elapsed time. */
+const CHECK_CELLS = 1 << 10;
+
+/**
+ * Returns a function that is told how many cells were just read, and yields to the event loop when a time slice is
+ * over. It never does so within the first `limits.capturedCells`. Its promise rejects if the signal has fired.
+ */
+export function createPacer(signal: AbortSignal | undefined): (cells: number) => Pending {
+  let untilCheck: number = limits.capturedCells;
+  let sliceStartMs = performance.now();
+  const pause = async () => {
+    await setImmediate();
+    if (signal?.aborted) throw createAbortError();
+    sliceStartMs = performance.now();
+  };
+  return (cells) => {
+    untilCheck -= cells;
+    if (untilCheck >= 0) return undefined;
+    untilCheck = CHECK_CELLS;
+    return performance.now() - sliceStartMs < limits.timeSliceMs ? undefined : pause();
+  };
+}
+
+export const createAbortError = (): SystemError =>
+  new SystemError('ERR_ABORTED', 'the call was stopped while it read its rows');

@@ -1,6 +1,6 @@
 // Strict checks of a service's rows: each must look like a row of the training data.
 import { readCell, matchColumnNames, type Row } from '../../models/anywhere/cells.ts';
-import { lookUpColumn } from '../../data/cells/records.ts';
+import { lookUpColumn, toRecord } from '../../data/cells/records.ts';
 import { SystemError } from '../../base/errors.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
@@ -9,7 +9,8 @@ import { isMissing } from '../../data/missing.ts';
 import type { Cell } from '../../data/convert/tables/cells.ts';
 import type { FeatureColumn, NumberColumn, Schema } from '../../engine/dataset/schema.ts';
 import { booleanWords } from '../../base/booleans.ts';
-import { listRowColumns } from './table-text.ts';
+import { limits } from '../../base/limits.ts';
+import { isRecord, toCell } from '../../data/cells/values.ts';
 
 export type RowChecks = {
   /** Refuses columns and categories that the training data does not have, texts in place of numbers, and unreadable dates. */
@@ -17,6 +18,16 @@ export type RowChecks = {
 };
 
 type RowCheck = (row: Row, path: string) => void;
+
+/** Column names of a row. Nested objects are flattened, as in JSON files: `size.width`. */
+function listRowColumns(row: object, levels: number = limits.nestingMax): readonly string[] {
+  return Object.entries(toRecord(row)).flatMap(([name, value]) => {
+    const cell = toCell(value);
+    return levels > 1 && isRecord(cell)
+      ? listRowColumns(cell, levels - 1).map((child) => `${name}.${child}`)
+      : [name];
+  });
+}
 
 /** True if a string in a number or date column cannot be parsed, and is not a marker for missing values. */
 export function isUnreadable(column: NumberColumn, schema: Schema, cell: Cell): boolean {

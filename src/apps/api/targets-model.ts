@@ -14,9 +14,14 @@ import {
 } from './fitted-params.ts';
 import { registerFitted, saveFitted, type Fitted, type FitSummary } from './fitted.ts';
 import type { LabelList } from './labels.ts';
-import type { Numbers } from './matrix.ts';
-import type { AnyRow } from './rows.ts';
-import type { RowChecks } from './strict.ts';
+import type { AnyRow, Data } from './rows.ts';
+import { createRowCheck, type RowChecks } from './strict.ts';
+import { awaitAllSettled } from '../../base/lists.ts';
+import { extractPreprocessing } from '../../data/preprocessing.ts';
+import type { InputData, InputOptions } from './input-types.ts';
+import { forEachCooperatively } from './slices.ts';
+import { withSharedTable } from './table-input.ts';
+import { isStream } from './tables/sources.ts';
 
 /** A model of one target, such as `ClassModel` and `NumberModel`. */
 export type TargetModel = {
@@ -61,13 +66,18 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
 
   /** The predictions for every row. @throws ERR_CONFIG when X lacks columns */
   async predict<R extends AnyRow>(
-    X: Numbers | readonly R[],
+    X: Data<R>,
     checks: RowChecks = {},
   ): Promise<TargetsSaid<Name, Model>[]> {
-    const predictions = await this.#mapTargets((model) => model.predict(X as never, checks));
-    return (predictions[0]?.[1] ?? []).map((_, row) => {
-      return Object.fromEntries(predictions.map(([name, all]) => [name, all[row]]));
-    }) as TargetsSaid<Name, Model>[];
+    const predict = (data: unknown) =>
+      this.#mapTargets((model) => model.predict(data as never, checks));
+    const check = createRowCheck(splitTargets(this.#fitted)[0]!.trained, checks);
+    const predictions = await (isStream(X) ? this.#share({ X }, { check }, predict) : predict(X));
+    const rows: unknown[] = [];
+    await forEachCooperatively(predictions[0]![1].length, 1, (row) => {
+      rows.push(Object.fromEntries(predictions.map(([name, all]) => [name, all[row]])));
+    });
+    return rows as TargetsSaid<Name, Model>[];
   }
 
   /** The predictions for one row, computed synchronously in the caller's thread. */
@@ -84,13 +94,31 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
 
   /** Evaluates each target. Its true values are a column of the rows, or the list under its name in `y`. */
   async score<R extends AnyRow>(
-    X: Numbers | readonly R[],
+    X: Data<R>,
     y?: Readonly<Record<Name, LabelList>>,
   ): Promise<Readonly<Record<Name, Metrics>>> {
-    const scores = await this.#mapTargets((model, name) =>
-      model.score(X as never, y?.[name] as never),
-    );
+    const score = (data: unknown, lists?: typeof y) =>
+      this.#mapTargets((model, name) => model.score(data as never, lists?.[name] as never));
+    const input = { X, ...(y && { targets: y }) };
+    const scores = await (isStream(X)
+      ? this.#share(input, { compared: true }, score)
+      : score(X, y));
     return Object.fromEntries(scores) as Record<Name, Metrics>;
+  }
+
+  /** A stream can be read only once, so the models of all targets share one copy of it. */
+  #share<T>(
+    input: InputData,
+    options: Pick<InputOptions, 'check' | 'compared'>,
+    use: (data: object) => Promise<T>,
+  ): Promise<T> {
+    const like = extractPreprocessing('samples', this.#fitted);
+    return withSharedTable(
+      { job: 'predict', options: {} },
+      input,
+      { ...options, labels: 'none', like },
+      use,
+    );
   }
 
   /** Calls `callback` for all targets concurrently, so that every model captures the rows at the time of the call. */
@@ -100,7 +128,7 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     const pending = Array.from(this.#models, async ([name, model]) => {
       return [name, await callback(model, name)] as const;
     });
-    return Promise.all(pending);
+    return awaitAllSettled(pending);
   }
 
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */

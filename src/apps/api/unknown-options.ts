@@ -19,6 +19,7 @@ const commonOptions: Readonly<Record<keyof FitOptions, true>> = {
   staleness: true,
   warmStart: true,
   table: true,
+  memory: true,
   signal: true,
   onProgress: true,
   onMessage: true,

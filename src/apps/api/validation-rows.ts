@@ -6,7 +6,6 @@ import type { ModelOptions, OptionTable } from '../../models/core/options.ts';
 import type { FitOptions } from './estimator.ts';
 import { loadInput, type InputData } from './input-data.ts';
 import { rewordError } from './option-names.ts';
-import { checkData } from './rows.ts';
 import type { LabelList } from './labels.ts';
 
 /** Rows with their labels, or with the name of their label column. */
@@ -82,7 +81,6 @@ export async function loadValidationSet(
   const loadOptions = { labels, ...(group !== undefined && { group }) };
   if (validation !== undefined) {
     try {
-      checkData(validation.X);
       const like = data;
       const loaded = await loadInput(session, validation, { ...loadOptions, like, compared: true });
       if (loaded.data.unlabelled !== true) return loaded.data;

@@ -3,6 +3,8 @@ import { quoteExcerpt } from '../parse/codes.ts';
 import type { ColumnStats } from './column-stats.ts';
 import type { Schema } from '../../engine/dataset/schema.ts';
 
+export { foldName } from './rewritten-names.ts';
+
 /** Nouns that may precede "id" in a one-word name, so that userid is an id, but paid, valid and fluid are not. */
 const OWNERS =
   /^(account|article|batch|book|branch|building|campaign|card|case|category|channel|city|claim|client|company|contact|contract|country|course|customer|device|doc|document|driver|employee|event|family|film|group|guest|house|household|image|invoice|item|job|listing|loan|location|machine|member|message|movie|object|order|page|parcel|participant|passenger|patient|payment|person|player|policy|post|product|project|property|provider|record|region|request|room|row|sample|school|seller|sensor|session|shop|site|song|station|store|student|subject|supplier|team|test|ticket|track|transaction|trip|tweet|unit|user|vehicle|vendor|video|visit|visitor|zone|kunden|artikel|auftrags|patienten|produkt)id$/;

@@ -10,7 +10,7 @@ import type { LooseModel, TrainedModel } from '../../models/core/model.ts';
 
 /** A training whose memory is planned. */
 export type Training = {
-  readonly job: TrainJob;
+  readonly job: Pick<TrainJob, 'data' | 'options' | 'memory' | 'spill' | 'heldBack' | 'cluster'>;
   readonly model: LooseModel;
   /** The hosts that share the rows. */
   readonly world: World;

@@ -109,8 +109,8 @@ const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] =
   ],
   [
     'a cell that is none',
-    () => new Mlr().fit([{ a: [1] as unknown as number, b: 1 }], 'b'),
-    /^ERR_CONFIG rows\[0\]\.a must be a string, number, boolean, Date or null, got \[ 1 \]$/,
+    () => new Mlr().fit([{ a: Symbol('x') as unknown as number, b: 1 }], 'b'),
+    /^ERR_CONFIG rows\[0\]\.a must be a string, number, boolean, Date or null, got Symbol\(x\)$/,
   ],
   [
     'a number to predict that is none',

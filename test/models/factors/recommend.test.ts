@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { copyRatingsToArena } from '../../../src/apps/api/ratings.ts';
+import { loadRatings } from '../../../src/apps/api/ratings.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { Mf, type Id, type MfModel, type Rating } from '../../../src/index.ts';
 import { openModel, predictsByRows, recommendsByRows } from '../../../src/jobs/saved-model.ts';
@@ -235,8 +235,8 @@ test('recommend, predict, evaluate: rows are read from the files of a large mode
       const answers = async (readsRows?: typeof predictsByRows) => {
         const { trained } = await openModel(folder, host.arena, readsRows);
         const filed = trained.tensors.flatMap(({ name, files }) => (files ? [name] : []));
-        const data = copyRatingsToArena(
-          host.arena,
+        const { data } = await loadRatings(
+          session,
           {
             users: ['u3', 'u5', 'nobody', 'u3'],
             items: ['i1', 'i2', 'i3', 'new'],

@@ -1,5 +1,5 @@
 // Learns to predict a column of a table, like `perpetuum train auto`, and describes the model. Runs in a worker.
-import { checkRowLimit } from '../../api/input-data.ts';
+import { checkRowLimit } from '../../api/table-input.ts';
 import { sharedHostPool } from '../../api/shared-hosts.ts';
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';

@@ -1,0 +1,33 @@
+// A caller may reuse its arrays as soon as a call has returned, so small ones are copied at once. Large ones are read in
+// time slices, and only watched for changes.
+import { SystemError } from '../../base/errors.ts';
+
+const sampledValues = 256;
+
+/** Values from all over each array; of a list of rows, a value of each row that is sampled. */
+const sampleArrays = (arrays: readonly ArrayLike<unknown>[]) =>
+  arrays.flatMap((values) =>
+    Array.from({ length: sampledValues }, (_, i) => {
+      const value = values[Math.floor(((i * 0.618034) % 1) * values.length)];
+      return Array.isArray(value) || ArrayBuffer.isView(value)
+        ? (value as unknown[])[i % (value as unknown[]).length]
+        : value;
+    }),
+  );
+
+/** Returns a check that throws ERR_CONFIG if a sample of the values has changed since. */
+export function watchArrays(arrays: readonly ArrayLike<unknown>[]): () => void {
+  const before = sampleArrays(arrays);
+  return () => {
+    if (sampleArrays(arrays).every((value, i) => Object.is(value, before[i]))) return;
+    const rule =
+      'the data must not change while it is read: large arrays are copied after the call has returned';
+    throw new SystemError('ERR_CONFIG', `${rule}; await the call first, or pass a copy`);
+  };
+}
+
+/** A shallow copy of an array, a typed array or an array-like object. */
+export const copyArray = <T>(values: ArrayLike<T>): ArrayLike<T> =>
+  ArrayBuffer.isView(values)
+    ? (Float64Array.prototype.slice.call(values) as never)
+    : values && Array.from(values);

@@ -1,0 +1,39 @@
+// The data of a call, the options for loading it, and the result.
+import type { LoadedSamples, SamplesOptions } from '../../data/load/sample-options.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Session } from '../../models/core/model.ts';
+import type { ClassLabel, Labels } from './labels.ts';
+import type { AnyRow, Data, RowsOptions } from './rows.ts';
+import type { CollectOptions } from './tables/collect.ts';
+
+export type InputData = {
+  readonly X: Data<AnyRow>;
+  /** The labels, or the name of the column that has them. */
+  readonly y?: string | Labels | undefined;
+  /** Several targets: names of columns, or the values of each target by its name. */
+  readonly targets?: readonly string[] | Readonly<Record<string, Labels>>;
+};
+
+export type InputOptions = RowsOptions & {
+  /** An additional check of each row. */
+  readonly check?: CollectOptions['check'];
+  /** Decides whether the rows of a table stay in memory. Without it they do. */
+  readonly createSpillPolicy?: (session: Session) => Promise<SamplesOptions['spillPolicy']>;
+};
+
+export type LoadedInput = {
+  readonly data: Samples;
+  /** Notes about the data, and the schema of its columns. */
+  readonly read: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'>;
+  /** Class labels in their original types. */
+  readonly classes: readonly ClassLabel[];
+  /** For several targets: the distinct labels of each, in their original types. */
+  readonly labelsByTarget?: ReadonlyMap<string, Iterable<unknown>>;
+};
+
+/** Loads a table again with other options. Absent for rows of numbers, which have one reading. */
+export type Reload = {
+  (changes: Partial<RowsOptions>): Promise<LoadedInput>;
+  /** Frees the copy of the table, if it will not be loaded again. */
+  release?(): Promise<void>;
+};

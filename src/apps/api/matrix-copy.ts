@@ -1,0 +1,171 @@
+// Checks the numbers of a caller's matrix, and copies them into the arena in steps.
+import { configError } from '../../base/errors.ts';
+import type { ColumnOffset, SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import { align } from '../../engine/memory/address.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import {
+  countMatrixColumns,
+  countMatrixRows,
+  isFlat,
+  isSparse,
+  type FlatMatrix,
+  type Matrix,
+  type Numbers,
+  type SparseMatrix,
+} from './matrix.ts';
+import { forEachRange, type Steps } from './slices.ts';
+
+export type CopyPlan = {
+  /** The rows to copy, ascending; undefined for all. The others are only checked. */
+  readonly kept: Int32Array | undefined;
+  readonly offsets: readonly ColumnOffset[];
+};
+
+/** Values from this size on round to an infinite 32-bit float. */
+const FLOAT32_OVERFLOW = 2 ** 128 - 2 ** 103;
+
+/** Checked one by one, since a typed array would turn null into 0. */
+const fitsFloat32 = (value: unknown): value is number =>
+  typeof value === 'number' && Math.abs(value) < FLOAT32_OVERFLOW;
+
+function invalidNumberError(row: number, column: number, value: unknown) {
+  const rule =
+    typeof value === 'number'
+      ? 'a finite number'
+      : 'a number; for strings and null, pass rows as objects';
+  return configError(`X[${row}][${column}] must be ${rule}`, value);
+}
+
+function* copyDense(arena: Arena, X: Matrix | FlatMatrix, { kept, offsets }: CopyPlan) {
+  const [rows, columns] = [countMatrixRows(X), countMatrixColumns(X)];
+  const stride = align(columns, 4);
+  // A row that is left out is overwritten by the next one, so the last needs room too.
+  const x = arena.allocate((kept === undefined ? rows : kept.length + 1) * stride * 4);
+  const flat = isFlat(X) ? X.data : undefined;
+  let copied = 0;
+  yield* forEachRange(rows, stride + 8, (first, last) => {
+    const { f32 } = arena;
+    for (let row = first; row < last; row++) {
+      const values = flat ?? (X as Matrix)[row]!;
+      if (flat === undefined && values?.length !== columns) {
+        throw configError(`row ${row} of X must have ${columns} numbers`, values?.length);
+      }
+      const from = flat === undefined ? 0 : row * columns;
+      const to = x / 4 + copied * stride;
+      for (let j = 0; j < columns; j++) {
+        const value = values[from + j];
+        if (!fitsFloat32(value)) throw invalidNumberError(row, j, value);
+        f32[to + j] = value;
+      }
+      for (let j = columns; j < stride; j++) f32[to + j] = 0;
+      for (const { column, offset } of offsets) f32[to + column] = values[from + column]! - offset;
+      if (kept === undefined || kept[copied] === row) copied += 1;
+    }
+  });
+  return { storage: 'f32' as const, stride, nonzeros: 0, block: { x } };
+}
+
+function checkSparseRow({ columns, rowStart, index, value }: SparseMatrix, row: number): void {
+  const first = rowStart[row] ?? 0;
+  const last = rowStart[row + 1] ?? 0;
+  if (!(last >= first)) throw configError(`rowStart[${row + 1}] must be at least ${first}`, last);
+  for (let at = first; at < last; at++) {
+    const column = index[at] ?? NaN;
+    const min = at > first ? index[at - 1]! + 1 : 0;
+    if (!(Number.isInteger(column) && column >= min && column < columns)) {
+      throw configError(`index[${at}] must be a column from ${min} to ${columns - 1}`, column);
+    }
+    if (!(Math.abs(value[at] ?? NaN) < FLOAT32_OVERFLOW)) {
+      throw configError(`value[${at}] must be a finite number`, value[at]);
+    }
+  }
+}
+
+/** A column with an offset gets an entry in every row, because an absent entry is 0. */
+function* copySparse(arena: Arena, X: SparseMatrix, { kept, offsets }: CopyPlan) {
+  const rows = countMatrixRows(X);
+  const keptRows = kept?.length ?? rows;
+  const allocate = (length: number) => arena.allocate(Math.max(16, 4 * length));
+  const entriesMax = X.index.length + keptRows * offsets.length;
+  const block = {
+    rowStart: allocate(keptRows + 1),
+    index: allocate(entriesMax),
+    value: allocate(entriesMax),
+  };
+  let [copied, nonzeros] = [0, 0];
+  arena.i32[block.rowStart / 4] = 0;
+  yield* forEachRange(rows, 8 + (4 * entriesMax) / rows, (first, last) => {
+    const { i32, f32 } = arena;
+    for (let row = first; row < last; row++) {
+      checkSparseRow(X, row);
+      if (kept !== undefined && kept[copied] !== row) continue;
+      const end = X.rowStart[row + 1]!;
+      for (let at = X.rowStart[row]!, next = 0; at < end || next < offsets.length; nonzeros++) {
+        const stored = at < end ? X.index[at]! : Infinity;
+        const shifted = next < offsets.length ? offsets[next]!.column : Infinity;
+        const cell = stored <= shifted ? X.value[at++]! : 0;
+        i32[block.index / 4 + nonzeros] = Math.min(stored, shifted);
+        f32[block.value / 4 + nonzeros] = shifted <= stored ? cell - offsets[next++]!.offset : cell;
+      }
+      copied += 1;
+      i32[block.rowStart / 4 + copied] = nonzeros;
+    }
+  });
+  return { storage: 'csr' as const, stride: 0, nonzeros, block };
+}
+
+/** Copies labels into the arena: class indices as i32, and numbers as f32 and, in `exact`, as f64. */
+export function* copyLabels(arena: Arena, labels: Int32Array | Float64Array) {
+  const isNumber = labels instanceof Float64Array;
+  const target = arena.allocate(labels.length * 4 + 16);
+  const exact = isNumber ? arena.allocate(labels.length * 8 + 16) : undefined;
+  yield* forEachRange(labels.length, 1, (first, last) => {
+    const part = labels.subarray(first, last);
+    (isNumber ? arena.f32 : arena.i32).set(part, target / 4 + first);
+    if (exact !== undefined) arena.f64.set(part, exact / 8 + first);
+  });
+  return { target, ...(exact !== undefined && { exact }) };
+}
+
+/**
+ * Copies X into the arena. `targets`: for each row that is kept, its class index (−1 for no label) or the number to
+ * predict. @throws ERR_CONFIG for a value that is no finite number
+ */
+export function* copyMatrixToArena(
+  arena: Arena,
+  X: Numbers,
+  plan: CopyPlan & {
+    readonly targets: Int32Array | Float64Array;
+    readonly classes: readonly string[];
+  },
+): Steps<Samples> {
+  const { targets, classes, offsets } = plan;
+  const rows = targets.length;
+  const labels = yield* copyLabels(arena, targets);
+  const { block, ...shape } = isSparse(X)
+    ? yield* copySparse(arena, X, plan)
+    : yield* copyDense(arena, X, plan);
+  const empty: SampleBlock = {
+    rows,
+    nonzeros: shape.nonzeros,
+    ...labels,
+    x: 0,
+    rowStart: 0,
+    index: 0,
+    value: 0,
+  };
+  return {
+    kind: 'samples',
+    labels: targets instanceof Float64Array ? 'number' : 'class',
+    classes,
+    rows,
+    columns: countMatrixColumns(X),
+    scale: 1,
+    base: 0,
+    first: 0,
+    ...shape,
+    columnNames: [],
+    blocks: [{ ...empty, ...block }],
+    ...(offsets.length > 0 && { columnOffsets: offsets }),
+  };
+}

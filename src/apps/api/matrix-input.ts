@@ -1,0 +1,133 @@
+// Loads rows of numbers and their labels into a host. Small inputs are copied at once, large ones in time slices.
+import { configError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { toCell } from '../../data/cells/values.ts';
+import type { Target } from '../../engine/dataset/dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { Session } from '../../models/core/model.ts';
+import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
+import type { Labels } from './labels.ts';
+import { copyLabels, copyMatrixToArena } from './matrix-copy.ts';
+import { findLabelledRows, labelCost, scanLabels, selectTargets } from './matrix-labels.ts';
+import { chooseOffsets } from './matrix-offsets.ts';
+import {
+  checkColumns,
+  checkShape,
+  copyMatrix,
+  countMatrixRows,
+  countStoredNumbers,
+  isFlat,
+  isSparse,
+  type Numbers,
+} from './matrix.ts';
+import { watchArrays } from './caller-arrays.ts';
+import { runSteps, type Steps } from './slices.ts';
+import { openList } from './tables/sources.ts';
+
+export type MatrixInput = {
+  readonly X: Numbers;
+  /** The labels of each target by its name, which is `y` for a single one. Empty without labels. */
+  readonly lists: readonly (readonly [name: string, labels: Labels])[];
+  readonly isMultiTarget: boolean;
+};
+
+/** Checks the shapes of a call's arguments. @throws ERR_CONFIG */
+export function prepareMatrix(
+  { X: given, y, targets }: InputData,
+  options: InputOptions,
+): MatrixInput {
+  const { labels, like, extend } = options;
+  let X = given as Numbers;
+  // The sparse rows of a warm start may lack columns. They may also add some, unless the model's columns have names.
+  const isBatch = like !== undefined && extend === true && isSparse(X);
+  if (isBatch && isSparse(X)) X = { ...X, columns: Math.max(X.columns, like.columns) };
+  if (like !== undefined && !(isBatch && like.schema === undefined)) checkColumns(X, like.columns);
+  if (typeof y === 'string' && labels !== 'none') {
+    throw configError('a numeric matrix needs its labels in y', `"${y}"`);
+  }
+  const named = (targets ?? (y && { y }) ?? {}) as Readonly<Record<string, Labels>>;
+  const lists = labels === 'none' ? [] : Object.entries(named);
+  const rows = countMatrixRows(X);
+  for (const [name, { length }] of lists) {
+    const noun = targets === undefined ? 'labels' : 'values';
+    if (length !== rows) throw configError(`${name} must have ${rows} ${noun}`, length);
+  }
+  checkShape(X);
+  return { X, lists, isMultiTarget: targets !== undefined && lists.length > 0 };
+}
+
+/** True if an input can be copied without a noticeable pause. */
+export const isSmall = ({ X, lists }: MatrixInput): boolean =>
+  countStoredNumbers(X) + countMatrixRows(X) * labelCost * (1 + lists.length) <=
+  limits.capturedNumbers;
+
+/** A copy of a small input, for a call that has to wait. */
+export function copyInput(input: MatrixInput): MatrixInput {
+  const copyList = (list: Labels) => {
+    const { read } = openList(list);
+    return Array.from({ length: list.length }, (_, row) => toCell(read(row))) as Labels;
+  };
+  const lists = input.lists.map(([name, list]) => [name, copyList(list)] as const);
+  return { ...input, X: copyMatrix(input.X), lists };
+}
+
+/** For a large input: a check that the caller has not changed it since. */
+export const watchInput = ({ X, lists }: MatrixInput): (() => void) =>
+  watchArrays([isFlat(X) ? X.data : isSparse(X) ? X.value : X, ...lists.map(([, list]) => list)]);
+
+function* copyLabelledMatrix(
+  arena: Arena,
+  input: MatrixInput,
+  options: InputOptions,
+): Steps<LoadedInput> {
+  const { X, lists, isMultiTarget } = input;
+  const kind = options.labels === 'number' ? 'number' : 'class';
+  const scanned = [];
+  for (const [, list] of lists) scanned.push(yield* scanLabels(list, kind));
+  const { kept, notes = [] } =
+    lists.length > 0 ? yield* findLabelledRows(scanned, countMatrixRows(X)) : {};
+  const all = [];
+  for (const list of scanned)
+    all.push(yield* selectTargets(list, kept, isMultiTarget ? {} : options));
+  const { offsets, warnings } = yield* chooseOffsets(X, kept, options);
+  const read = { notes, warnings };
+  const single = isMultiTarget ? undefined : all[0];
+  const { classes = options.like?.classes ?? [], unknownClasses } = single ?? {};
+  const rows = kept?.length ?? countMatrixRows(X);
+  const isNumber = kind === 'number' && !isMultiTarget;
+  const targets =
+    single?.targets ?? (isNumber ? new Float64Array(rows) : new Int32Array(rows).fill(-1));
+  const names = isNumber ? [] : classes.map(String);
+  const data = yield* copyMatrixToArena(arena, X, { kept, offsets, targets, classes: names });
+  if (!isMultiTarget) {
+    const labelling =
+      single === undefined ? { unlabelled: true as const } : unknownClasses && { unknownClasses };
+    return { data: { ...data, ...labelling }, read, classes };
+  }
+  const copies: Target[] = [];
+  for (const [at, target] of all.entries()) {
+    const { target: place, ...exact } = yield* copyLabels(arena, target.targets);
+    copies.push({
+      name: lists[at]![0],
+      at,
+      labels: kind,
+      classes: target.classes.map(String),
+      place,
+      ...exact,
+    });
+  }
+  const labelsByTarget = new Map(all.map((target, at) => [lists[at]![0], target.classes]));
+  return { data: { ...data, labels: 'none', targets: copies }, read, classes, labelsByTarget };
+}
+
+/** Copies an input into the session's host; synchronously if it is small. @throws ERR_CONFIG, ERR_ABORTED */
+export function loadMatrix(
+  { host, signal }: Session,
+  input: MatrixInput,
+  options: InputOptions,
+): Promise<LoadedInput> {
+  return runSteps(copyLabelledMatrix(host.arena, input, options), {
+    atOnce: isSmall(input),
+    signal,
+  });
+}

@@ -1,0 +1,104 @@
+// Loads a table in any form into a host: it is collected as typed batches, which the readers of files then load.
+import { SystemError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import { isForTraining } from '../../data/load/sample-options.ts';
+import type { Session } from '../../models/core/model.ts';
+import type { FitOptions } from './estimator.ts';
+import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
+import { restoreClassTypes, type Labels } from './labels.ts';
+import { checkNamed } from './rows.ts';
+import { sharedHostPool } from './shared-hosts.ts';
+import { collectTable, type CollectedTable } from './tables/collect.ts';
+import { selectFields } from './tables/field-selection.ts';
+import { loadTable } from './tables/load-table.ts';
+import { isStream } from './tables/sources.ts';
+
+export type Call = { readonly job: 'fit' | 'predict'; readonly options: FitOptions };
+
+/** @throws ERR_LIMIT if the rows exceed this platform's limit for a fit; browsers have one */
+export function checkRowLimit(rows: number): void {
+  const { rowsMax = Infinity } = sharedHostPool;
+  if (rows <= rowsMax) return;
+  const rule = `training in a browser supports up to ${rowsMax} rows, got ${rows}`;
+  throw new SystemError('ERR_LIMIT', `${rule}; use a subset, or train in Node`);
+}
+
+/** False in browsers. */
+export const hasDisk = (): boolean => sharedHostPool.rowsMax === undefined;
+
+/** A list or columns are in memory anyway. A stream may be larger than the memory, so most of it goes to disk. */
+async function chooseStore({ memory = Infinity }: FitOptions) {
+  if (!hasDisk()) return {};
+  const { findDiskFolder } = await import('../../jobs/memory/library.ts');
+  return {
+    memoryBytesMax: Math.min(limits.streamMemoryBytes, memory / 4),
+    directory: await findDiskFolder(),
+  };
+}
+
+/** Stand-ins for streams that `withSharedTable` has collected. */
+const sharedTables = new WeakMap<object, CollectedTable>();
+
+/** Reads a table to its end; see `collectTable`. */
+export async function collectInput(
+  { job, options: fit }: Call,
+  { X, y, targets: several }: InputData,
+  options: InputOptions,
+): Promise<CollectedTable> {
+  const { like, labels, check } = options;
+  checkNamed(like);
+  const shared = sharedTables.get(X);
+  if (shared !== undefined) return { ...shared, close: () => Promise.resolve() };
+  const isNamed = Array.isArray(several);
+  const targets = isNamed ? (several as string[]) : typeof y === 'string' ? [y] : [];
+  const lists = (isNamed ? {} : (several ?? {})) as Readonly<Record<string, Labels>>;
+  const beside =
+    typeof y === 'object'
+      ? [{ name: like?.schema?.label?.name, cells: y }]
+      : Object.entries(lists).map(([name, cells]) => ({ name, cells }));
+  if (job === 'fit' && Array.isArray(X)) checkRowLimit(X.length);
+  return collectTable(X, {
+    selection: selectFields(options, targets),
+    targets,
+    beside,
+    hasClasses: labels === 'class' && isForTraining(options),
+    check,
+    checkRows: job === 'fit' ? checkRowLimit : undefined,
+    store: isStream(X) ? await chooseStore(fit) : {},
+    signal: fit.signal,
+  });
+}
+
+/** Reads a stream once, for several models with the same columns. `use` gets a stand-in that they accept as `X`. */
+export async function withSharedTable<T>(
+  call: Call,
+  input: InputData,
+  options: InputOptions,
+  use: (X: object) => Promise<T>,
+): Promise<T> {
+  const table = await collectInput(call, input, options);
+  const standIn = {};
+  sharedTables.set(standIn, table);
+  return use(standIn).finally(() => table.close());
+}
+
+/** Loads a collected table into the session's host. @throws ERR_CONFIG, ERR_DATA */
+export async function loadCollected(
+  session: Session,
+  { rows, table, labels }: CollectedTable,
+  { check: _check, createSpillPolicy, ...options }: InputOptions,
+): Promise<LoadedInput> {
+  if (rows === 0) {
+    const hint = 'an iterator, a stream or a cursor can be read only once';
+    throw new SystemError('ERR_CONFIG', `the data must have rows, got none; ${hint}`);
+  }
+  const [[target, distinct] = []] = options.several === undefined ? labels : [];
+  const read = await loadTable(session.host, table, {
+    ...options,
+    label: isForTraining(options) ? target : undefined,
+    spillPolicy: hasDisk() ? await createSpillPolicy?.(session) : undefined,
+    signal: session.signal,
+  });
+  const classes = options.labels === 'class' ? restoreClassTypes(read.classes, distinct ?? []) : [];
+  return { data: read, read, classes, ...(options.several && { labelsByTarget: labels }) };
+}

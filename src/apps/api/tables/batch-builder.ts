@@ -1,0 +1,199 @@
+// Turns rows into batches of typed columns. Nested objects are flattened as in JSON files: `size.width`.
+import { SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import { lookUpColumn, toRecord } from '../../../data/cells/records.ts';
+import {
+  invalidCellError,
+  isCell,
+  isList,
+  isRecord,
+  toCell,
+  type List,
+} from '../../../data/cells/values.ts';
+import type { Cell } from '../../../data/convert/tables/cells.ts';
+import type { Column, ColumnBatch } from '../../../data/load-samples.ts';
+import { ColumnBuilder, type BatchUsage } from './column-builder.ts';
+import { listParentNames, type FieldSelection } from './field-selection.ts';
+
+/** A key of the rows, or of an object in them. */
+export type Field = {
+  readonly key: string;
+  /** The dotted name of its column. */
+  readonly name: string;
+  readonly isRead: boolean;
+  /** Undefined until it has held a cell. */
+  column: ColumnBuilder | undefined;
+  members: Members | undefined;
+};
+
+/** `order`: the keys of the previous object. Most rows repeat it, which saves the lookup in `byKey`. */
+type Members = {
+  readonly prefix: string;
+  readonly order: Field[];
+  readonly byKey: Map<string, Field>;
+};
+
+const createMembers = (prefix: string): Members => ({ prefix, order: [], byKey: new Map() });
+
+// V8 drops this check from a for-in loop if it can prove it true; it does not do so for Object.hasOwn.
+// oxlint-disable-next-line typescript/unbound-method
+const { hasOwnProperty } = Object.prototype;
+
+const isNumeric = (item: unknown) =>
+  typeof item === 'number' || typeof item === 'bigint' || item === null;
+
+export class BatchBuilder {
+  /** Rows in the current batch, and in all batches before it. */
+  rows = 0;
+  firstRow = 0;
+  /** All columns so far, in order of appearance. Undefined for a column that is not read. */
+  readonly columns = new Map<string, ColumnBuilder | undefined>();
+  readonly labels: ReadonlyMap<string, Set<Cell>>;
+  readonly #usage: BatchUsage = { columns: 0, characters: 0 };
+  readonly #top = createMembers('');
+  /** The nested objects that enclose the current value. */
+  readonly #parents: unknown[] = [];
+  readonly #selection: FieldSelection;
+
+  /** `labels`: sets that collect the distinct cells of some columns. */
+  constructor(selection: FieldSelection, labels: ReadonlyMap<string, Set<Cell>>) {
+    this.#selection = selection;
+    this.labels = labels;
+  }
+
+  /** The size of the current batch, counted in cells of 8 bytes. */
+  get cells(): number {
+    return this.rows * (this.#usage.columns + 1) + (this.#usage.characters >> 3);
+  }
+
+  createColumn(distinct: Set<Cell> | undefined): ColumnBuilder {
+    return new ColumnBuilder(this.#usage, distinct);
+  }
+
+  /** Adds a column that has no cells in the builder. */
+  declareColumn(name: string): void {
+    if (!this.columns.has(name)) this.columns.set(name, undefined);
+  }
+
+  findField(key: string, { prefix, byKey }: Members = this.#top): Field {
+    let field = byKey.get(key);
+    if (field === undefined) {
+      const name = prefix + key;
+      field = {
+        key,
+        name,
+        isRead: this.#selection.isRead(name),
+        column: undefined,
+        members: undefined,
+      };
+      byKey.set(key, field);
+      if (!field.isRead) this.declareColumn(name);
+    }
+    return field;
+  }
+
+  #openColumn(field: Field): ColumnBuilder {
+    field.column = this.columns.get(field.name) ?? this.createColumn(this.labels.get(field.name));
+    this.columns.set(field.name, field.column);
+    return field.column;
+  }
+
+  /** Sets a field of the current row. @throws ERR_CONFIG */
+  putValue(field: Field, value: unknown): void {
+    const cell = toCell(value);
+    if (isCell(cell)) (field.column ?? this.#openColumn(field)).put(this.rows, cell);
+    else this.#putCompound(field, cell);
+  }
+
+  #formatPath({ name }: Field): string {
+    return `rows[${this.firstRow + this.rows}].${name}`;
+  }
+
+  #putCompound(field: Field, value: unknown): void {
+    const parents = this.#parents;
+    if (!isList(value) && !isRecord(value)) throw invalidCellError(this.#formatPath(field), value);
+    if (parents.includes(value) || parents.length >= limits.nestingMax) {
+      const rule = `${this.#formatPath(field)} must not contain itself, or be nested more than ${limits.nestingMax} levels deep`;
+      throw new SystemError('ERR_CONFIG', `${rule}; table.drop leaves a field out`);
+    }
+    parents.push(value);
+    field.members ??= createMembers(`${field.name}.`);
+    if (isList(value)) this.#putList(field, value);
+    else this.#putRecord(field.members, toRecord(value));
+    parents.pop();
+  }
+
+  /** As in JSON files, a list of numbers has a column per item. */
+  #putList(field: Field, list: List): void {
+    const items = ArrayBuffer.isView(list) ? list : Array.from(list, toCell);
+    if (Array.isArray(items) && !items.every(isNumeric)) throw invalidCellError(this.#formatPath(field), list);
+    const members = field.members!;
+    for (let i = 0; i < items.length; i++) {
+      const item =
+        members.order[i]?.key === `${i}`
+          ? members.order[i]!
+          : (members.order[i] = this.findField(`${i}`, members));
+      if (item.isRead) this.putValue(item, items[i]);
+    }
+  }
+
+  #putRecord(members: Members, record: Readonly<Record<string, unknown>>): void {
+    const { order } = members;
+    const row = this.rows;
+    let position = 0;
+    for (const key in record) {
+      if (!hasOwnProperty.call(record, key)) continue;
+      let field = order[position];
+      if (field === undefined || field.key !== key)
+        field = order[position] = this.findField(key, members);
+      position += 1;
+      if (!field.isRead) continue;
+      const value = record[key];
+      const { column } = field;
+      if (column !== undefined && (typeof value === 'number' || typeof value === 'string'))
+        column.put(row, value);
+      else this.putValue(field, value);
+    }
+  }
+
+  /** Asks an instance for the columns of a model. False if it lacks one under that exact name. */
+  #putNeeded(row: object, needed: readonly string[]): boolean {
+    let hasAll = true;
+    for (const name of needed) {
+      const value = lookUpColumn(row, name);
+      if (value === undefined) hasAll = false;
+      else this.putValue(this.findField(name), value);
+    }
+    return hasAll;
+  }
+
+  /** Sets the fields of the current row. @throws ERR_CONFIG */
+  putRow(row: object): void {
+    const { needed } = this.#selection;
+    if (Object.getPrototypeOf(row) === Object.prototype) this.#putRecord(this.#top, row as never);
+    else if (needed === undefined || !this.#putNeeded(row, needed))
+      this.#putRecord(this.#top, toRecord(row));
+  }
+
+  /** Ends the current batch. `others`: columns of its rows that did not go through the builder. */
+  takeBatch(others: readonly (readonly [string, Column | undefined])[]): ColumnBatch {
+    const { rows } = this;
+    const built = Array.from(this.columns, ([name, column]) => [name, column?.take(rows)] as const);
+    const filled = [...built, ...others].filter(([, column]) => column !== undefined);
+    this.firstRow += rows;
+    this.rows = 0;
+    Object.assign(this.#usage, { columns: 0, characters: 0 });
+    return {
+      rows,
+      names: filled.map(([name]) => name),
+      columns: filled.map(([, column]) => column!),
+    };
+  }
+
+  /** The names of the table's columns. Where a nested object was null in all rows, its columns count as missing. */
+  listNames(): string[] {
+    const isNull = (parent: string) => this.columns.get(parent) !== undefined;
+    const empty = this.#selection.needed?.filter((name) => listParentNames(name).some(isNull));
+    return [...new Set([...this.columns.keys(), ...(empty ?? [])])];
+  }
+}

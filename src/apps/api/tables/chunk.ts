@@ -1,0 +1,36 @@
+// Rows that a program holds by columns: an object of arrays, or a record batch of Arrow.
+import type { Column } from '../../../data/load-samples.ts';
+
+export type ChunkColumn = {
+  /** The value in a row, as a row object would hold it. */
+  readonly read: (row: number) => unknown;
+  /** For a column that is typed already: its rows from `first` to before `last`. */
+  readonly slice?: (first: number, last: number) => Column;
+  /** Mean size of a cell of `slice`, in units of 8 bytes; default 1. */
+  readonly width?: number;
+};
+
+export type ColumnChunk = {
+  readonly rows: number;
+  readonly names: readonly string[];
+  /** Opens the column of `names[index]`. Only columns that are used are opened. */
+  readonly open: (index: number) => ChunkColumn;
+};
+
+/** Returns a function that makes an object of a row. */
+export function createRowReader({ names, open }: Omit<ColumnChunk, 'rows'>) {
+  const columns = names.map((_, index) => open(index));
+  return (row: number): object =>
+    Object.fromEntries(names.map((name, index) => [name, columns[index]!.read(row)]));
+}
+
+/** A column of an array or a typed array. */
+export function openArray(values: ArrayLike<unknown>): ChunkColumn {
+  const read = (row: number) => values[row];
+  const tag = ArrayBuffer.isView(values) ? (values as Uint8Array)[Symbol.toStringTag] : '';
+  if (!/^(Float(32|64)|(Int|Uint)(8|16|32)|Big(Int|Uint)64)Array$/.test(tag)) return { read };
+  const type = tag.startsWith('Big') ? 'int64' : 'numbers';
+  const slice = (first: number, last: number) =>
+    ({ type, values: (values as Float64Array).subarray(first, last) }) as Column;
+  return { read, slice };
+}

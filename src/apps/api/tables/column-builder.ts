@@ -1,0 +1,124 @@
+// Collects the cells of one column for a batch, whatever their types, and returns them as a typed column.
+import { limits } from '../../../base/limits.ts';
+import { formatPlainCell, type Cell } from '../../../data/convert/tables/cells.ts';
+import type { Column } from '../../../data/load-samples.ts';
+
+/** The kinds of cells, as bits; 0 is a missing cell. */
+const [NUMBER, STRING, BOOLEAN, DATE] = [1, 2, 4, 8];
+
+/** A class, because `put` runs for every cell: V8 inlines a method that all columns share, but not their closures. */
+export class ColumnBuilder {
+  #kinds = new Uint8Array(0);
+  /** A number, a string's code, 0 or 1, or milliseconds since 1970. */
+  #values = new Float64Array(0);
+  #usedKinds = 0;
+  readonly #codes = new Map<string, number>();
+  readonly #usage: BatchUsage;
+  readonly #distinct: Set<Cell> | undefined;
+
+  /** `distinct`: a set to which each cell is added, for a column of classes. */
+  constructor(usage: BatchUsage, distinct: Set<Cell> | undefined) {
+    this.#usage = usage;
+    this.#distinct = distinct;
+  }
+
+  #store(row: number, kind: number, value: number): void {
+    if ((this.#usedKinds & kind) === 0 || row >= this.#kinds.length) this.#prepare(row, kind);
+    this.#kinds[row] = kind;
+    this.#values[row] = value;
+  }
+
+  #prepare(row: number, kind: number): void {
+    if (this.#usedKinds === 0) this.#usage.columns += 1;
+    this.#usedKinds |= kind;
+    this.#reserve(row + 1);
+  }
+
+  #reserve(rows: number): void {
+    if (rows <= this.#kinds.length) return;
+    const [kinds, values] = [new Uint8Array(2 * rows), new Float64Array(2 * rows)];
+    kinds.set(this.#kinds);
+    values.set(this.#values);
+    [this.#kinds, this.#values] = [kinds, values];
+  }
+
+  #encode(text: string): number {
+    const known = this.#codes.get(text);
+    if (known !== undefined) return known;
+    this.#usage.characters += text.length;
+    return this.#codes.set(text, this.#codes.size).size - 1;
+  }
+
+  put(row: number, cell: Cell): void {
+    if (this.#distinct !== undefined) this.#noteLabel(this.#distinct, cell);
+    this.#convert(row, cell);
+  }
+
+  #noteLabel(distinct: Set<Cell>, cell: Cell): void {
+    // The readers refuse that many classes, whatever their spellings.
+    if (distinct.size < 4 * limits.classesMax && !(cell instanceof Date)) distinct.add(cell);
+  }
+
+  #convert(row: number, cell: Cell): void {
+    if (typeof cell === 'number') this.#store(row, NUMBER, cell);
+    else if (typeof cell === 'string') this.#store(row, STRING, this.#encode(cell));
+    else if (typeof cell === 'boolean') this.#store(row, BOOLEAN, cell ? 1 : 0);
+    else if (typeof cell === 'bigint') {
+      // As in a file, an integer that float64 would round keeps its digits.
+      this.#convert(row, Number.isSafeInteger(Number(cell)) ? Number(cell) : String(cell));
+    } else if (cell !== null && cell !== undefined) this.#store(row, DATE, cell.getTime());
+  }
+
+  /** The values of the cells of one kind, and `missing` for the others. */
+  #select<A extends Float64Array | Int32Array | Int8Array>(kind: number, out: A, missing: number) {
+    const [kinds, values] = [this.#kinds, this.#values];
+    for (let row = 0; row < out.length; row++)
+      out[row] = kinds[row] === kind ? values[row]! : missing;
+    return out;
+  }
+
+  /** Only strings and numbers can share a column, so booleans and dates among other cells become text. */
+  #formatMixedCells(rows: number): void {
+    for (let row = 0; row < rows; row++) {
+      const [kind, value] = [this.#kinds[row], this.#values[row]!];
+      if (kind !== BOOLEAN && kind !== DATE) continue;
+      this.#convert(row, formatPlainCell(kind === DATE ? new Date(value) : value === 1, '.'));
+    }
+  }
+
+  #createColumn(rows: number): Column {
+    const selectFloats = (kind: number) => this.#select(kind, new Float64Array(rows), NaN);
+    const used = this.#usedKinds;
+    if (used === NUMBER) return { type: 'numbers', values: selectFloats(NUMBER) };
+    if (used === DATE) return { type: 'dates', values: selectFloats(DATE), isInstant: true };
+    if (used === BOOLEAN) {
+      return { type: 'booleans', values: this.#select(BOOLEAN, new Int8Array(rows), -1) };
+    }
+    if ((used & (BOOLEAN | DATE)) !== 0) this.#formatMixedCells(rows);
+    return {
+      type: 'strings',
+      codes: this.#select(STRING, new Int32Array(rows), -1),
+      dictionary: [...this.#codes.keys()],
+      ...((used & NUMBER) !== 0 && { numbers: selectFloats(NUMBER) }),
+    };
+  }
+
+  /** Ends a batch of this many rows. Undefined if all its cells are missing. */
+  take(rows: number): Column | undefined {
+    if (this.#usedKinds === 0) {
+      // Rows with ever new keys would otherwise keep the arrays of all their columns.
+      if (this.#kinds.length > 0)
+        [this.#kinds, this.#values] = [new Uint8Array(0), new Float64Array(0)];
+      return undefined;
+    }
+    this.#reserve(rows);
+    const column = this.#createColumn(rows);
+    this.#kinds.fill(0);
+    this.#codes.clear();
+    this.#usedKinds = 0;
+    return column;
+  }
+}
+
+/** What the columns of a batch hold so far: how many have a cell, and the length of their distinct strings. */
+export type BatchUsage = { columns: number; characters: number };

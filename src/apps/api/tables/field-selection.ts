@@ -1,0 +1,58 @@
+// Decides from its name whether a field of a row is read. Other fields may hold anything, and their getters never run.
+import { isForTraining, type SamplesOptions } from '../../../data/load/sample-options.ts';
+import { foldName } from '../../../data/table/names.ts';
+import { sourceColumnName } from '../../../engine/dataset/schema.ts';
+
+export type FieldSelection = {
+  /** `name` is dotted for a nested field. A nested object is read if any of its fields is. */
+  readonly isRead: (name: string) => boolean;
+  /** The columns that a trained model needs. An ORM's instance is asked for these, as `predictOne` asks it. */
+  readonly needed?: readonly string[];
+};
+
+type SelectionOptions = Pick<
+  SamplesOptions,
+  'like' | 'extend' | 'compared' | 'table' | 'group' | 'rowColumns'
+>;
+
+export const allFields: FieldSelection = { isRead: () => true };
+
+/** `a` and `a.b` for `a.b.c`. */
+export const listParentNames = (name: string): string[] =>
+  Array.from(name.matchAll(/\./g), ({ index }) => name.slice(0, index));
+
+/** Matches as loosely as the readers match columns. An option may name a column by its position: then all are read. */
+function selectNames(names: readonly string[], options: readonly string[]): FieldSelection {
+  const listed = options.flatMap((text) => [text, ...text.split(',')]);
+  if (listed.some((text) => /^\s*\d+\s*$/.test(text))) return allFields;
+  const all = [...names, ...listed];
+  const folded = new Set([...all, ...all.flatMap(listParentNames)].map(foldName));
+  return { isRead: (name) => folded.has(foldName(name)) };
+}
+
+/** The fields that a load with these options uses. `targets`: the columns to predict that the call names. */
+export function selectFields(
+  options: SelectionOptions,
+  targets: readonly string[],
+): FieldSelection {
+  const { like, compared = false, table = {}, group, rowColumns = {} } = options;
+  const roles = [...targets, ...Object.values(rowColumns), ...(group === undefined ? [] : [group])];
+  const schema = like?.schema;
+  if (schema === undefined) {
+    const { columns = [], drop = [], categorical = [], numeric = [], text = [] } = table;
+    const named = [...drop, ...categorical, ...numeric, ...text];
+    const kept = selectNames(named.flatMap(listParentNames), [...columns, ...roles]);
+    const dropped = new Set(drop.filter((name) => !roles.includes(name)));
+    return { isRead: (name) => !dropped.has(name) && (columns.length === 0 || kept.isRead(name)) };
+  }
+  // Such a model finds its columns by position, or under other spellings.
+  if (!schema.named || schema.rewritten) return allFields;
+  const hasLabels = compared || isForTraining(options);
+  const features = schema.features.filter(({ aside }) => hasLabels || aside !== true);
+  const labels = hasLabels ? [schema.label ?? [], schema.targets ?? []].flat() : [];
+  const needed = [
+    ...new Set([...features.map(sourceColumnName), ...labels.map(({ name }) => name)]),
+  ];
+  const headings = [...features, ...labels].flatMap(({ heading }) => heading ?? []);
+  return { ...selectNames([...needed, ...headings], roles), needed };
+}

@@ -1,0 +1,75 @@
+// Loads a program's texts as a corpus. They are written as CSV in shared memory, which the readers of files tokenize.
+import { configError } from '../../base/errors.ts';
+import { formatCsvRow } from '../../data/convert/tables/cells.ts';
+import { loadCorpus, type LoadedCorpus } from '../../data/load-corpus.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import { createPacer, forEachInTurn } from './slices.ts';
+import { readOnHost, tableName } from './tables/load-table.ts';
+import { forEachRow, isStream } from './tables/sources.ts';
+
+/** Texts in a list, or in an iterable or async iterable, which is read once. */
+export type Texts = readonly string[] | (object & (Iterable<string> | AsyncIterable<string>));
+
+/** Length of text that is encoded at a time. */
+const CHUNK_CHARACTERS = 1 << 16;
+
+/** @throws ERR_CONFIG unless all are strings */
+function checkTexts(texts: readonly string[]): void {
+  const invalid = Array.isArray(texts) ? texts.findIndex((text) => typeof text !== 'string') : 0;
+  if (invalid >= 0) throw configError(`texts[${invalid}] must be a string`, texts[invalid]);
+}
+
+/** Calls `use` with the texts as a list: at once, unless they are a stream. @throws ERR_CONFIG */
+export async function withTextList<T>(
+  texts: Texts,
+  signal: AbortSignal | undefined,
+  use: (list: readonly string[]) => Promise<T>,
+): Promise<T> {
+  let list = texts as string[];
+  if (isStream(texts)) {
+    list = [];
+    await forEachRow(texts, signal, (text) => {
+      list.push(text as string);
+      return 1;
+    });
+  }
+  checkTexts(list);
+  return use(list);
+}
+
+async function formatTexts(texts: readonly string[], signal: AbortSignal | undefined) {
+  const [pace, encoder] = [createPacer(signal), new TextEncoder()];
+  const chunks: Uint8Array[] = [];
+  let chunk = 'text\n';
+  await forEachInTurn(texts.length, (i) => {
+    const line = formatCsvRow([texts[i]]);
+    chunk += `${line}\n`;
+    if (chunk.length >= CHUNK_CHARACTERS) {
+      chunks.push(encoder.encode(chunk));
+      chunk = '';
+    }
+    return pace(1 + line.length / 64);
+  });
+  chunks.push(encoder.encode(chunk));
+  const shared = new SharedArrayBuffer(chunks.reduce((sum, { length }) => sum + length, 0));
+  let offset = 0;
+  await forEachInTurn(chunks.length, (i) => {
+    new Uint8Array(shared).set(chunks[i]!, offset);
+    offset += chunks[i]!.length;
+    return pace(chunks[i]!.length / 64);
+  });
+  return shared;
+}
+
+/** Copies texts into a host as one document each, also empty ones. */
+export async function loadTexts(
+  host: JobHost,
+  texts: readonly string[],
+  options: Parameters<typeof loadCorpus>[1],
+): Promise<LoadedCorpus> {
+  const given = new Map([[tableName, await formatTexts(texts, options.signal)]]);
+  const format = { format: 'csv' as const, delimiter: ',', header: true, textColumn: 'text' };
+  return readOnHost(host, (reader) =>
+    loadCorpus([tableName], { ...options, ...format, given }, reader),
+  );
+}
