@@ -256,13 +256,13 @@ export function loadSamples(
  * Loads a table as `loadSamples` loads a file named `name`. Messages count lines as in a file with a header: row i,
  * from 0, is line i + 2.
  */
-export function loadColumns(
+export async function loadColumns(
   name: string,
   table: ColumnTable,
   options: SamplesOptions,
   host: LoadHost,
 ): Promise<LoadedSamples> {
-  const given = new Map([[name, formatTable(table)]]);
+  const given = new Map([[name, await formatTable(table, options.like?.schema)]]);
   const format = { format: 'csv', delimiter: ',', header: true } as const;
   return loadSamples([name], { ...options, ...format, given }, host);
 }

@@ -58,9 +58,7 @@ export function* findLabelledRows(lists: readonly ScannedLabels[], count: number
   if (dropped === 0) return { kept: undefined, notes: [] };
   if (kept === 0) throw configError('y must have labels', `only missing values (${count})`);
   const note =
-    dropped === 1
-      ? 'dropped 1 row with no label'
-      : `dropped ${dropped} rows with no label`;
+    dropped === 1 ? 'dropped 1 row with no label' : `dropped ${dropped} rows with no label`;
   return { kept: rows.subarray(0, kept), notes: [note] };
 }
 

@@ -57,9 +57,9 @@ longTest('databases: pg, pg-cursor and pg-query-stream on PostgreSQL', () =>
   withFolder(async (folder) => {
     const bin = findPostgres(folder);
     if (bin === undefined) {
-process.stdout.write('SKIPPED PostgreSQL: set POSTGRES_BIN, or put micromamba on PATH\n');
-return;
-}
+      process.stdout.write('SKIPPED PostgreSQL: set POSTGRES_BIN, or put micromamba on PATH\n');
+      return;
+    }
     const { Client } = requireDriver('pg') as { Client: new (settings: object) => PgClient };
     const Cursor = requireDriver('pg-cursor') as new (text: string) => object;
     const QueryStream = requireDriver('pg-query-stream') as new (text: string) => Readable;

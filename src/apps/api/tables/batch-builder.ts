@@ -126,7 +126,8 @@ export class BatchBuilder {
   /** As in JSON files, a list of numbers has a column per item. */
   #putList(field: Field, list: List): void {
     const items = ArrayBuffer.isView(list) ? list : Array.from(list, toCell);
-    if (Array.isArray(items) && !items.every(isNumeric)) throw invalidCellError(this.#formatPath(field), list);
+    if (Array.isArray(items) && !items.every(isNumeric))
+      throw invalidCellError(this.#formatPath(field), list);
     const members = field.members!;
     for (let i = 0; i < items.length; i++) {
       const item =
