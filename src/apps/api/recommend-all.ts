@@ -14,7 +14,7 @@ import { checkId, isId, type Id, type IdMaps } from '../../models/factors/mf/ids
 import { mf } from '../../models/factors/mf/model.ts';
 import type { FitOptions } from './estimator.ts';
 import { createLazyModel, withModelOnHost, type Fitted } from './fitted.ts';
-import { toPairArrays, type AnyId, type AnyPairs, type Pairs } from './rating-rows.ts';
+import { readRatings, type AnyId, type AnyPairs, type Pairs } from './rating-rows.ts';
 
 /** An item, and its predicted rating. */
 export type Recommendation<Item = Id> = {
@@ -55,17 +55,21 @@ const blockPairs = 8192;
 /** Lists that are yielded in one turn of the event loop. */
 const listsPerTurn = 256;
 
-/** Yields the pairs as parallel arrays, a block at a time. @throws ERR_CONFIG */
-function* slicePairs(pairs: AnyPairs): Generator<Pairs<unknown>> {
-  const rows: readonly object[] | undefined = Array.isArray(pairs) ? pairs : undefined;
-  const { users, items } = (pairs ?? {}) as Partial<Pairs<unknown>>;
-  const count = rows?.length ?? users?.length;
-  if (count === undefined || (rows === undefined && count !== items?.length)) {
-    throw configError(
-      'exclude must be an array of { user, item }, or { users, items } of one length',
-      pairs,
-    );
+/** @throws ERR_CONFIG */
+async function readExcluded(exclude: AnyPairs, signal: AbortSignal | undefined) {
+  const { users, items } = (exclude ?? {}) as Partial<Pairs<unknown>>;
+  if (typeof exclude === 'object' && exclude !== null && users?.length === items?.length) {
+    return readRatings(exclude, { signal, withRatings: false });
   }
+  throw configError(
+    'exclude must be an array of { user, item }, or { users, items } of one length',
+    exclude,
+  );
+}
+
+/** Yields the pairs as parallel arrays, a block at a time. */
+function* slicePairs({ users, items }: Pairs<unknown>): Generator<Pairs<unknown>> {
+  const count = users.length;
   for (let first = 0; first < count; first += blockPairs) {
     const last = Math.min(count, first + blockPairs);
     const slice = (ids: ArrayLike<unknown>) => {
@@ -73,9 +77,7 @@ function* slicePairs(pairs: AnyPairs): Generator<Pairs<unknown>> {
       for (let k = first; k < last; k++) block.push(ids[k]);
       return block;
     };
-    yield rows
-      ? toPairArrays(rows.slice(first, last))
-      : { users: slice(users!), items: slice(items!) };
+    yield { users: slice(users), items: slice(items) };
   }
 }
 
@@ -89,7 +91,7 @@ function toId(value: unknown, name: string, index: number): Id | bigint {
 
 /** Returns a function that finds the excluded item rows of a user. Users that the model lacks are numbered after its rows. */
 function* indexExcluded(
-  pairs: AnyPairs,
+  pairs: Pairs<unknown>,
   sides: IdMaps,
 ): Steps<(user: Id | bigint, row: number) => Int32Array> {
   const unknown = new Map<string, number>();
@@ -149,7 +151,10 @@ export async function* streamRecommendations<User, Item>(
   }: RecommendAllOptions<User> & Readonly<Record<'top' | 'minRatings', number>>,
 ): AsyncGenerator<UserRecommendations<User, Item>, void, undefined> {
   const call = { fitted, options: { ...options, ...(signal && { signal }) }, put: createLazyModel };
-  const findExcluded = await runCooperatively(indexExcluded(exclude, sides), signal);
+  const findExcluded = await runCooperatively(
+    indexExcluded(await readExcluded(exclude, signal), sides),
+    signal,
+  );
   function* listIds(rows: Int32Array) {
     for (const row of rows) yield sides.users.idOf(row) as User;
   }
