@@ -26,6 +26,9 @@ import type { CorpusOptions } from '../data/corpus/options.ts';
 import type { RatingsOptions } from '../data/load/rating-options.ts';
 import { extractPreprocessing, type Preprocessing } from '../data/preprocessing.ts';
 
+/** The rules that send the rows of a library call to disk. Imported on first use, since browsers have no disk. */
+export const importSpillRules = () => import('./memory/library.ts');
+
 /** Number of loader threads: one per core, up to `limits.loadersMax`. `hosts`: number of hosts sharing the cores. */
 export function countLoaderThreads(hosts = 1): number {
   return Math.max(1, Math.min(limits.loadersMax, Math.floor(usableCores() / hosts)));

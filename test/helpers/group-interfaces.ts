@@ -142,7 +142,6 @@ export const interfaces: readonly GroupInterface[] = [
       'src/jobs/search/spec.ts',
       'src/jobs/file-options.ts',
       'src/jobs/holdout-evaluation.ts',
-      'src/jobs/memory/library.ts',
       'src/jobs/launcher/',
     ],
   },

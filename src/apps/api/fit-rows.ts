@@ -1,7 +1,7 @@
 // Fits models to rows: the common part of all classes.
 import { resolveDataDefaults, shouldStandardize } from '../../jobs/data-defaults.ts';
 import { findLeakageWarnings } from '../../jobs/leakage.ts';
-import { withRowReader } from '../../jobs/input.ts';
+import { importSpillRules, withRowReader } from '../../jobs/input.ts';
 import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
 import { readClassLabels } from '../../models/anywhere/labels.ts';
 import type { Chooser } from '../../models/auto/model.ts';
@@ -183,7 +183,7 @@ export async function fitRows(
     ...selectRowColumns(model, options),
     needsOrigin: explainOrigin(model, options),
     createSpillPolicy: async (session: Session) => {
-      const { createFitSpillPolicy } = await import('../../jobs/memory/library.ts');
+      const { createFitSpillPolicy } = await importSpillRules();
       return createFitSpillPolicy(session, { model, options, memory: fit.memory, name: tableName });
     },
     ...(Array.isArray(input.targets) && { several: input.targets as readonly string[] }),

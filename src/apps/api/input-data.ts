@@ -5,6 +5,7 @@
 //                                              job start  └─▶ Samples in the arena
 import { prepareLocalRows } from '../../data/load/row-columns.ts';
 import { clearWeightColumn } from '../../engine/dataset/rows/columns.ts';
+import { importSpillRules } from '../../jobs/input.ts';
 import type { Session } from '../../models/core/model.ts';
 import { runOnSharedHost } from './estimator.ts';
 import type { InputData, InputOptions, LoadedInput, Reload } from './input-types.ts';
@@ -87,7 +88,7 @@ function withTableOnHost<T>(
       loadCollected(session, collected, { ...inMemory, ...changes });
     reload.release = () => collected.close();
     if (loaded.data.spill === undefined) return body(session, loaded, reload);
-    const { withSpillCleanup } = await import('../../jobs/memory/library.ts');
+    const { withSpillCleanup } = await importSpillRules();
     return withSpillCleanup(loaded.data, session.warn, () => body(session, loaded, reload));
   });
 }

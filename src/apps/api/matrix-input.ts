@@ -1,4 +1,5 @@
 // Loads rows of numbers and their labels into a host. Small inputs are copied at once, large ones in time slices.
+import type { Steps } from '../../base/steps.ts';
 import { configError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { toCell } from '../../data/cells/values.ts';
@@ -21,7 +22,7 @@ import {
   type Numbers,
 } from './matrix.ts';
 import { watchArrays } from './caller-arrays.ts';
-import { runSteps, type Steps } from './slices.ts';
+import { runSteps } from './slices.ts';
 import { openList } from './tables/sources.ts';
 
 export type MatrixInput = {

@@ -1,5 +1,6 @@
 // The shared core of the fitted models that take rows. Batches are predicted on worker threads. A single row, as in a
 // service's request, is predicted in the caller's thread.
+import { importSpillRules } from '../../jobs/input.ts';
 import { allModels } from '../../models/anywhere/all-models.ts';
 import { isNumberArray, type Row } from '../../models/anywhere/cells.ts';
 import { openModel, type Ranged, type RowModel } from '../../models/anywhere/row-model.ts';
@@ -249,7 +250,7 @@ export class Predictor<P> {
   }
 
   async #createSpillPolicy(session: Session, command: Command) {
-    const { createPredictionSpillPolicy } = await import('../../jobs/memory/library.ts');
+    const { createPredictionSpillPolicy } = await importSpillRules();
     const { memory } = this.#options;
     return createPredictionSpillPolicy(session, {
       model: this.#model,

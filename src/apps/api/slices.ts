@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { runToCompletion, type Steps } from '../../base/steps.ts';
 
 /** Number of steps between two checks of the elapsed time. */
 const STEPS = 16;
@@ -27,19 +28,12 @@ export function forEachCooperatively(
   return syncCount === count ? undefined : runCooperatively(remaining(), undefined);
 }
 
-/** Work that yields wherever it may pause, as `runCooperatively` takes it. */
-export type Steps<T = void> = Generator<void, T>;
-
 /** Runs all steps: before it returns if `atOnce`, and else in slices. */
 export async function runSteps<T>(
   steps: Steps<T>,
   { atOnce, signal }: { readonly atOnce: boolean; readonly signal: AbortSignal | undefined },
 ): Promise<T> {
-  if (!atOnce) return runCooperatively(steps, signal);
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
+  return atOnce ? runToCompletion(steps) : runCooperatively(steps, signal);
 }
 
 /** Numbers that a step handles: well below a millisecond of work. */

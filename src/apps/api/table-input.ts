@@ -2,6 +2,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { isForTraining } from '../../data/load/sample-options.ts';
+import { importSpillRules } from '../../jobs/input.ts';
 import type { Session } from '../../models/core/model.ts';
 import type { FitOptions } from './estimator.ts';
 import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
@@ -29,7 +30,7 @@ export const hasDisk = (): boolean => sharedHostPool.rowsMax === undefined;
 /** A list or columns are in memory anyway. A stream may be larger than the memory, so most of it goes to disk. */
 async function chooseStore({ memory = Infinity }: FitOptions) {
   if (!hasDisk()) return {};
-  const { findDiskFolder } = await import('../../jobs/memory/library.ts');
+  const { findDiskFolder } = await importSpillRules();
   return {
     memoryBytesMax: Math.min(limits.streamMemoryBytes, memory / 4),
     directory: await findDiskFolder(),
