@@ -18,6 +18,7 @@ import type { Metrics } from '../../models/core/options.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import { findFitted } from './fitted.ts';
 import type { LabelList } from './labels.ts';
+import { withRowList } from './row-list.ts';
 import { readValues, type Data } from './selection.ts';
 
 /** The fitted last part of a pipeline. */
@@ -61,8 +62,11 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   /** Evaluates the pipeline. Without `y`, the labels are in the column that was named to `fit`. */
   readonly score = async (X: Input, y?: Y): Promise<Metrics> => {
     const target = y === undefined || y === this.#target ? this.#target : undefined;
-    const labels = target === undefined ? y : (readLabelColumn(X, target) as Y);
-    return this.model.score(await this.step.transform(X), labels);
+    if (target === undefined) return this.model.score(await this.step.transform(X), y);
+    return withRowList(X, undefined, async (rows) => {
+      const labels = readLabelColumn(rows, target) as Y;
+      return this.model.score(await this.step.transform(rows as Input), labels);
+    });
   };
 
   /** The class labels, in the order of the predicted probabilities. Empty unless the final model is a classifier. */

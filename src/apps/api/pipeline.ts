@@ -6,6 +6,7 @@ import { configError } from '../../base/errors.ts';
 import { estimatorInfos } from './estimator-info.ts';
 import { registerEstimator } from './fitted-params.ts';
 import { PipelineModel, readLabelColumn, type FinalModel } from './pipeline-model.ts';
+import { withRowList } from './row-list.ts';
 import { omitColumn } from './selection.ts';
 import { readValidationRows, type FitCallOptions } from './validation-rows.ts';
 import type { Row } from '../../models/anywhere/cells.ts';
@@ -84,6 +85,10 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
   return new PipelineModel(step, model, target);
 }
 
+/** The transformer reads the rows twice. A transformer of the user's may take any input, which is passed on as it is. */
+const withRows = <T>(parts: Parts, X: unknown, use: (rows: unknown) => Promise<T>) =>
+  estimatorInfos.has(parts.step) ? withRowList(X, undefined, use) : use(X);
+
 /** The pipeline of two estimators. */
 export function createPipeline(parts: Parts): Pipeline<unknown, unknown, unknown> {
   const named = partNames.flatMap((part) =>
@@ -97,7 +102,10 @@ export function createPipeline(parts: Parts): Pipeline<unknown, unknown, unknown
     params,
     clone: (changes = {}) => createPipeline(cloneParts(parts, changes)),
     fit: async (X, y, options = {}) =>
-      registerEstimator(await fitParts(parts, X, y, options), created),
+      registerEstimator(
+        await withRows(parts, X, (rows) => fitParts(parts, rows, y, options)),
+        created,
+      ),
   };
   const infos = { step: estimatorInfos.get(parts.step), model: estimatorInfos.get(parts.model) };
   estimatorInfos.set(created, {

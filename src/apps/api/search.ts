@@ -23,7 +23,8 @@ import { estimatorInfos } from './estimator-info.ts';
 import { createInputCache } from './input-cache.ts';
 import type { AnyLabel, LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
-import type { AnyRow, ColumnOf } from './rows.ts';
+import type { AnyRow, ColumnOf, Table } from './rows.ts';
+import { withRowList } from './row-list.ts';
 import {
   countRows,
   createFolds,
@@ -125,11 +126,21 @@ async function scoreTrial(
 type SearchCall = {
   readonly model: AnyEstimator;
   readonly space: object;
-  readonly X: Data | readonly string[];
+  readonly X: unknown;
   readonly y: Target | undefined;
 };
 
-async function search<Params, Fitted>(
+/** A stream or columns become a list of rows first. */
+const search = <Params, Fitted>(
+  method: SearchMethod,
+  call: SearchCall,
+  options: SearchOptions<Fitted, never>,
+) =>
+  withRowList(call.X, options.signal, (X) =>
+    searchRows<Params, Fitted>(method, { ...call, X }, options),
+  );
+
+async function searchRows<Params, Fitted>(
   method: SearchMethod,
   { model, y, ...call }: SearchCall,
   given: SearchOptions<Fitted, never>,
@@ -187,7 +198,7 @@ export function gridSearch<
 >(
   model: Estimator<Params, Fitted>,
   grid: Grid<NoInfer<Params>>,
-  X: Numbers | readonly R[] | readonly string[],
+  X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: GridOptions<NoInfer<Fitted>, R> = {},
 ): Promise<SearchResult<Params, Fitted>> {
@@ -208,7 +219,7 @@ export function randomSearch<
 >(
   model: Estimator<Params, Fitted>,
   space: SearchSpace<NoInfer<Params>>,
-  X: Numbers | readonly R[] | readonly string[],
+  X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: SearchOptions<NoInfer<Fitted>, R> = {},
 ): Promise<SearchResult<Params, Fitted>> {
@@ -229,7 +240,7 @@ export function halvingSearch<
 >(
   model: Estimator<Params, Fitted>,
   space: SearchSpace<NoInfer<Params>>,
-  X: Numbers | readonly R[] | readonly string[],
+  X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: SearchOptions<NoInfer<Fitted>, R> = {},
 ): Promise<SearchResult<Params, Fitted>> {

@@ -16,9 +16,12 @@ import {
 } from '../../models/metrics/splits.ts';
 import { formatRowCount } from '../../models/metrics/format.ts';
 import type { Metrics } from '../../models/core/options.ts';
+import type { FitOptions } from './estimator.ts';
+import { withRowList } from './row-list.ts';
+import { openList } from './tables/sources.ts';
 import { isMissing, type LabelList } from './labels.ts';
 import { countMatrixRows, takeRows, type Numbers } from './matrix.ts';
-import { isRows, type AnyRow, type ColumnOf } from './rows.ts';
+import { isRows, type AnyRow, type ColumnOf, type Table } from './rows.ts';
 
 export type Data = Numbers | readonly AnyRow[];
 export type Target = string | LabelList;
@@ -97,18 +100,34 @@ function readGroups(X: Data, { group }: SplitRules): Int32Array | undefined {
   });
 }
 
+/** `dayFirst`: the estimator's `table.dayFirst`. */
+type DatedRules = SplitRules & { readonly dayFirst?: boolean | undefined };
+
+/** Days and months above 12 decide their order in a column, as in a file. Without any, the day comes first. */
+function inferDayFirst(values: readonly unknown[], fallback = true): boolean {
+  let votes = 0;
+  for (const value of values) {
+    const [, first = 0, second = 0] =
+      (typeof value === 'string' && /\b(\d\d?)[-/](\d\d?)[-/]\d/.exec(value)) || [];
+    votes += Number(Number(first) > 12) - Number(Number(second) > 12);
+  }
+  return votes === 0 ? fallback : votes > 0;
+}
+
 /** A number as it is, and a date as milliseconds since 1970. A text without an offset is in UTC, as in a file. */
-function toTimestamp(value: unknown): number {
+function toTimestamp(value: unknown, dayFirst: boolean): number {
   const number = toNumber(value);
   if (typeof value !== 'string' || !Number.isNaN(number)) return number;
-  const days = /^\d{4}-/.test(value) ? parseDate(value, { dayFirst: true }) : NaN;
+  const days = parseDate(value.trim(), { dayFirst });
   return Number.isNaN(days) ? Date.parse(value) : days * DAY_MS;
 }
 
-function readTimes(X: Data, { time }: SplitRules): Float64Array | undefined {
+function readTimes(X: Data, { time, dayFirst: preferred }: DatedRules): Float64Array | undefined {
   if (time === undefined) return undefined;
-  return Float64Array.from(readValues(X, time, 'time'), (value) => {
-    const timestamp = toTimestamp(value);
+  const values = readValues(X, time, 'time');
+  const dayFirst = inferDayFirst(values, preferred);
+  return Float64Array.from(values, (value) => {
+    const timestamp = toTimestamp(value, dayFirst);
     if (Number.isFinite(timestamp)) return timestamp;
     throw configError('time must have a number, a Date or YYYY-MM-DD for each row', value);
   });
@@ -137,7 +156,7 @@ function omitGroupColumn(
 
 export const selectRows = (X: Data, y: Target | undefined, rows: Int32Array) => ({
   X: isRows(X) ? Array.from(rows, (row) => X[row]!) : takeRows(X, Array.from(rows)),
-  y: typeof y === 'object' ? Array.from(rows, (row) => y[row]!) : y,
+  y: typeof y === 'object' ? (Array.from(rows, openList(y).read) as LabelList) : y,
 });
 
 /** The error for a fold that leaves one class to train on, though the labels have more; undefined for other folds. */
@@ -160,7 +179,7 @@ function explainSingleClass(labels: readonly unknown[], { train, holdout }: Spli
 export const readAttributes = (
   X: Data,
   labels: readonly unknown[] | undefined,
-  options: SplitRules,
+  options: DatedRules,
 ): RowAttributes => ({
   rows: countRows(X),
   labels,
@@ -179,7 +198,11 @@ export function createFolds(
 ) {
   const { folds = 5, seed = 1 } = options;
   const labels = readLabels(X, y);
-  const splits = createCrossValidationSplits(readAttributes(X, labels, options), { folds, seed });
+  const dayFirst = (params as FitOptions | undefined)?.table?.dayFirst;
+  const splits = createCrossValidationSplits(readAttributes(X, labels, { ...options, dayFirst }), {
+    folds,
+    seed,
+  });
   const features = omitGroupColumn(X, options, params as object);
   return {
     count: splits.length,
@@ -221,11 +244,13 @@ export async function crossValidate<
   const T extends string,
 >(
   model: Estimator<Params, Fitted>,
-  X: Numbers | readonly R[] | readonly string[],
+  X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: FoldOptions = {},
 ): Promise<ScoresOf<Fitted>[]> {
-  const folds = createFolds(model.params, { X: X as Data, y }, options);
+  const folds = await withRowList(X, options.signal, (rows) =>
+    createFolds(model.params, { X: rows, y }, options),
+  );
   const scores: Metrics[] = [];
   for (let fold = 0; fold < folds.count; fold++) {
     options.signal?.throwIfAborted();

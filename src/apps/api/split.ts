@@ -2,6 +2,7 @@
 import { configError } from '../../base/errors.ts';
 import { createHoldoutSplit } from '../../models/metrics/splits.ts';
 import type { Matrix, Numbers, SparseMatrix } from './matrix.ts';
+import { isMatrix } from './rows.ts';
 import {
   countRows,
   readAttributes,
@@ -56,6 +57,9 @@ export function trainTestSplit(
     );
   }
   const [y, options] = 'length' in second ? [second, third] : [undefined, second];
+  if (!Array.isArray(X) && !isMatrix(X)) {
+    throw configError('trainTestSplit needs a list of rows or a matrix', 'a stream or columns');
+  }
   const rows = countRows(X);
   if (y !== undefined && y.length !== rows)
     throw configError(`y must have ${rows} values`, y.length);

@@ -145,7 +145,7 @@ longTest(
     const flat = { data: Float64Array.from(X.flat()), shape: [X.length, 2] as const };
     const model = new Mlr(options);
     const [a, b, c] = [X, sparse, flat].map((data) => crossValidate(model, data, y, { folds: 2 }));
-    const accuracies = async (scores: ReturnType<typeof crossValidate> | undefined) =>
+    const accuracies = async (scores: Promise<readonly Readonly<Record<string, number>>[]> | undefined) =>
       (await scores)!.map(({ accuracy }) => accuracy);
     assert.equal(await accuracies(b), await accuracies(a));
     assert.equal(await accuracies(c), await accuracies(a));
@@ -206,6 +206,25 @@ test('a fitted or loaded model has its options, and clones an unfitted estimator
     await targets.save(join(folder, 'two'));
     assert.instance((await load(join(folder, 'two'), TargetsModel)).clone(), Lasso);
   });
+});
+
+test('folds by time read day and month in the order in which fit does', async () => {
+  const scoreBy = (days: number, format: (day: number, month: number) => string, table = {}) => {
+    const rows = Array.from({ length: 72 }, (_, i) => {
+      const [day, month] = [1 + ((i % 12) * days) / 12, 1 + Math.floor(i / 12)];
+      return { a: (i * 7) % 5, when: format(day, month), y: ((i * 7) % 5) + month ** 2 };
+    });
+    const lasso = new Lasso({ threads: 1, table: { ...table, drop: ['when'] } });
+    return crossValidate(lasso, rows, 'y', { folds: 2, time: 'when' });
+  };
+  const expected = await scoreBy(12, (day, month) => `2021-0${month}-${`${day}`.padStart(2, '0')}`);
+  assert.equal(await scoreBy(12, (day, month) => `${day}.${month}.2021`), expected);
+  assert.equal(await scoreBy(12, (day, month) => `${day}/${month}/2021`), expected);
+  assert.equal(await scoreBy(24, (day, month) => `${month}/${day}/2021`), expected);
+  assert.equal(
+    await scoreBy(12, (day, month) => `${month}/${day}/2021`, { dayFirst: false }),
+    expected,
+  );
 });
 
 test.after(close);

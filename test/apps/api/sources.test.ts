@@ -8,12 +8,15 @@ import { createPrng } from '../../../src/base/prng.ts';
 import {
   Boosting,
   close,
+  crossValidate,
+  gridSearch,
   Kmeans,
   Lasso,
   Lda,
   Logistic,
   Mf,
   Pca,
+  pipeline,
   RandomForest,
 } from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
@@ -119,6 +122,24 @@ test('sources: the siblings of fit and predict read a stream once', async () => 
     customers.map((row) => both.predictOne(row)),
   );
   assert.equal(await both.score(stream(customers)), await both.score(customers));
+  const logistic = new Logistic(options);
+  const folds = await crossValidate(logistic, customers, 'left', { folds: 2 });
+  assert.equal(
+    await crossValidate(logistic, reuseOneObject(customers), 'left', { folds: 2 }),
+    folds,
+  );
+  assert.equal(await crossValidate(logistic, toColumns(customers), 'left', { folds: 2 }), folds);
+  const chain = pipeline(pca, logistic);
+  const y = customers.map(({ left }) => left);
+  const [fromStream, fromList] = [await chain.fit(stream(points), y), await chain.fit(points, y)];
+  assert.equal(await fromStream.predict(stream(points)), await fromList.predict(points));
+  const grid = { lambda: [0.01, 1] };
+  const { results } = await gridSearch(logistic, grid, stream(customers), 'left', { folds: 2 });
+  const expected = await gridSearch(logistic, grid, customers, 'left', { folds: 2 });
+  assert.equal(
+    results.map(({ metrics }) => metrics),
+    expected.results.map(({ metrics }) => metrics),
+  );
 });
 
 test('sources: ratings and texts', async () => {
