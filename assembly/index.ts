@@ -78,9 +78,12 @@ export {
 export { parse_csv } from './parse/csv';
 export { image_add, image_add_wide, image_bytes, image_floats } from './parse/images';
 export { date_read } from './parse/dates';
+export { column_from_values, column_trim } from './parse/columns';
+export { text_lines, table_split } from './parse/split';
+export { table_words, table_encode } from './parse/encode';
 export { table_profile } from './parse/profile';
 export {
-  table_words, table_know, table_encode, table_fill_rows, table_fill_entries, table_sums, table_weigh,
+  table_know, table_fill_rows, table_fill_entries, table_sums, table_weigh,
   table_weighted_rows, table_weighted_entries,
 } from './parse/table';
 export * from './parse/convert';

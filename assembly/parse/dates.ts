@@ -406,6 +406,19 @@ function parseCommonDate(p: usize, end: usize, forms: i32, state: usize): i32 {
   return matched | storeDays(state, forms, DAY_FIRST, dateToDays(year, b, a) + time);
 }
 
+/**
+ * The days of 2001-03-04 or 2001-03-04 12:30:05, or NaN for other texts. It takes only the texts that `formatDateCell`
+ * (src/data/convert/tables/cells.ts) gives back from the value: no midnight, no hour 24 and no leap second.
+ */
+export function parseIsoDate(p: usize, end: usize, state: usize): f64 {
+  if ((end - p != 10 && end - p != 19) || load<u8>(p, 4) != 45) return NaN;
+  if (end - p == 19) {
+    const isMidnight = load<u64>(p, 11) == 0x30303a30303a3030;
+    if (load<u8>(p, 10) != 32 || isMidnight || twoDigits(p + 11) > 23 || load<u8>(p, 17) > 53) return NaN;
+  }
+  return parseCommonDate(p, end, YEAR_FIRST, state) != 0 ? load<f64>(state, NUMBER) : NaN;
+}
+
 /** Reads 20010304, 20010304T123000 or 20010304123000. n: number of leading digits. */
 function parseCompact(p: usize, n: i32, end: usize): f64 {
   const year = parseInteger(p, 4);

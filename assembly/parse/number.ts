@@ -166,7 +166,7 @@ export function parseNumber(at: usize, end: usize, state: usize): f64 {
 }
 
 /** Slow path for long numbers and exponents. Most texts that get here are not numbers, and are rejected early. */
-function parseSlowNumber(at: usize, end: usize, state: usize): f64 {
+export function parseSlowNumber(at: usize, end: usize, state: usize): f64 {
   const v = v128.load(at, 1), inside = (1 << min(<i32>(end - at) - 1, 16)) - 1;
   const nonDigits = i8x16.bitmask(i8x16.gt_u(i8x16.sub(v, i8x16.splat(48)), i8x16.splat(9))) & inside;
   const exponents = i8x16.bitmask(i8x16.eq(v128.or(v, i8x16.splat(32)), i8x16.splat(101))) & inside;

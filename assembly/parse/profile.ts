@@ -1,34 +1,35 @@
 // Profiles of tables: what kinds of cells each column has.
 //
-// `table_profile` reads the lines of a chunk, and counts for each column how its cells can be read. After all chunks,
-// TypeScript decides the kind of each column (src/data/table/infer-column.ts) and writes a plan. `table_encode` (table.ts)
-// then reads the same lines by this plan.
+// `table_profile` reads a batch of typed columns (columns.ts), and counts for each column how its cells can be read.
+// After all batches, TypeScript decides the kind of each column (src/data/table/infer-column.ts) and writes a plan.
+// `table_encode` (encode.ts) then reads the same rows by this plan.
 //
 //   facts     432 bytes per column; the fields are named below and in src/data/table/column-stats.ts
-//   texts     0 i32 count   64 … max(65536, 2 textsMax) × i32 slots: entry + 1    then entries of 32 bytes:
+//   texts     0 i32 count   32 … the distinct texts, 32 bytes each:
 //             0 u32 address   4 i32 bytes   8 u64 hash   16 i32 column   20 i32 occurrences
-//            24 i32 1: a plain number
+//            24 i32 1: a number   28 i32 0, or the type of the value whose f64 stands in place of a text
 //
 // Each distinct text of a column is parsed once, and the result is weighted by its occurrences.
-import { NUMBER, OPEN_QUOTE, finish, isComment, lineEnd, fail, skipLine } from './codes';
+import { NUMBER } from './codes';
+import { increment, hashText, isMissing, isSameText } from './cells';
 import {
-  skipRowEnd, loadCellStart, loadCellEnd, trimCellStart, trimCellEnd, increment, hashText, isMissing, nextCell, setDelimiter, readCell, isSameText,
-  isUnquoted, findTextEnd, trimmedEnd,
-} from './cells';
+  COLUMN_BYTES, DATE_VALUES, GROUPED_DIGITS, INSTANT_VALUES, LEADING_ZERO, NO_POINT, NUMBER_VALUES, classifySpelling, countEntries, loadCells,
+  loadValueType, locateEntry,
+} from './columns';
 import { COMPACT, MONTH_FIRST, SHORT_YEAR_FIRST, date_read } from './dates';
 import { parseFormattedNumber } from './formatted-number';
 import { UNIT_BYTES, matchApproxMarker, matchComparison, splitMeasure, parseMeasure, loadUnitStart, loadUnitEnd } from './measures';
-import { digitAfterZero, parseNumber } from './number';
+import { parseNumber } from './number';
 import { findKnownText } from './table';
 import { classifyTime, parseHours } from './times';
 import { toAscii, asciiBuffer } from './to-ascii';
-import { encodeZoneBits } from './zones';
+import { UTC_BITS, encodeZoneBits } from './zones';
 
 const STATS_BYTES: usize = 432;
-const SLOTS: usize = 64;
-const ENTRY: usize = 32;
-/** The value of `asTexts` for a column whose cells are not examined: they count as missing. */
-const SKIPPED: u8 = 2;
+const TEXT_RECORD: usize = 32;
+/** For each entry of a column: 0 f64 its number, or NaN   8 i32 occurrences   12 i32 its spelling, or IS_MISSING */
+const ENTRY_FACTS: usize = 16;
+const IS_MISSING: i32 = -1;
 
 /**
  * Counts (i32) of missing cells and of plain numbers. Among the numbers: FRACTIONS have a decimal point, CODES a
@@ -41,8 +42,8 @@ const OTHERS: usize = 24, POINTS: usize = 28, COMMAS: usize = 32, EITHERS: usize
 const DATES: usize = 40, SHORT_YEARS: usize = 44, LIMITS: usize = 48, TIMES: usize = 52, UNRECOGNIZED: usize = 56;
 /** Counts of numbers with another unit, dates per form (dates.ts, 6 × i32), and numbers with the column's unit. */
 const OTHER_UNITS: usize = 60, FORMS: usize = 64, UNIT_POINTS: usize = 88, UNIT_COMMAS: usize = 92, UNIT_EITHERS: usize = 96;
-/** The line (i32) and address (u32) of the column's first text, and its number of distinct texts in `texts`. */
-const LINE: usize = 100, ADDRESS: usize = 104, TEXTS: usize = 108;
+/** The row (i32) of the column's first date or text, and its number of distinct texts in `texts`. */
+const FIRST_TEXT: usize = 100, TEXTS: usize = 108;
 /** Flags (i32). MANY: too many texts for the table. DATED: all texts are dates of one form, and `asTexts` is 0. */
 const MANY: usize = 112, DATED: usize = 116;
 /** Bits, i32: 1 a time like 1:02:15, 2 one like 59:30, 4 a unit before its number. */
@@ -71,56 +72,42 @@ const DATE_FORMS: i32 = COUNTED_FORMS | COMPACT;
 /** Maximum length of a date: enough for "Sat Jan 28 2023 09:00:00 GMT+0100 (Central European Standard Time)". */
 const DATE_BYTES: usize = 80;
 
-/** Number of slots in the table of texts. `textsMax` above 32768 must be a power of two. */
-@inline
-function countSlots(textsMax: i32): usize {
-  return <usize>max(65536, 2 * textsMax);
-}
-
 /** Adds a value to the sketch. The top 3 bits of its hash choose the bitmap, and the zeros that follow the bit. */
 @inline
 function sketchValue(stats: usize, hash: u64): void {
-  const bitmap = stats + SKETCH + (<usize>(hash >> 61) << 2);
-  store<u32>(bitmap, load<u32>(bitmap) | (<u32>1 << <u32>clz<u64>(hash << 3)));
+  const bitmap = stats + SKETCH + (<usize>(hash >> 61) << 2), bit = <u32>1 << <u32>clz<u64>(hash << 3);
+  if ((load<u32>(bitmap) & bit) == 0) store<u32>(bitmap, load<u32>(bitmap) | bit);
 }
 
-/** Counts the text [at, end) in the table of texts. Returns false if the column has too many texts for the table. */
-function countText(
-  stats: usize, texts: usize, textsMax: i32, distinctMax: i32, column: i32, at: usize, end: usize,
-  isNumber: i32,
-): bool {
-  const hash = hashText(at, end, column), bytes = end - at;
-  if (isNumber == 0) sketchValue(stats, hash * 0x9e3779b97f4a7c15);
-  if (load<i32>(stats + MANY) != 0) return false;
-  const slotMask = <u64>(countSlots(textsMax) - 1), entries = texts + SLOTS + (countSlots(textsMax) << 2);
-  let slot = hash & slotMask, entry = load<i32>(texts + SLOTS + (<usize>slot << 2));
-  while (entry != 0) {
-    const record = entries + <usize>(entry - 1) * ENTRY;
-    if (load<u64>(record, 8) == hash && load<i32>(record, 4) == <i32>bytes) {
-      if (load<i32>(record, 16) == column && isSameText(load<u32>(record), at, bytes)) {
-        increment(record + 20);
-        return true;
-      }
+/**
+ * Adds occurrences of the bytes [at, end) to `texts`. Returns their record, or 0 if the column has too many texts.
+ * `slots`: 0 u32 number of slots − 1   4 … the column's hash table, with addresses of records.
+ */
+function countText(stats: usize, texts: usize, slots: usize, distinctMax: i32, at: usize, end: usize, occurrences: i32): usize {
+  const hash = hashText(at, end, 0), bytes = end - at, mask: u64 = load<u32>(slots);
+  let slot = hash & mask, record: usize = load<u32>(slots + (<usize>slot << 2), 4);
+  while (record != 0) {
+    if (load<u64>(record, 8) == hash && load<i32>(record, 4) == <i32>bytes && isSameText(load<u32>(record), at, bytes)) {
+      add(record + 20, occurrences);
+      return record;
     }
-    slot = (slot + 1) & slotMask;
-    entry = load<i32>(texts + SLOTS + (<usize>slot << 2));
+    slot = (slot + 1) & mask;
+    record = load<u32>(slots + (<usize>slot << 2), 4);
   }
-  const textCount = load<i32>(texts);
-  if (textCount >= textsMax || load<i32>(stats + TEXTS) >= distinctMax) {
+  if (load<i32>(stats + TEXTS) >= distinctMax) {
     store<i32>(stats + MANY, 1);
-    return false;
+    return 0;
   }
-  const record = entries + <usize>textCount * ENTRY;
+  increment(texts);
+  increment(stats + TEXTS);
+  record = texts + <usize>load<i32>(texts) * TEXT_RECORD;
   store<u32>(record, <u32>at);
   store<i32>(record, <i32>bytes, 4);
   store<u64>(record, hash, 8);
-  store<i32>(record, column, 16);
-  store<i32>(record, 1, 20);
-  store<i32>(record, isNumber, 24);
-  store<i32>(texts + SLOTS + (<usize>slot << 2), textCount + 1);
-  store<i32>(texts, textCount + 1);
-  increment(stats + TEXTS);
-  return true;
+  store<i32>(record, occurrences, 20);
+  store<u64>(record, 0, 24);
+  store<u32>(slots + (<usize>slot << 2), <u32>record, 4);
+  return record;
 }
 
 /** Updates {sum, minimum, maximum} with all occurrences of a value. */
@@ -129,33 +116,6 @@ function updateRange(range: usize, value: f64, occurrences: f64): void {
   store<f64>(range, load<f64>(range) + value * occurrences);
   if (value < load<f64>(range, 8)) store<f64>(range, value, 8);
   if (value > load<f64>(range, 16)) store<f64>(range, value, 16);
-}
-
-/** True if the number [at, end) has a decimal point. 5e-4 does not, although it is not an integer. */
-function hasPoint(at: usize, end: usize): bool {
-  while (at < end && load<u8>(at) != 46) at++;
-  return at < end;
-}
-
-/** Records the plain number [at, end) in the column's statistics. */
-function recordNumber(stats: usize, value: f64, at: usize, end: usize): void {
-  const last = load<f64>(stats + LAST);
-  if (load<i32>(stats + NUMBERS) == 0) store<f64>(stats + FIRST, value);
-  if (value == last + 1) increment(stats + STEPS);
-  if (value > last) increment(stats + RISES);
-  const hash = reinterpret<u64>(value) * 0x9e3779b97f4a7c15, bit = <u32>(hash >> 56);
-  sketchValue(stats, hash);
-  const bits = stats + NUMBER_BITS + (bit >> 3);
-  store<u8>(bits, load<u8>(bits) | (<u8>1 << <u8>(bit & 7)));
-  increment(stats + NUMBERS);
-  // A leading zero, as in 01234, suggests a code instead of a number.
-  if (digitAfterZero(at) <= 9 && at + 1 < end) increment(stats + CODES);
-  // `grouped`: the point may be a thousands separator, as in 1.234, but not in 1.23, 0.125 or 1234.567.
-  const first = load<u8>(at) < 48 ? at + 1 : at;
-  const grouped = end - first - 5 <= 2 && load<u8>(end - 4) == 46 && load<u8>(first) != 48;
-  if (!grouped && value != nearest(value) && hasPoint(at, end)) increment(stats + FRACTIONS);
-  updateRange(stats + (grouped ? GROUPED : PLAIN), value, 1);
-  store<f64>(stats + LAST, value);
 }
 
 @inline
@@ -262,100 +222,179 @@ function recordText(stats: usize, at: usize, end: usize, occurrences: i32, state
   }
 }
 
-/**
- * Collects statistics of the columns of the lines [text, end). Cells that a short line lacks count as missing. Extra
- * cells must be empty.
- *
- *   asTexts   a byte for each column: 1 if its numbers are counted as texts, too; SKIPPED
- *   missing   a table of further texts that mean a missing value (table.ts), or 0
- */
-export function table_profile(
-  text: usize, end: usize, state: usize, delimiter: i32, comment: i32, columns: i32, asTexts: usize,
-  distinctMax: i32, textsMax: i32, missing: usize, facts: usize, texts: usize,
-): i32 {
-  let p = text, line = 0, rows = 0;
-  setDelimiter(state, delimiter);
-  memory.fill(facts, 0, <usize>columns * STATS_BYTES);
-  for (let record = facts, recordsEnd = facts + <usize>columns * STATS_BYTES; record < recordsEnd; record += STATS_BYTES) {
-    store<f64>(record + FIRST, NaN);
-    store<f64>(record + LAST, NaN);
-    for (let range = record + PLAIN; range < record + SKETCH; range += 24) {
-      store<f64>(range, Infinity, 8);
-      store<f64>(range, -Infinity, 16);
-    }
+/** Finds which entries of a column are missing, and which are plain numbers. */
+function classifyEntries(column: usize, field: i32, missing: usize, state: usize, entryFacts: usize): void {
+  for (let code = 0, count = countEntries(column); code < count; code++) {
+    const entry = locateEntry(column, code), at: usize = load<u32>(entry), end: usize = load<u32>(entry, 4);
+    const facts = entryFacts + <usize>code * ENTRY_FACTS;
+    const isMark = missing != 0 && findKnownText(missing, field, at, end) != 0;
+    // Numbers begin with a digit, a sign or a point.
+    const value: f64 = <u32>load<u8>(at) - 43 <= 14 && at < end && !isMark ? parseNumber(at, end, state) : NaN;
+    store<f64>(facts, value);
+    store<i32>(facts, 0, 8);
+    store<i32>(facts, value == value ? classifySpelling(at, end, false) : isMark || isMissing(at, end) ? IS_MISSING : 0, 12);
   }
-  const entries = texts + SLOTS + (countSlots(textsMax) << 2);
-  memory.fill(texts, 0, entries - texts);
-  while (p < end) {
-    let first = p;
-    while (load<u8>(first) == 32 || (load<u8>(first) == 9 && delimiter != 9)) first++;
-    const blank = lineEnd(first);
-    if (blank != 0 || isComment(first, comment)) {
-      p = skipLine(first) + 1;
-      line++;
+}
+
+/** Counts the occurrences of a column's entries, and records its plain numbers in the order of the rows. */
+function recordNumbers(stats: usize, rows: i32, column: usize, entryFacts: usize): void {
+  const cells = loadCells(column), spellings: usize = load<u32>(column, 16), hasNumbers = loadValueType(column) == NUMBER_VALUES;
+  let numbers = 0, fractions = 0, codes = 0, steps = 0, rises = 0;
+  let last: f64 = NaN, sum: f64 = 0, least: f64 = Infinity, largest: f64 = -Infinity;
+  for (let row = 0; row < rows; row++) {
+    const cell = cells + (<usize>row << 3);
+    let value = load<f64>(cell), spelling = 0;
+    if (value != value) {
+      const facts = entryFacts + <usize>load<u32>(cell) * ENTRY_FACTS;
+      increment(facts + 8);
+      value = load<f64>(facts);
+      if (value != value) continue;
+      spelling = load<i32>(facts, 12);
+    } else if (!hasNumbers) continue;
+    else if (spellings != 0) spelling = load<u8>(spellings + row);
+    if (numbers++ == 0) store<f64>(stats + FIRST, value);
+    steps += i32(value == last + 1);
+    rises += i32(value > last);
+    last = value;
+    const hash = reinterpret<u64>(value) * 0x9e3779b97f4a7c15, bit = <u32>(hash >> 56), bits = stats + NUMBER_BITS + ((bit >> 5) << 2);
+    sketchValue(stats, hash);
+    if ((load<u32>(bits) >> bit & 1) == 0) store<u32>(bits, load<u32>(bits) | (<u32>1 << bit));
+    codes += spelling & LEADING_ZERO;
+    if ((spelling & GROUPED_DIGITS) != 0) {
+      updateRange(stats + GROUPED, value, 1);
       continue;
     }
-    if (delimiter == 32) p = first;
-    let column = 0, ended = false;
-    for (; column < columns && !ended; column++) {
-      const record = facts + <usize>column * STATS_BYTES;
-      let c: u32 = load<u8>(p), at = p, q: usize, last: usize;
-      if (c == 32) c = load<u8>(++at);
-      if (isUnquoted(c)) {
-        q = findTextEnd(at, state);
-        last = trimmedEnd(at, q);
-      } else {
-        q = readCell(p, state, delimiter);
-        if (q == 0) return fail(state, OPEN_QUOTE, p, line, column);
-        at = loadCellStart(state);
-        last = loadCellEnd(state);
-        c = load<u8>(at);
-      }
-      if (load<u8>(asTexts + column) == SKIPPED) last = at;
-      if (at < last) {
-        last = trimCellEnd(at, last);
-        at = trimCellStart(at, last);
-      }
-      const isMark = missing != 0 && findKnownText(missing, column, at, last) != 0;
-      // Numbers begin with a digit, a sign or a point.
-      const value: f64 = c - 43 <= 14 && at < last && !isMark ? parseNumber(at, last, state) : NaN;
-      if (value == value) {
-        recordNumber(record, value, at, last);
-        if (load<u8>(asTexts + column) != 0) {
-          countText(record, texts, textsMax, distinctMax, column, at, last, 1);
-        }
-      } else if (isMark || isMissing(at, last)) increment(record + MISSING);
-      else {
-        if (load<u32>(record + ADDRESS) == 0) {
-          store<i32>(record + LINE, line);
-          store<u32>(record + ADDRESS, <u32>at);
-        }
-        if (!countText(record, texts, textsMax, distinctMax, column, at, last, 0)) {
-          recordText(record, at, last, 1, state);
-        }
-      }
-      ended = load<u8>(q) == 10;
-      p = ended ? q : nextCell(q, delimiter);
-      if (delimiter == 32) ended = load<u8>(p) == 10;
+    fractions += i32(value != nearest(value)) & i32((spelling & NO_POINT) == 0);
+    sum += value;
+    if (value < least) least = value;
+    if (value > largest) largest = value;
+  }
+  store<i32>(stats + NUMBERS, numbers);
+  store<i32>(stats + FRACTIONS, fractions);
+  store<i32>(stats + CODES, codes);
+  store<i32>(stats + STEPS, steps);
+  store<i32>(stats + RISES, rises);
+  store<f64>(stats + LAST, last);
+  storeRange(stats + PLAIN, sum, least, largest);
+}
+
+@inline
+function storeRange(range: usize, sum: f64, least: f64, largest: f64): void {
+  store<f64>(range, sum);
+  store<f64>(range, least, 8);
+  store<f64>(range, largest, 16);
+}
+
+/** Records the values of a column of dates, as `recordText` records 2001-03-04 and 2001-03-04 12:30:05. */
+function recordDateValues(stats: usize, rows: i32, cells: usize): void {
+  let dates = 0, timed = 0, sum: f64 = 0, least: f64 = Infinity, largest: f64 = -Infinity;
+  for (let row = 0; row < rows; row++) {
+    const days = load<f64>(cells + (<usize>row << 3));
+    if (days != days) continue;
+    dates++;
+    timed += i32(days != floor(days));
+    sum += days;
+    if (days < least) least = days;
+    if (days > largest) largest = days;
+  }
+  store<i32>(stats + OTHERS, dates);
+  store<i32>(stats + DATES, dates);
+  store<i32>(stats + FORMS, dates);
+  store<f64>(stats + TEXT_BYTES, <f64>(10 * dates + 9 * timed));
+  storeRange(stats + DAYS_FIRST, sum, least, largest);
+  storeRange(stats + MONTHS_FIRST, sum, least, largest);
+}
+
+/** Adds the distinct values of a column to `texts`, until they are too many. */
+function listValues(stats: usize, rows: i32, column: usize, texts: usize, slots: usize, distinctMax: i32): void {
+  for (let cell = loadCells(column), end = cell + (<usize>rows << 3); cell < end; cell += 8) {
+    if (isNaN(load<f64>(cell))) continue;
+    const record = countText(stats, texts, slots, distinctMax, cell, cell + 8, 1);
+    if (record == 0) return;
+    store<i32>(record, loadValueType(column), 28);
+  }
+}
+
+/** Adds the entries of a column to `texts`. Those for which it has no room are recorded at once. */
+function listEntries(
+  stats: usize, column: usize, field: i32, entryFacts: usize, listsNumbers: bool, texts: usize, slots: usize, distinctMax: i32,
+  state: usize,
+): void {
+  for (let code = 0, count = countEntries(column); code < count; code++) {
+    const entry = locateEntry(column, code), at: usize = load<u32>(entry), end: usize = load<u32>(entry, 4);
+    const facts = entryFacts + <usize>code * ENTRY_FACTS, occurrences = load<i32>(facts, 8), isNumber = !isNaN(load<f64>(facts));
+    if (load<i32>(facts, 12) == IS_MISSING) add(stats + MISSING, occurrences);
+    else if (occurrences > 0 && (listsNumbers || !isNumber)) {
+      if (!isNumber) sketchValue(stats, hashText(at, end, field) * 0x9e3779b97f4a7c15);
+      const record = countText(stats, texts, slots, distinctMax, at, end, occurrences);
+      if (record != 0) store<i32>(record, i32(isNumber), 24);
+      else if (!isNumber) recordText(stats, at, end, occurrences, state);
     }
-    for (; column < columns; column++) increment(facts + <usize>column * STATS_BYTES + MISSING);
-    p = ended ? p + 1 : skipRowEnd(p, state, delimiter, columns, line);
-    if (p == 0) return load<i32>(state);
-    line++;
-    rows++;
   }
-  for (let i = 0, textCount = load<i32>(texts); i < textCount; i++) {
-    const entry = entries + <usize>i * ENTRY, at: usize = load<u32>(entry);
-    const record = facts + <usize>load<i32>(entry, 16) * STATS_BYTES;
-    const textStop = at + load<i32>(entry, 4);
-    if (load<i32>(entry, 24) == 0) recordText(record, at, textStop, load<i32>(entry, 20), state);
+}
+
+/** The first row with a date, or with a text that is neither missing nor a number. There must be one. */
+function findFirstText(column: usize, entryFacts: usize): i32 {
+  let row = 0;
+  for (; ; row++) {
+    const cell = loadCells(column) + (<usize>row << 3), facts = entryFacts + <usize>load<u32>(cell) * ENTRY_FACTS;
+    if (!isNaN(load<f64>(cell))) {
+      if (loadValueType(column) >= DATE_VALUES) break;
+    } else if (isNaN(load<f64>(facts)) && load<i32>(facts, 12) != IS_MISSING) break;
   }
-  for (let column = 0; column < columns; column++) {
-    const record = facts + <usize>column * STATS_BYTES, others = load<i32>(record + OTHERS);
-    const isForcedText = load<u8>(asTexts + column) != 0;
-    for (let form: usize = 0; form < 6 && others > 0 && !isForcedText; form++) {
-      if (load<i32>(record + FORMS + (form << 2)) == others) store<i32>(record + DATED, 1);
+  return row;
+}
+
+function clearStats(stats: usize): void {
+  memory.fill(stats, 0, STATS_BYTES);
+  store<f64>(stats + FIRST, NaN);
+  for (let range = stats + PLAIN; range < stats + SKETCH; range += 24) storeRange(range, 0, Infinity, -Infinity);
+}
+
+/**
+ * Collects the statistics of `count` columns, from field `first` on. The cells of an unused column count as missing.
+ *
+ *   asTexts      a byte for each field: 1 if its numbers are counted as texts, too
+ *   missing      a table of further texts that mean a missing value (table.ts), or 0
+ *   facts        count × 432 bytes
+ *   texts        (1 + count · rows) × 32 bytes
+ *   entryFacts   (rows + 1) × 16 bytes
+ *   slots        (4 · rows + 1) × u32
+ */
+export function table_profile(
+  rows: i32, first: i32, count: i32, columns: usize, state: usize, asTexts: usize, distinctMax: i32, missing: usize,
+  facts: usize, texts: usize, entryFacts: usize, slots: usize,
+): void {
+  const slotCount: u32 = 1 << (32 - clz(2 * max(min(rows, distinctMax), 1) - 1));
+  store<i32>(texts, 0);
+  for (let field = first, stats = facts; field < first + count; field++, stats += STATS_BYTES) {
+    const column = columns + <usize>field * COLUMN_BYTES, type = loadValueType(column);
+    const listsNumbers = load<u8>(asTexts + field) != 0, listed = load<i32>(texts);
+    const listsValues = type >= DATE_VALUES || (type == NUMBER_VALUES && listsNumbers);
+    clearStats(stats);
+    if (loadCells(column) == 0) {
+      store<i32>(stats + MISSING, rows);
+      continue;
+    }
+    classifyEntries(column, field, missing, state, entryFacts);
+    recordNumbers(stats, rows, column, entryFacts);
+    if (type >= DATE_VALUES) recordDateValues(stats, rows, loadCells(column));
+    if (type == INSTANT_VALUES) store<i32>(stats + ZONE_BITS, UTC_BITS);
+    if (!listsValues && countEntries(column) == 0) continue;
+    store<u32>(slots, slotCount - 1);
+    memory.fill(slots + 4, 0, <usize>slotCount << 2);
+    listEntries(stats, column, field, entryFacts, listsNumbers, texts, slots, distinctMax, state);
+    if (listsValues) listValues(stats, rows, column, texts, slots, distinctMax);
+    for (let i = listed + 1; i <= load<i32>(texts); i++) {
+      const record = texts + <usize>i * TEXT_RECORD, at: usize = load<u32>(record);
+      store<i32>(record, field, 16);
+      if (load<u64>(record, 24) == 0) recordText(stats, at, at + load<i32>(record, 4), load<i32>(record, 20), state);
+    }
+    const others = load<i32>(stats + OTHERS);
+    if (others == 0) continue;
+    store<i32>(stats + FIRST_TEXT, findFirstText(column, entryFacts));
+    for (let form: usize = 0; form < 6 && !listsNumbers; form++) {
+      if (load<i32>(stats + FORMS + (form << 2)) == others) store<i32>(stats + DATED, 1);
     }
   }
-  return finish(state, line, rows, 0);
 }

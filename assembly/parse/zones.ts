@@ -32,6 +32,9 @@ export function shiftToZone(days: f64, at: usize, end: usize, zone: usize): f64 
   return own == own ? shiftInstant(days, own, zone) : days;
 }
 
+/** What `encodeZoneBits` gives for UTC. */
+export const UTC_BITS: i32 = (1 << 12) | (1 << 28);
+
 /** Bits for the offset of the text [at, end): one of 28 for its hours from −12 on, one of 4 for its quarter. 0: none. */
 export function encodeZoneBits(at: usize, end: usize): i32 {
   const minutes = findZoneMinutes(at, end);

@@ -170,6 +170,8 @@ export const limits = {
   wordsMax: 2_097_152,
   /** Columns of a data set: indices are i32 and tables address rows × columns in 4 GiB. */
   columnsMax: 100_000_000,
+  /** Columns of a Parquet or NumPy file that is read as typed columns. A wider one is converted to text first. */
+  typedColumnsMax: 50_000,
   /** If the range of integer user or item ids is at most this wide, every id in it gets a model row, used or not. */
   idSpan: 524_288,
   /** Most items recommended to a user. */

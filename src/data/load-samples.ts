@@ -17,13 +17,12 @@ import {
 } from '../engine/dataset/schema.ts';
 import type { Format, Probe } from './probe/shapes.ts';
 import type { SamplesOptions, LoadedSamples } from './load/sample-options.ts';
-import type { IdxArrays } from './tasks.ts';
+import type { IdxArrays } from './columns/source.ts';
 import { sumBy } from '../base/lists.ts';
 import { clearWeightColumn } from '../engine/dataset/rows/columns.ts';
 import { warnOfNoEffect } from './convert/detect-format.ts';
 import { checkOffsetFormat, findLostDigits, subtractsOffsets } from './load/rounded-formats.ts';
 import type { ColumnTable } from './columns/store.ts';
-import { formatTable } from './columns/text.ts';
 import { listOffsets } from './offsets/saved.ts';
 
 export type { LoadHost, LoadOptions } from './load/session.ts';
@@ -33,12 +32,12 @@ export { createBatchStore, type ColumnTable } from './columns/store.ts';
 const FORMATS: readonly Format[] = ['libsvm', 'csv', 'mtx', 'idx', 'images'];
 
 /** The column names expected in the header of a later file. */
-function listExpectedNames({ features, leftOut, label }: Schema): string[] {
+function listExpectedNames({ features, leftOut, label, targets = [] }: Schema): string[] {
   const sourceColumns = uniqueBySourceColumn(features).map((feature) => ({
     ...feature,
     name: sourceColumnName(feature),
   }));
-  const all = [...sourceColumns, ...leftOut, ...(label === null ? [] : [label])];
+  const all = [...sourceColumns, ...leftOut, ...targets, ...(label === null ? [] : [label])];
   return all.map(({ name, heading = name }) => heading).filter((heading) => heading !== '');
 }
 
@@ -262,7 +261,5 @@ export async function loadColumns(
   options: SamplesOptions,
   host: LoadHost,
 ): Promise<LoadedSamples> {
-  const given = new Map([[name, await formatTable(table, options.like?.schema)]]);
-  const format = { format: 'csv', delimiter: ',', header: true } as const;
-  return loadSamples([name], { ...options, ...format, given }, host);
+  return loadSamples([name], { ...options, format: 'csv', tables: new Map([[name, table]]) }, host);
 }

@@ -3,6 +3,7 @@
 //
 //   main                                      loader thread
 //   probe    path                  ------>    what the file is, where its data begins
+//   typed    a typed table         ------>    its columns, and its chunks of rows
 //   open     a wrapped file        ------>    what was in it, in a temporary file, which is probed next
 //   parse    chunk k of a file     ------>    blocks in the arena, or the first violation in it
 //   images   rows of an idx file   ------>    a block in the arena
@@ -19,6 +20,8 @@
 //   rows     entries of each row   ------>    blocks of rows
 //
 // All tasks and their results are listed first. Their types follow in the same order.
+import type { IdxArrays, RowChunk, TypedSource } from './columns/source.ts';
+import type { ColumnTable } from './columns/store.ts';
 import type { ColumnSource } from './convert/match-parts.ts';
 import type { Range } from '../base/ranges.ts';
 import type { ParseRules } from './parse/rules.ts';
@@ -40,6 +43,7 @@ import { readerArguments } from '../engine/memory/reader-arguments.ts';
 
 export type LoaderTask =
   | ProbeTask
+  | TypedProbeTask
   | OpenTask
   | ParseTask
   | ImagesTask
@@ -61,6 +65,8 @@ type Results = {
     | { readonly kind: 'probe'; readonly probe: Probe }
     /** A file that an `open` task must unwrap before it can be parsed. */
     | ({ readonly kind: 'wrapped' } & Wrapped);
+  /** Null for a file that must be converted to text. */
+  readonly typed: Probe | null;
   readonly open: ConversionResult;
   readonly parse: ParseResult;
   /** Offset of the rows; 0 if the file ends before them. */
@@ -104,13 +110,6 @@ export const controlCell = {
 export const PROGRESS_CELL = 1;
 export const CONTROL_BYTES = 16;
 
-/**
- * Which NumPy arrays become idx files. `images`: only arrays with three or more dimensions; the others become tables.
- * `all`: every array, as when the labels are in a separate file. `tables`: none, and a separate file of labels
- * becomes a table of one column.
- */
-export type IdxArrays = 'images' | 'all' | 'tables';
-
 /** Finds the format of a file from its first bytes. The optional fields are hints from options and training data. */
 export type ProbeTask = FileFormatOptions & {
   readonly kind: 'probe';
@@ -143,6 +142,14 @@ export type ProbeTask = FileFormatOptions & {
   readonly counts?: boolean | undefined;
 };
 
+/** Probes a table whose cells have types. `table`: a program's batches, which stand in place of a file. */
+export type TypedProbeTask = Omit<ProbeTask, 'kind'> &
+  Pick<TypedSource, 'sources' | 'keepsWrappers'> & {
+    readonly kind: 'typed';
+    readonly typedFormat: TypedSource['format'];
+    readonly table?: ColumnTable | undefined;
+  };
+
 /** The format that a file must be unwrapped from before parsing. Detected by its first bytes, never by its name. */
 export type Wrapping =
   /** Text with anomalies (text-flags.ts), or in an encoding that was named. */
@@ -173,7 +180,7 @@ export type Wrapped = {
   /** For the wrapping `columns`: the file as it is, and the columns to write. */
   readonly part?: { readonly probe: Probe; readonly sources: readonly ColumnSource[] };
   /** For the wrapping `json`: do not decode Extended JSON. */
-  readonly keepsWrappers?: boolean;
+  readonly keepsWrappers?: boolean | undefined;
   /** A table whose labels are in a file of their own, a line each. */
   readonly beside?: {
     readonly data: Probe;
@@ -234,6 +241,8 @@ export type ChunkSource = {
   readonly control: SharedArrayBuffer;
   /** One i32 of flags for anomalies: features of the text that parsers cannot read (convert/text-flags.ts). */
   readonly odd?: SharedArrayBuffer;
+  /** For a typed table: the rows to read, and its name in messages. `chunkBytes` is their share of the file. */
+  readonly typed?: TypedSource & { readonly chunk: RowChunk; readonly name: string };
 };
 
 /** Some arguments of the kernel that fills a sink. */
@@ -435,7 +444,7 @@ export type IdsTask = {
 /** Kernels that can be called directly as a `KernelStep`: all reader kernels except the line parsers. */
 type StepKernel = Exclude<
   keyof typeof readerArguments,
-  `parse_${string}` | 'table_profile' | 'table_words' | 'table_encode'
+  `parse_${string}` | 'table_split' | 'table_profile' | 'table_words' | 'table_encode'
 >;
 
 /** One kernel call over blocks that are already in the arena, with named arguments. `sums` makes several calls. */

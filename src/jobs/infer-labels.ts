@@ -72,9 +72,10 @@ async function readInferringLabels(
   reader: Reader,
 ): Promise<LoadedSamples> {
   const mark = reader.arena.mark();
+  const profiles = new Map<string, unknown>();
   const load = (labels: 'class' | 'number') => {
     reader.arena.release(mark);
-    return loadSamples(paths, { ...options, labels, inferTargetKind }, reader);
+    return loadSamples(paths, { ...options, labels, inferTargetKind, profiles }, reader);
   };
   // `allowsFolders`: whether a folder data set may be read again. After a failed read it may not: the error stands.
   const canRepeat = (allowsFolders = false) =>

@@ -1,4 +1,5 @@
 // Reads a job's input into a host's memory. The pool of loader threads exists only while the input is read.
+import { hasWrapperColumn } from '../data/cells/extended-json.ts';
 import { unreachable } from '../base/assert.ts';
 import type { Corpus, Dataset, Ratings, Samples, Labelling } from '../engine/dataset/dataset.ts';
 import { parseMissingCodes } from '../data/table/codes.ts';
@@ -107,11 +108,12 @@ export function createReadOptions({
   hooks,
   input,
 }: Pick<ReadContext, 'hooks' | 'input'>): LoadOptions & FileFormatOptions {
-  const { format, delimiter, header, opening } = input;
+  const { format, delimiter, header, opening, ...named } = input;
   return {
     format,
     delimiter,
     header,
+    namesWrappers: hasWrapperColumn([JSON.stringify(named)]),
     ...opening,
     signal: hooks.signal,
     remote: hooks.remote,

@@ -40,7 +40,7 @@ export type InputOptions = FileFormatOptions & {
   /** Size to which images are scaled. */
   readonly imageSize?: SamplesOptions['imageSize'];
   /** How to open compressed and converted files. `given`: input that is passed as text in memory. */
-  readonly opening?: OpenOptions & Pick<LoadOptions, 'given'>;
+  readonly opening?: OpenOptions & Pick<LoadOptions, 'given' | 'namesWrappers'>;
   readonly corpus?: CorpusInputOptions;
   /** Names or numbers of the columns of ratings. */
   readonly columns?: RatingNames;

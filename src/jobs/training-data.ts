@@ -1,6 +1,7 @@
 // Reads the data of a training in the form that its model needs.
 import { SystemError } from '../base/errors.ts';
 import { defaultPartitionCount, type World } from '../base/world.ts';
+import { hasWrapperColumn } from '../data/cells/extended-json.ts';
 import { createFileOnlySamples, type Dataset, type Samples } from '../engine/dataset/dataset.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import type {
@@ -67,6 +68,19 @@ function dropGroupColumn({ input, apart }: TrainJob): TrainJob['input'] {
   return { ...input, table: { ...table, drop: [...(table?.drop ?? []), apart.group] } };
 }
 
+/** Keeps the wrappers of Extended JSON if an option of the model or of the split names a column after one. */
+function keepNamedWrappers(
+  input: TrainJob['input'],
+  { options, apart }: TrainJob,
+): TrainJob['input'] {
+  const names = Object.values({ ...options, ...apart }).filter(
+    (value) => typeof value === 'string',
+  );
+  return hasWrapperColumn(names)
+    ? { ...input, opening: { ...input.opening, namesWrappers: true } }
+    : input;
+}
+
 /** How to read repeated user-item pairs: events are summed, and the latest explicit rating wins. */
 function selectPairOptions(model: LooseModel, options: TrainJob['options']): Partial<ReadContext> {
   if (model.takesPairs === undefined) return {};
@@ -105,7 +119,7 @@ export async function readTrainingData(
     hooks,
     world,
     partitions: job.partitions ?? defaultPartitionCount(world, model.partitions),
-    input: isRanked || group ? job.input : dropGroupColumn(job),
+    input: keepNamedWrappers(isRanked || group ? job.input : dropGroupColumn(job), job),
     ...group,
     ...tableOptions,
     ...selectRowColumns(model, job.options),

@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { inspectFile } from '../../src/data/inspect.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 import { readCell, type Row } from '../../src/models/anywhere/cells.ts';
+import { perpetuum, withFolder } from '../helpers/command.ts';
 import {
   captureLoadError,
   loadPlainRatings,
@@ -145,5 +146,43 @@ test('a model whose columns are named after wrappers still finds them', async ()
   const like = { ...(await load(paths.slice(0, 1))).samples, blocks: [] };
   assert.equal((await load(paths.slice(1), { like })).rows, ['5 u', '2 v']);
 });
+
+test('options may name columns after wrappers, and the model then reads its files', () =>
+  withFolder(async (folder) => {
+    const wrap = (n: number) => `{"$numberInt":"${n}"}`;
+    const records = Array.from(
+      { length: 30 },
+      (_, i) => `{"size":${wrap((i * 7) % 11)},"a":${wrap(i % 4)}}`,
+    );
+    const { paths } = writeFolder({ 'train.json': records.join('\n') });
+    const run = async (...args: readonly string[]) => {
+      const { code, out, err } = await perpetuum([...args, '--threads', '1'], folder);
+      assert.is(code, 0, err);
+      return out;
+    };
+    await run(
+      'train',
+      'boosting',
+      ...paths,
+      '--trees',
+      '1',
+      '--label',
+      'size.$numberInt',
+      '--out',
+      'm',
+    );
+    assert.match(await run('evaluate', 'm', ...paths, '--json'), /"rows":30/);
+    await run(
+      'train',
+      'boosting',
+      ...paths,
+      '--trees',
+      '1',
+      '--task',
+      'regression',
+      '--monotone',
+      'size.$numberInt:+',
+    );
+  }));
 
 test.run();

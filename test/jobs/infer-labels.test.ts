@@ -31,6 +31,19 @@ test('files that are read twice report their notes and the end of the loading on
   assert.equal([notes.length, ends], [1, 1], notes.join('\n'));
 });
 
+test('a table that is read again for numbers is profiled once', async () => {
+  const rows = Array.from({ length: 120 }, (_, i) => `${'abc'[i % 3]},${(i * i * 37) % 1009}\n`);
+  const host = getTestHost();
+  const passes: string[] = [];
+  const run: typeof host.pool.run = (task) => {
+    if (task.kind === 'parse') passes.push(task.rules.kind);
+    return host.pool.run(task);
+  };
+  const reader = { ...host, pool: { ...host.pool, run } };
+  const found = await loadInferringLabels([put(host, `a,y\n${rows.join('')}`)], {}, reader);
+  assert.equal([found.labels, passes], ['number', ['profile', 'table', 'table']]);
+});
+
 test('numbers are numbers on several hosts, too, whether each has all rows or some', async () => {
   const rows = Array.from({ length: 120 }, (_, i) => `${i % 7},${(i * 37) % 101},${i / 8}\n`);
   const path = put(getTestHost(), `a,b,y\n${rows.join('')}`);

@@ -2,36 +2,52 @@
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { onEveryBuild } from '../helpers/lab.ts';
+import { encodeTable, FACTS, profileTable, splitTable } from '../helpers/split-table.ts';
 
-const FACTS = 432;
-const TEXTS_BYTES = 64 + 65_536 * 4 + 64 * 32;
 const zeros = (bytes: number) => new Uint8Array(bytes);
 /** Lines, and room behind them: a scan reads 16 bytes at a time. */
 const lines = (text: string) => Uint8Array.from(Buffer.from(text + '\0'.repeat(32)));
 
-onEveryBuild('table: a profile counts numbers, texts, dates and missing cells', (lab) => {
-  const { kernels } = lab;
-  const text = '1,a,2020-01-02,"1,5"\n2,,2020-01-03,"2,5"\r\n3,a,?,x\n';
-  const at = lab.output(lines(text));
-  const state = lab.output(zeros(4096));
-  const asTexts = lab.output(zeros(16));
-  const facts = lab.output(zeros(4 * FACTS));
-  const texts = lab.output(zeros(TEXTS_BYTES));
-  const answer = kernels.table_profile(
-    at,
-    at + text.length,
-    state,
-    44,
-    0,
-    4,
-    asTexts,
-    100,
-    64,
-    0,
-    facts,
-    texts,
+onEveryBuild(
+  'table: lines become values where their text is not needed, and else entries',
+  (lab) => {
+    const text = '1.5,2021-03-04 12:00:00,7\n\nx,2021-03-04 00:00:00,7\n1.250,5,8\n';
+    const { rows, columns, lines: numbers } = splitTable(lab, text, 3, [7, 7, 7 | 8]);
+    const describe = (field: number) => {
+      const [cells = 0, , entries, type] = lab.i32(columns + 32 * field, 4);
+      const codes = lab.i32(cells >>> 0, 2 * rows);
+      const read = (value: number, row: number) =>
+        Number.isNaN(value) ? `#${codes[2 * row]}` : value;
+      return [type, entries, ...[...lab.f64(cells >>> 0, rows)].map(read)];
+    };
+    assert.equal([0, 1, 2].map(describe), [
+      [1, 1, 1.5, '#0', 1.25],
+      [2, 2, 18_690.5, '#0', '#1'],
+      [0, 2, '#0', '#0', '#1'],
+    ]);
+    assert.equal([...lab.i32(numbers, rows)], [0, 2, 3]);
+    lab.check('split');
+  },
+);
+
+onEveryBuild('table: typed values become cells, and texts are trimmed', (lab) => {
+  const x = lab.output(Float64Array.of(-43_200_000, Infinity, 9e15, -0));
+  assert.is(lab.kernels.column_from_values(3, 1, x), 2);
+  assert.is(lab.kernels.column_from_values(1, 0, x + 24), 0);
+  assert.equal([...lab.f64(x, 4)].map(String), ['-0.5', 'NaN', 'NaN', '0']);
+  assert.equal([lab.i32(x + 8, 1)[0], 1 / lab.f64(x + 24, 1)[0]!], [0, Infinity]);
+  const at = lab.output(lines(' a b\u00a0\n'));
+  const entry = lab.output(Int32Array.of(at, at + 6));
+  lab.kernels.column_trim(1, entry);
+  assert.equal(
+    [...lab.i32(entry, 2)].map((address) => (address >>> 0) - at),
+    [1, 4],
   );
-  assert.is(answer, 0);
+});
+
+onEveryBuild('table: a profile counts numbers, texts, dates and missing cells', (lab) => {
+  const text = '1,a,2020-01-02,"1,5"\n2,,2020-01-03,"2,5"\r\n3,a,?,x\n';
+  const { facts, texts } = profileTable(lab, splitTable(lab, text, 4));
   const cells = (column: number, from: number, count: number) => {
     return [...lab.i32(facts + column * FACTS + from, count)];
   };
@@ -47,23 +63,7 @@ onEveryBuild('table: a profile counts numbers, texts, dates and missing cells', 
 onEveryBuild('table: a profile sketches distinct values, and skips columns', (lab) => {
   const rows = Array.from({ length: 600 }, (_, i) => `${i % 200},t${i % 200},${i % 3},x\n`);
   const sketch = (text: string) => {
-    const at = lab.output(lines(text));
-    const [state, facts] = [lab.output(zeros(4096)), lab.output(zeros(4 * FACTS))];
-    const asTexts = lab.output(Uint8Array.of(0, 0, 0, 2));
-    const limits = [10, 64, 0] as const;
-    const texts = lab.output(zeros(TEXTS_BYTES));
-    lab.kernels.table_profile(
-      at,
-      at + text.length,
-      state,
-      44,
-      0,
-      4,
-      asTexts,
-      ...limits,
-      facts,
-      texts,
-    );
+    const { facts } = profileTable(lab, splitTable(lab, text, 4, [7, 7, 7, 0]), 10);
     return [0, 1, 2, 3].map((column) => [...lab.i32(facts + column * FACTS + 400, 8)]);
   };
   const all = sketch(rows.join(''));
@@ -102,63 +102,13 @@ onEveryBuild('table: numbers of any length are numbers, whatever stands around t
     `-0.${text}E+3`,
   ]);
   const text = numbers.map((number) => `x,${number},"${number}"\t,  ${number} \r\n`).join('');
-  const at = lab.output(lines(text));
-  const [state, asTexts] = [lab.output(zeros(4096)), lab.output(zeros(16))];
-  const [facts, texts] = [lab.output(zeros(4 * FACTS)), lab.output(zeros(TEXTS_BYTES))];
-  const { kernels } = lab;
-  const profiled = kernels.table_profile(
-    at,
-    at + text.length,
-    state,
-    44,
-    0,
-    4,
-    asTexts,
-    100,
-    64,
-    0,
-    facts,
-    texts,
-  );
-  assert.is(profiled, 0);
+  const table = splitTable(lab, text, 4);
+  const { facts } = profileTable(lab, table);
   const counts = [1, 2, 3].map((column) => lab.i32(facts + column * FACTS + 4, 1)[0]);
   assert.equal(counts, [numbers.length, numbers.length, numbers.length]);
   const skip = [0, -1, 0, -1, 0, 0, 0, 0];
   const steps = [0, 1, 2].flatMap((column) => [1, column, 46, -1, 0, 0, 0, 0]);
-  const plan = lab.input(Int32Array.from([...skip, ...steps]));
-  const [known, labels] = [lab.output(zeros(64 + 16 * 4)), lab.output(zeros(128 * 1024))];
-  const [tallies, target] = [lab.output(zeros(4 * 96)), lab.output(zeros(numbers.length * 4))];
-  const [x, ids] = [lab.output(zeros(numbers.length * 16)), lab.output(zeros(numbers.length * 16))];
-  const encoded = kernels.table_encode(
-    at,
-    at + text.length,
-    state,
-    44,
-    0,
-    4,
-    4,
-    plan,
-    known,
-    0,
-    4,
-    0,
-    0,
-    numbers.length,
-    1 << 20,
-    4096,
-    256,
-    labels,
-    tallies,
-    target,
-    0,
-    0,
-    x,
-    ids,
-    0,
-    0,
-    0,
-  );
-  assert.is(encoded, 0);
+  const { x } = encodeTable(lab, table, [...skip, ...steps]);
   const wanted = numbers.flatMap((number) => {
     const value = Math.fround(Number(number));
     return [value, value, value, 0];
@@ -168,8 +118,7 @@ onEveryBuild('table: numbers of any length are numbers, whatever stands around t
 
 onEveryBuild('table: rows by a plan, dense, with means in the place of missing cells', (lab) => {
   const { kernels } = lab;
-  const text = '1,red,u\n,blue,v\n4,red,u\n';
-  const at = lab.output(lines(text));
+  const table = splitTable(lab, '1,red,u\n,blue,v\n9,blue,NA\n4,red,u\n', 3);
   const header = new Int32Array((64 + 16 * 4 + 2 * 32) / 4);
   header[1] = 15;
   const known = lab.output(header);
@@ -177,43 +126,7 @@ onEveryBuild('table: rows by a plan, dense, with means in the place of missing c
   kernels.table_know(known, 1, words, 3, 2, 1);
   kernels.table_know(known, 1, words + 3, 4, 1, 1);
   const steps = [1, 0, 46, -1, 0, 0, 0, 0, 2, -1, 0, -1, 0, 0, 0, 0, 4, -1, 0, -1, 0, 0, 0, 0];
-  const plan = lab.input(Int32Array.from(steps));
-  const [state, labels, tallies] = [
-    lab.output(zeros(4096)),
-    lab.output(zeros(128 * 1024)),
-    lab.output(zeros(3 * 96)),
-  ];
-  const [target, x, ids] = [lab.output(zeros(64)), lab.output(zeros(256)), lab.output(zeros(64))];
-  const answer = kernels.table_encode(
-    at,
-    at + text.length,
-    state,
-    44,
-    0,
-    3,
-    3,
-    plan,
-    known,
-    0,
-    4,
-    1,
-    0,
-    4,
-    1 << 20,
-    4096,
-    256,
-    labels,
-    tallies,
-    target,
-    0,
-    0,
-    x,
-    ids,
-    0,
-    0,
-    0,
-  );
-  assert.is(answer, 0);
+  const { target, x } = encodeTable(lab, table, steps, { known, labelled: 1 });
   assert.equal([...lab.i32(target, 3)], [0, 1, 0]);
   const means = lab.input(Float32Array.of(2.5, 0, 0, 0));
   kernels.table_fill_rows(3, 3, 4, means, x);

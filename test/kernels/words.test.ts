@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { parseErrorCode } from '../../src/data/parse/codes.ts';
 import { onEveryBuild, type Lab } from '../helpers/lab.ts';
+import { splitTable } from '../helpers/split-table.ts';
 
 const WORDS_MAX = 16;
 const TEXT_BYTES = 200;
@@ -253,23 +254,9 @@ onEveryBuild('table_words: the words of one column, and the cells that have each
   const { table, where, wordOf: readWord, documentsOf: countDocuments } = makeTable(lab);
   lab.kernels.i32_fill(1, where, table + 52);
   const text = '1,"red, wheel wheel",x\n\n2,red,wheel\n3,,red\n';
-  const at = lab.input(toBytes(text + '\0'.repeat(32)));
-  const [state, index, counts] = [lab.output(4096), lab.output(80), lab.output(80)];
-  const answer = lab.kernels.table_words(
-    at,
-    at + text.length,
-    state,
-    44,
-    0,
-    1,
-    table,
-    0,
-    20,
-    index,
-    counts,
-  );
+  const { rows, columns, state } = splitTable(lab, text, 3, [0, 1, 0]);
+  lab.kernels.table_words(rows, columns + 32, state, table, 0, 20, lab.output(80), lab.output(80));
   lab.check('table_words');
-  assert.is(answer, 0);
   assert.equal(
     [0, 1].map((entry) => `${readWord(entry)}:${countDocuments(entry)}`),
     ['red:2', 'wheel:1'],

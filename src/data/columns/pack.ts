@@ -29,7 +29,7 @@ type NamedArray = ArrayBufferView & {
 
 const align = (bytes: number) => Math.ceil(bytes / 8) * 8;
 
-function encodeUtf8(strings: readonly string[]): Utf8Strings {
+export function encodeUtf8(strings: readonly string[]): Utf8Strings {
   const joined = strings.join('');
   const offsets = new Int32Array(strings.length + 1);
   const encoder = new TextEncoder();

@@ -1,5 +1,5 @@
-// Gives the files of a load the same columns: has those files rewritten that lack partition columns
-// (hive-partitions.ts) or have another column order (match-parts.ts).
+// Gives the files of a load the same columns: some may lack partition columns (hive-partitions.ts) or have another
+// column order (match-parts.ts). Typed files are then read with other fields, and text files are rewritten.
 import { awaitAllSettled, formatTruncatedList } from '../../base/lists.ts';
 import type { Session } from '../load/session.ts';
 import { findRoleCandidates } from '../probe/roles.ts';
@@ -8,6 +8,7 @@ import { foldName } from '../table/rewritten-names.ts';
 import {
   convertFile,
   detectFormat,
+  probeTypedFile,
   type FileInspection,
   type ProbeRequest,
 } from './detect-format.ts';
@@ -91,6 +92,11 @@ export async function alignParts(
     const [probe, sources] = [probes[i]!, lists[i]!];
     if (sources.every(({ from }, at) => from === at)) return inspections[i]!;
     warnOfAbsentColumns(session, probe.path, parts[i]!, sources);
+    if (probe.typed !== undefined) {
+      const { format } = probe.typed;
+      const typed = await probeTypedFile(session, probe.path, request, { format, sources });
+      return { ...inspections[i]!, probe: typed! };
+    }
     await convertFile(session, probe.path, { wrapping: 'columns', part: { probe, sources } });
     // A converted table knows of its header already, and would warn that the option has no effect.
     const isConverted = session.texts.of(probe.path).table !== undefined;

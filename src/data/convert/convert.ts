@@ -1,7 +1,10 @@
 // Converts a file that the parsers cannot read directly. The code for each format is imported on first use.
 import { isCompressed } from '../../base/packed-formats.ts';
 import { openBytes, type ByteReader } from '../../base/files/bytes.ts';
+import { readColumnCell } from '../columns/cells.ts';
+import type { ColumnFile, ColumnReader } from '../columns/source.ts';
 import { toDamagedFileError } from './errors.ts';
+import { withOutput } from './output.ts';
 import type { ConversionResult, OpenTask } from '../tasks.ts';
 
 /** Converts a file of a binary format. Errors of its decoder mean that the file is damaged. */
@@ -19,6 +22,31 @@ async function convertBinary(
   }
 }
 
+/** Opens a file as typed columns. */
+export async function openColumnFile(
+  format: 'parquet' | 'npy',
+  source: ColumnFile,
+): Promise<ColumnReader> {
+  if (format === 'npy')
+    return (await import('./tables/arrays.ts')).openNpy(source.path, source.file);
+  return (await import('./tables/parquet.ts')).openParquet(source);
+}
+
+/** Writes a Parquet file as CSV, for the readers of ratings and documents, and for special layouts. */
+async function convertParquet(task: OpenTask, file: ByteReader): Promise<ConversionResult> {
+  const reader = await openColumnFile('parquet', { ...task, file });
+  await withOutput(task, async (output) => {
+    output.row(reader.headings!);
+    for (const chunk of reader.describe().chunks) {
+      for await (const { rows, columns } of reader.read(chunk, () => true)) {
+        for (let row = 0; row < rows; row++)
+          output.row(columns.map((column) => readColumnCell(column!, row)));
+      }
+    }
+  });
+  return { content: 'table', names: true, was: 'Parquet', notes: [] };
+}
+
 export async function runConversion(task: OpenTask): Promise<ConversionResult> {
   const { wrapping } = task;
   if (wrapping === 'gzip' || isCompressed(wrapping)) {
@@ -28,7 +56,7 @@ export async function runConversion(task: OpenTask): Promise<ConversionResult> {
     case 'zip':
       return convertBinary(task, (await import('./compression/archive.ts')).convertArchive);
     case 'parquet':
-      return convertBinary(task, (await import('./tables/parquet.ts')).convertParquet);
+      return convertBinary(task, convertParquet);
     case 'npy':
       return convertBinary(task, (await import('./tables/arrays.ts')).convertNpy);
     case 'json':

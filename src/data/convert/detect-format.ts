@@ -2,6 +2,8 @@
 // is first rewritten to a local temporary file, one layer at a time. The calling thread only waits.
 import { stat } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
+import type { TypedSource } from '../columns/source.ts';
+import type { ColumnTable } from '../columns/store.ts';
 import type { Session } from '../load/session.ts';
 import type { CsvShape, Probe, FileFormatOptions } from '../probe/shapes.ts';
 import type { ProbeTask, Wrapped, Wrapping, ConversionResult } from '../tasks.ts';
@@ -120,19 +122,72 @@ export function warnOfNoEffect(
 /** Warns of --sheet, --delimiter and --header if they do not apply to this file. */
 function warnOfUnusedFormat(
   session: Session,
-  { path, format }: Probe,
+  { path, format, typed }: Probe,
   { delimiter, header }: ProbeRequest,
 ): void {
-  const { was, table, isConverted } = session.texts.of(path);
+  const { was, table, isConverted = typed !== undefined } = session.texts.of(path);
   const what = [...was].at(-1) ?? format;
   const { sheet } = [...was].some((layer) => layer.startsWith('xlsx')) ? {} : session.opening;
   warnOfNoEffect(session, path, { sheet }, 'this is not a workbook');
   // No warning for images, which a table may list, or for in-memory rows, whose format the caller sets.
   if (session.given.has(path) || format === 'images') return;
   const isTable = format === 'csv' || format === 'ratings';
-  const isNamed = !isTable || (isConverted && table?.header !== undefined);
+  const isNamed = !isTable || typed !== undefined || (isConverted && table?.header !== undefined);
   const unused = { ...((!isTable || isConverted) && { delimiter }), ...(isNamed && { header }) };
   warnOfNoEffect(session, path, unused, `this is ${isTable ? what : format}`);
+}
+
+/** True if columns are named after wrappers, as in `size.$numberInt`: by a model, or else by the options. */
+function areWrappersKept(
+  { namesWrappers }: Session,
+  { names, usual, roles }: ProbeRequest,
+): boolean {
+  const named = Object.values({ ...usual, ...roles }).map(String);
+  return (names === undefined && namesWrappers) || hasWrapperColumn([...(names ?? []), ...named]);
+}
+
+/** Source formats of the files that are read as typed columns. */
+const typedFormats = { parquet: 'Parquet', npy: 'npy' } as const;
+
+/** Probes a Parquet or NumPy file as typed columns, with the fields `sources`; null if it must be converted. */
+export async function probeTypedFile(
+  session: Session,
+  path: string,
+  request: ProbeRequest,
+  {
+    format,
+    sources,
+  }: { readonly format: Wrapping | TypedSource['format'] } & Pick<TypedSource, 'sources'>,
+): Promise<Probe | null> {
+  if ((format !== 'parquet' && format !== 'npy') || request.purpose !== 'samples') return null;
+  const place = { path, place: session.files.resolvePath(path), text: session.given.get(path) };
+  const probe = await session.ask({
+    ...request,
+    ...place,
+    kind: 'typed',
+    typedFormat: format,
+    keepsWrappers: areWrappersKept(session, request),
+    sources,
+  });
+  if (probe !== null) session.texts.of(path).was.add(typedFormats[format]);
+  return probe;
+}
+
+/** Probes a program's table. */
+export async function inspectBatches(
+  session: Session,
+  path: string,
+  table: ColumnTable,
+  request: ProbeRequest,
+): Promise<FileInspection> {
+  const probe = await session.ask({
+    ...request,
+    kind: 'typed',
+    typedFormat: 'batches',
+    path,
+    table,
+  });
+  return { probe: probe!, size: undefined, known: 0 };
 }
 
 /** Probes a file, unwrapping it as often as needed. */
@@ -143,8 +198,7 @@ export async function detectFormat(
 ): Promise<FileInspection> {
   const { files, texts, opening, given } = session;
   const { arrays, purpose } = request;
-  const named = Object.values({ ...request.usual, ...request.roles }).map(String);
-  const keepsWrappers = hasWrapperColumn([...(request.names ?? []), ...named]);
+  const keepsWrappers = areWrappersKept(session, request);
   const text = texts.of(path);
   await convertTextFolder(session, path, request);
   const size = await resolveFileSize(session, path);
@@ -170,14 +224,18 @@ export async function detectFormat(
       place: localPath,
       known,
     });
-    if (result.kind === 'wrapped') {
-      await convertFile(session, path, { ...result, arrays, purpose, keepsWrappers });
+    const found =
+      result.kind === 'probe'
+        ? result.probe
+        : await probeTypedFile(session, path, request, { format: result.wrapping });
+    if (found === null) {
+      await convertFile(session, path, { ...(result as Wrapped), arrays, purpose, keepsWrappers });
       continue;
     }
-    text.last = result.probe;
-    warnOfUnusedFormat(session, result.probe, request);
+    text.last = found;
+    warnOfUnusedFormat(session, found, request);
     const isTexts = labelledTexts.some((was) => text.was.has(was));
-    const probe = { ...result.probe, ...(isTexts && { isTexts }) };
+    const probe = { ...found, ...(isTexts && { isTexts }) };
     const packing = compressions.find((name) => [...text.was].join() === name);
     const isRewritten = localPath !== files.originalPath(path);
     return {
@@ -240,6 +298,13 @@ async function joinLabelFile(
     dataShape.fields === labelShape.fields &&
     !(areNamed && dataShape.headings[0] !== labelShape.headings[0]);
   if (column < 0 || isContinuation || dataShape.fields < labelShape.fields) return inspections;
+  // The join reads lines.
+  const typed = [data!, labels!].find((probe) => probe.typed !== undefined);
+  if (typed !== undefined) {
+    const wrapping = typed.typed!.format as Wrapping;
+    await convertFile(session, typed.path, { wrapping, arrays: request.arrays });
+    return detectFormats(session, [path, labels!.path], request);
+  }
   const localPath = await files.fetchFile(labels!.path);
   await convertFile(session, path, {
     wrapping: 'layout',

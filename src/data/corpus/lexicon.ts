@@ -4,7 +4,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { readAddress, readInteger } from '../../engine/memory/address.ts';
-import type { Probe } from '../probe/shapes.ts';
+import { countTextBytes, type Probe } from '../probe/shapes.ts';
 import type { Session } from '../load/session.ts';
 import { countDocuments, type RawBlock } from './blocks.ts';
 import { isBigram, isHtmlWord, MIN_WORD_LENGTH, WORD_PATTERN } from '../parse/word.ts';
@@ -70,7 +70,7 @@ export async function createLexicon(
   const stop = (await resolveStopWords(session, stopWords, paths)).filter(
     (word) => !keep.has(word),
   );
-  const bytes = sumBy(probes, (probe) => probe.bytes);
+  const bytes = sumBy(probes, countTextBytes);
   const fixedCount = known.length + stop.length;
   const table = await session.ask({
     kind: 'lexicon',

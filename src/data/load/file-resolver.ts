@@ -34,7 +34,8 @@ export async function statFileSize(path: string): Promise<number | 'none' | 'unk
 /** Local paths of the files that a task reads. */
 function listTaskPaths(task: LoaderTask): readonly string[] {
   if ('source' in task) return [task.source.path];
-  if ('sources' in task) return task.sources.filter((source) => typeof source === 'string');
+  if (task.kind === 'measure' || task.kind === 'decode')
+    return task.sources.filter((source) => typeof source === 'string');
   return 'place' in task && task.place !== undefined ? [task.place] : [];
 }
 
@@ -59,6 +60,12 @@ async function readRange({ file }: RemoteFile, first: number, last: number): Pro
 
 /** Fetches the bytes that a task reads into the sparse file. */
 async function fetchTaskBytes(task: LoaderTask, from: RemoteFile): Promise<void> {
+  const typed = task.kind === 'parse' ? task.source.typed : undefined;
+  if (typed !== undefined) {
+    for (const { first, last } of [typed.metadata!, typed.chunk.extent!])
+      await from.fetchRange(first, Math.min(last, from.bytes));
+    return;
+  }
   const { first, last, lines } = computeTaskRange(task, from.bytes);
   await from.fetchRange(first, last);
   // A probe also reads the tail, where a table may have totals and notes.

@@ -11,7 +11,12 @@ import {
   type Violation,
   type ErrorContext,
 } from '../parse/codes.ts';
-import { detectFormats, convertFile, type ProbeRequest } from '../convert/detect-format.ts';
+import {
+  detectFormats,
+  convertFile,
+  inspectBatches,
+  type ProbeRequest,
+} from '../convert/detect-format.ts';
 import { parsePartitions } from '../convert/hive-partitions.ts';
 import { listPartFiles } from '../convert/part-files.ts';
 import { describeDetection } from '../probe/head.ts';
@@ -74,6 +79,8 @@ const LABELS_PER_YIELD = 10_000;
 
 /** Probes the files, and gives them the same columns. A folder that holds a table stands for its parts. */
 async function inspectParts(session: Session, named: readonly string[], request: ProbeRequest) {
+  const table = session.tables.get(named[0]!);
+  if (table !== undefined) return [await inspectBatches(session, named[0]!, table, request)];
   const expand = async (path: string) =>
     (session.given.has(path) ? undefined : await listPartFiles(path)) ?? [{ path }];
   const parts = (await Promise.all(named.map(expand))).flat();
@@ -175,6 +182,19 @@ export function createParseTasks(session: Session, plan: FilePlan): ParseTask[] 
     spill: session.spill,
     ...(measured && { keep: { first: 0, last: 0 } }),
   };
+  if (probe.typed !== undefined) {
+    const { chunks: all, textBytes: _, ...table } = probe.typed;
+    const rowBytes = probe.bytes / sumBy(all, ({ first, last }) => last - first);
+    return all.map((rows, chunk) => {
+      const typed = { ...table, chunk: rows, name: probe.path };
+      const share = {
+        ...source,
+        chunkBytes: Math.ceil(rowBytes * (rows.last - rows.first)),
+        typed,
+      };
+      return { kind: 'parse', ...common, source: share, chunk, sink: { kind: 'blocks' } };
+    });
+  }
   const chunks = upTo(Math.ceil(source.endsAt / chunkBytes)).slice(probe.dataAt / chunkBytes);
   return chunks.map((chunk) => {
     return { kind: 'parse', ...common, chunk, sink: plan.sink?.(chunk) ?? { kind: 'blocks' } };

@@ -5,6 +5,7 @@ import { fromFault, toFault } from '../../base/errors.ts';
 import { collective, type Communicator } from '../../base/collective.ts';
 import { defaultPartitionCount, singleHostWorld, type World } from '../../base/world.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
+import type { ColumnTable } from '../columns/store.ts';
 import type { LoaderPool } from '../loader-pool.ts';
 import { closeSpill, openSpill } from '../../engine/dataset/spill/file.ts';
 import { reserveFileLocation, type SpillFile } from '../../engine/dataset/spill/locations.ts';
@@ -58,6 +59,12 @@ export type LoadOptions = OpenOptions & {
    * breaks inside quotes.
    */
   readonly given?: ReadonlyMap<string, SharedArrayBuffer> | undefined;
+  /** A program's tables of typed columns, keyed by the path that messages use. */
+  readonly tables?: ReadonlyMap<string, ColumnTable> | undefined;
+  /** Options name a column after a wrapper of Extended JSON, as in `size.$numberInt`: the wrappers are not decoded. */
+  readonly namesWrappers?: boolean | undefined;
+  /** Keeps the profiles of tables for further loads of the same files with the same options, but other labels. */
+  readonly profiles?: Map<string, unknown> | undefined;
   /** Directory for temporary files, such as unpacked text and spilled documents (see `Session.spillTo`). */
   readonly spill?: { readonly directory: string } | undefined;
   /** Files given by URL. */
@@ -78,6 +85,9 @@ export type Session = LoadHost & {
   readonly files: FileResolver;
   readonly texts: TextStates;
   readonly given: ReadonlyMap<string, SharedArrayBuffer>;
+  readonly tables: ReadonlyMap<string, ColumnTable>;
+  readonly profiles: LoadOptions['profiles'];
+  readonly namesWrappers: boolean;
   readonly opening: OpenOptions;
   readonly control: SharedArrayBuffer;
   /** The spill file, if there is one: see `spillTo`. */
@@ -148,7 +158,7 @@ function createTaskRunner(
       return { kind: 'failure', ...toFault(error, 'ERR_DATA') };
     }
     const result = await pool.run(task);
-    const { violation } = result as Partial<ParseResult>;
+    const violation = (result as Partial<ParseResult> | null)?.violation;
     if ('source' in task && violation !== undefined) flagLikelyAnomaly(task.source, violation);
     return result;
   };
@@ -251,7 +261,8 @@ export async function withSession<R>(
     partitions = defaultPartitionCount(world),
     whole = false,
   } = options;
-  const { given = new Map<string, SharedArrayBuffer>() } = options;
+  const { given = new Map<string, SharedArrayBuffer>(), tables = new Map<string, ColumnTable>() } =
+    options;
   const reportedNotes = new Set<string>();
   // Every attempt probes the files again, so drop repeated notes.
   const notify = (note: LoadNote) =>
@@ -263,7 +274,7 @@ export async function withSession<R>(
   const texts = createTextStates();
   for (const path of given.keys())
     resetTextFlags(texts.of(path), textFlag.plain | textFlag.unbroken);
-  const common = { arena, pool, world, files, texts, partitions, whole, given, notify };
+  const common = { arena, pool, world, files, texts, partitions, whole, given, tables, notify };
   let file: SpillFile | undefined;
   const closeFile = async () => {
     const current = file;
@@ -280,6 +291,8 @@ export async function withSession<R>(
       comm,
       spill,
       opening: { encoding, sheet },
+      profiles: options.profiles,
+      namesWrappers: options.namesWrappers === true,
       allocateNumbers: (bytes) =>
         spill ? reserveFileLocation(spill, bytes) : arena.allocate(bytes),
       broadcast: async (compute) =>
@@ -305,5 +318,5 @@ export async function withSession<R>(
 }
 
 function isFailure(result: unknown): result is TaskFailure {
-  return (result as Partial<TaskFailure>).kind === 'failure';
+  return (result as Partial<TaskFailure> | null)?.kind === 'failure';
 }

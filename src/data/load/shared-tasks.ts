@@ -30,8 +30,8 @@ function assignHosts({ world, partitions }: Session, weights: readonly number[])
  */
 export async function runSharded(session: Session, tasks: readonly ParseTask[]) {
   const { world, whole, comm } = session;
-  const weights = tasks.map(({ source: { endsAt, chunkBytes }, chunk }) =>
-    Math.min(endsAt - chunk * chunkBytes, chunkBytes),
+  const weights = tasks.map(({ source: { endsAt, chunkBytes, typed }, chunk }) =>
+    typed ? chunkBytes : Math.min(endsAt - chunk * chunkBytes, chunkBytes),
   );
   const owners = assignHosts(session, weights);
   const isLocal = owners.map((rank) => whole || rank === world.rank);

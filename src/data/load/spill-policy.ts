@@ -1,7 +1,7 @@
 // Decides before parsing whether rows stay in memory or spill to a file. Their number is estimated from a few chunks.
 import type { Ratings, Samples } from '../../engine/dataset/dataset.ts';
-import { splitLabelTexts, type ParseResult, type ParsedBlock } from '../tasks.ts';
-import type { Probe } from '../probe/shapes.ts';
+import { splitLabelTexts, type ParseResult, type ParsedBlock, type ParseTask } from '../tasks.ts';
+import { countTextBytes, type Probe } from '../probe/shapes.ts';
 import { createParseTasks, type FilePlan } from './files.ts';
 import type { SpillFile } from '../../engine/dataset/spill/locations.ts';
 import type { Session } from './session.ts';
@@ -39,6 +39,23 @@ export type ChunkSample = {
 /** Number of chunks sampled; each takes a few milliseconds. */
 const sampledChunks = 16;
 
+/** Rows sampled from a chunk of a typed table, which may be far larger than a chunk of text. */
+const sampledRows = 4096;
+
+const measureTask = ({ source }: ParseTask) => source.chunkBytes;
+
+function shortenTask(task: ParseTask): ParseTask {
+  const { typed, chunkBytes } = task.source;
+  if (typed === undefined) return task;
+  const { first, last } = typed.chunk;
+  const rows = Math.min(last - first, sampledRows);
+  const part = {
+    typed: { ...typed, chunk: { ...typed.chunk, last: first + rows } },
+    chunkBytes: Math.ceil((chunkBytes * rows) / (last - first)),
+  };
+  return { ...task, source: { ...task.source, ...part } };
+}
+
 function extrapolate(results: readonly ParseResult[], factor: number): ChunkSample {
   const pieces = results.flatMap((result) => result.pieces);
   return {
@@ -52,10 +69,10 @@ function extrapolate(results: readonly ParseResult[], factor: number): ChunkSamp
 
 /** True if the files are large enough for spilling to be considered. */
 export function maySpill(
-  probes: readonly Pick<Probe, 'bytes'>[],
+  probes: readonly Pick<Probe, 'bytes' | 'typed'>[],
   spillPolicy: SpillPolicy | undefined,
 ): spillPolicy is SpillPolicy {
-  return spillPolicy !== undefined && sumBy(probes, ({ bytes }) => bytes) >= spillPolicy.minBytes;
+  return spillPolicy !== undefined && sumBy(probes, countTextBytes) >= spillPolicy.minBytes;
 }
 
 /** Returns the session to parse with. If `spillPolicy` chooses to spill on any host, every host gets its own spill file. */
@@ -68,9 +85,12 @@ export async function applySpillPolicy(
   const probes = plans.map(({ probe }) => probe);
   if (!maySpill(probes, spillPolicy)) return session;
   const tasks = plans.flatMap((plan) => createParseTasks(session, { ...plan, measured: true }));
+  if (tasks.length === 0) return session;
   const count = Math.min(tasks.length, sampledChunks);
   const sampledTasks = upTo(count).map((i) => tasks[Math.floor((i * tasks.length) / count)]!);
-  const sample = extrapolate(await session.askEach(sampledTasks), tasks.length / count);
+  const shortened = sampledTasks.map(shortenTask);
+  const factor = sumBy(tasks, measureTask) / sumBy(shortened, measureTask);
+  const sample = extrapolate(await session.askEach(shortened), factor);
   const location = await spillPolicy.choose(estimateSize(sample));
   const locations = await session.comm.allGather(location ?? null);
   const chosen = location ?? locations.find((other) => other !== null);

@@ -8,7 +8,6 @@ import {
   readViolation,
   readKernelState,
   emptyParsedBlock,
-  advance,
   type LineBatch,
   type KernelOutput,
   type ParseProgress,
@@ -164,7 +163,7 @@ function normalizeTriples(
 /** Kinds of rules whose kernels set `notes` flags for cells that needed interpretation. */
 const KINDS_WITH_FLAGS: readonly ParseRules['kind'][] = ['libsvm', 'csv', 'text'];
 
-/** Parses lines by their rules. Tables with mixed column types are parsed in table.ts instead. */
+/** Parses lines by their rules. Tables with mixed column types are split into columns instead (feed.ts). */
 export function parseLines(lines: LineBatch, rules: Parameters<typeof runParser>[1]): void {
   const { thread, task, done } = lines;
   const output = runParser(lines, rules);
@@ -189,5 +188,6 @@ export function parseLines(lines: LineBatch, rules: Parameters<typeof runParser>
     const entries = rules.kind === 'triples' ? rows : state.entries;
     if (rows > 0) done.pieces.push(storeBlock(lines, output, rows, entries));
   } else writeEntries(lines, output, rows);
-  advance(lines, { lines: state.lines, rows });
+  done.lines += state.lines;
+  done.rows += rows;
 }

@@ -105,15 +105,6 @@ export function runKernel<K extends keyof typeof readerArguments>(
   return undefined;
 }
 
-/** Adds the lines and rows that a kernel has read to the task's totals. */
-export function advance(
-  { done }: LineBatch,
-  { lines, rows }: Record<'lines' | 'rows', number>,
-): void {
-  done.lines += lines;
-  done.rows += rows;
-}
-
 /** The text of some scratch bytes, on one line. */
 export function readScratchText(
   { bytes, scratch }: LoaderThread,

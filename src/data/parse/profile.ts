@@ -8,20 +8,23 @@ import {
   statsWord,
 } from '../table/column-stats.ts';
 import type { ChunkProfile, ParsedBlock } from '../tasks.ts';
-import { emptyParsedBlock, readScratchText, advance, runKernel, type LineBatch } from './kernel.ts';
+import { DAY_MS } from '../../base/format-day.ts';
+import { formatDateCell } from '../convert/tables/cells.ts';
+import { COLUMN_BYTES, valueType, type StagedBatch, type TablePass } from './feed.ts';
+import { emptyParsedBlock, readScratchText } from './kernel.ts';
 import type { ProfileRules } from './rules.ts';
-import { createOutputAllocator, type LoaderThread } from './thread.ts';
+import { callParseKernel, type LoaderThread } from './thread.ts';
 import type { ProfileAccumulator } from './chunk-profile.ts';
 
 /** These sizes must match assembly/parse/profile.ts. */
 const TEXT_BYTES = 32;
-const SKIPPED = 2;
-const computeEntriesOffset = (textsMax: number) => 64 + 2 * textsMax * 4;
-/** Capacity of the table of texts, for all columns together. The large one holds all texts of a chunk. */
-export const textCapacity = { usual: 2 ** 15, large: 2 ** 18 } as const;
+const ENTRY_FACTS_BYTES = 16;
+/** Columns that one call of the kernel profiles. */
+const GROUP_COLUMNS = 4096;
 /** A column with too many distinct texts reports only this many, the most frequent. */
 const TOP_TEXTS = 4;
-const QUOTE = 34;
+/** Bytes of a column's first text that are kept for messages. */
+const SAMPLE_BYTES = 40;
 /** Minimum number of tasks for a large enough file, to keep all threads busy. */
 const TASKS_MIN = 8;
 /** More than `TASKS_MIN` tasks are used only if each reads this many bytes of text per byte of its result. */
@@ -36,14 +39,21 @@ export function countChunksPerTask(bytes: number, chunkBytes: number, fields: nu
   return Math.ceil(bytes / chunkBytes / Math.max(TASKS_MIN, tasks));
 }
 
+/** The text of the f64 at address `at`. */
+function formatValue({ arena }: LoaderThread, at: number, type: number): string {
+  const value = arena.f64[at / 8]!;
+  if (type === valueType.numbers) return String(value);
+  return formatDateCell(new Date(Math.round(value * DAY_MS)));
+}
+
 /** The distinct texts to report, with counts. Date columns report none, high-cardinality columns only a few. */
 function collectTexts(
   thread: LoaderThread,
   stats: number,
-  { texts, textsMax }: Readonly<Record<'texts' | 'textsMax', number>>,
+  texts: number,
 ): Pick<ChunkProfile, 'texts' | 'places'> {
   const { u32 } = thread;
-  const from = (texts + computeEntriesOffset(textsMax)) / 4;
+  const from = (texts + TEXT_BYTES) / 4;
   const entries = u32.slice(from, from + ((u32[texts / 4] ?? 0) * TEXT_BYTES) / 4);
   const readCount = (entry: number) => entries[entry + 5] ?? 0;
   const reported: number[] = [];
@@ -63,66 +73,77 @@ function collectTexts(
     commonest.set(column, top.slice(0, TOP_TEXTS));
   }
   reported.push(...[...commonest.values()].flat());
-  const words = reported.map((entry) =>
-    readScratchText(thread, entries[entry] ?? 0, entries[entry + 1] ?? 0),
-  );
+  const words = reported.map((entry) => {
+    const [at, type] = [entries[entry]!, entries[entry + 7]!];
+    return type === 0
+      ? readScratchText(thread, at, entries[entry + 1]!)
+      : formatValue(thread, at, type);
+  });
   const places = Int32Array.from(
     reported.flatMap((entry) => [entries[entry + 4] ?? 0, readCount(entry)]),
   );
   return { texts: words.join('\n'), places };
 }
 
-/** Records the first non-numeric text of each column in `odds`, unless it already has one. */
-function findFirstNonNumbers(
-  { thread, done }: LineBatch,
-  rules: ProfileRules,
-  stats: number,
-  odds: ProfileAccumulator['firstNonNumeric'],
-) {
-  const { u32, bytes, scratch } = thread;
-  for (let field = 0; field < rules.fields; field++) {
-    const record = (stats + field * STATS_BYTES) / 4;
-    if (u32[record + statsWord.others] === 0 || odds.has(field)) continue;
-    const from = u32[record + statsWord.place]! - scratch;
-    const terminator = bytes[from - 1] === QUOTE ? '"' : String.fromCharCode(rules.delimiter);
-    const [line = ''] = bytes.toString('utf8', from, from + 40).split(/[\r\n]/, 1);
-    const [text = ''] = line.split(terminator, 1);
-    odds.set(field, { line: done.lines + u32[record + statsWord.line]!, text });
+/** The date or text in a row of a field, with its line. */
+function readFirstText({ thread, done, columns, lines }: StagedBatch, field: number, row: number) {
+  const { u32, arena } = thread;
+  const [cells = 0, entries = 0, , type = 0] = u32.subarray((columns + field * COLUMN_BYTES) / 4);
+  const line = done.lines + (lines === 0 ? row : u32[lines / 4 + row]!);
+  const cell = cells + 8 * row;
+  if (!Number.isNaN(arena.f64[cell / 8])) return { line, text: formatValue(thread, cell, type) };
+  const [at = 0, end = 0] = u32.subarray(entries / 4 + 2 * u32[cell / 4]!);
+  return { line, text: readScratchText(thread, at, Math.min(end - at, SAMPLE_BYTES)) };
+}
+
+/** Profiles a batch, and merges its column statistics into the task's result. */
+function profileBatch(batch: StagedBatch, rules: ProfileRules): void {
+  const { thread, done, rows, columns, allocate } = batch;
+  const { arena, u32, state } = thread;
+  const { fields } = rules;
+  const groupColumns = Math.min(fields, GROUP_COLUMNS);
+  const buffers = {
+    asTexts: allocate(fields),
+    facts: allocate(groupColumns * STATS_BYTES),
+    texts: allocate((1 + groupColumns * rows) * TEXT_BYTES),
+    entryFacts: allocate((rows + 1) * ENTRY_FACTS_BYTES),
+    slots: allocate((4 * rows + 4) * 4),
+  };
+  arena.wipe(buffers.asTexts, fields);
+  for (const field of rules.asTexts) arena.u8[buffers.asTexts + field] = 1;
+  const isFirst = done.profile === undefined;
+  const { facts, firstNonNumeric, textCounts } = (done.profile ??= {
+    // Shared memory is not copied again when it is posted to another thread.
+    facts: new Uint8Array(new SharedArrayBuffer(fields * STATS_BYTES)),
+    firstNonNumeric: new Map(),
+    textCounts: [],
+  });
+  for (let first = 0; first < fields; first += groupColumns) {
+    const count = Math.min(groupColumns, fields - first);
+    const group = { rows, first, count, columns, state };
+    callParseKernel(thread, 'table_profile', { ...rules, ...buffers, ...group });
+    const stats = arena.u8.subarray(buffers.facts, buffers.facts + count * STATS_BYTES);
+    const total = facts.subarray(first * STATS_BYTES, (first + count) * STATS_BYTES);
+    if (isFirst) total.set(stats);
+    else mergeStatsRecords(viewStatsRecords(total), viewStatsRecords(stats));
+    // Where the records would begin if those of the earlier fields were there.
+    const origin = buffers.facts - first * STATS_BYTES;
+    for (let field = first; field < first + count; field++) {
+      const record = (origin + field * STATS_BYTES) / 4;
+      if (u32[record + statsWord.others] === 0 || firstNonNumeric.has(field)) continue;
+      firstNonNumeric.set(field, readFirstText(batch, field, u32[record + statsWord.firstText]!));
+    }
+    const listed = collectTexts(thread, origin, buffers.texts);
+    if (listed.places.length > 0) textCounts.push(listed);
   }
+  done.rows += rows;
 }
 
-/** Copies bytes to shared memory, so that posting them to another thread does not copy them again. */
-function copyToShared(bytes: Uint8Array): Uint8Array {
-  const copy = new Uint8Array(new SharedArrayBuffer(bytes.length));
-  copy.set(bytes);
-  return copy;
-}
-
-/** Profiles the lines, and merges their column statistics into the task's result. */
-export function profileLines(lines: LineBatch, rules: ProfileRules): void {
-  const { thread, done } = lines;
-  const { arena } = thread;
-  const { fields: columns } = rules;
-  const allocate = createOutputAllocator(thread);
-  const asTexts = allocate(columns);
-  const stats = allocate(columns * STATS_BYTES);
-  const textsMax = textCapacity[rules.distinctMax > textCapacity.usual ? 'large' : 'usual'];
-  const texts = allocate(computeEntriesOffset(textsMax) + textsMax * TEXT_BYTES);
-  arena.wipe(asTexts, columns);
-  for (const field of rules.asTexts) arena.u8[asTexts + field] = 1;
-  for (const field of rules.skipped ?? []) arena.u8[asTexts + field] = SKIPPED;
-  const to = { columns, asTexts, facts: stats, texts, textsMax };
-  const state = runKernel(lines, 'table_profile', { ...rules, ...to });
-  if (state === undefined) return;
-  const chunkStats = arena.u8.subarray(stats, stats + columns * STATS_BYTES);
-  if (done.profile)
-    mergeStatsRecords(viewStatsRecords(done.profile.facts), viewStatsRecords(chunkStats));
-  done.profile ??= { facts: copyToShared(chunkStats), firstNonNumeric: new Map(), textCounts: [] };
-  findFirstNonNumbers(lines, rules, stats, done.profile.firstNonNumeric);
-  const textCounts = collectTexts(thread, stats, to);
-  if (textCounts.places.length > 0) done.profile.textCounts.push(textCounts);
-  advance(lines, state);
-}
+export const createProfilePass = (rules: ProfileRules): TablePass => ({
+  rowBytes: Math.min(rules.fields, GROUP_COLUMNS) * TEXT_BYTES + ENTRY_FACTS_BYTES + 16,
+  wordFactor: 0,
+  run: (batch) => profileBatch(batch, rules),
+});
 
 /** Wraps the column statistics of a whole task in a block. */
 export function toProfileBlock(

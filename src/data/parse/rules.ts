@@ -99,26 +99,32 @@ export type TextFields = {
 };
 export type LineFormat = Pick<CsvShape, 'delimiter' | 'comment' | 'fields' | 'weightField'>;
 
+/** What all passes over the typed columns of a table share. */
+export type ColumnRules = LineFormat & {
+  /** A byte of `fieldNeed` bits for each field: see needs.ts. */
+  readonly needs: Uint8Array;
+  /** The texts that mark a missing cell in some field, although they may be numbers or dates. */
+  readonly codes: readonly string[];
+};
+
 /** Rules for profiling the columns of a table: no values are kept (assembly/parse/profile.ts). */
-export type ProfileRules = LineFormat & {
+export type ProfileRules = ColumnRules & {
   readonly kind: 'profile';
   /** Columns whose numbers are also counted as texts. */
   readonly asTexts: readonly number[];
-  /** Columns whose cells are not examined. They count as missing. */
-  readonly skipped?: readonly number[];
-  /** Maximum number of distinct texts kept per column and chunk. */
+  /** Maximum number of distinct texts kept per column and batch. */
   readonly distinctMax: number;
   /** A table of texts that mark a missing cell (table_know), or 0. */
   readonly missing: number;
 };
 /** Rules for counting the words of one column into a word table. */
-export type WordsRules = LineFormat & {
+export type WordsRules = ColumnRules & {
   readonly kind: 'words';
   readonly field: number;
   readonly table: number;
 };
 /** Rules for converting the rows of a table by a plan. Addresses are in this host's memory. */
-export type TableRules = LineFormat & {
+export type TableRules = ColumnRules & {
   readonly kind: 'table';
   /** Number of records in the plan: one per field, plus any extra ones. */
   readonly records: number;
@@ -129,8 +135,8 @@ export type TableRules = LineFormat & {
   readonly stride: number;
   /** Rows without a label are left out. */
   readonly labelled: boolean;
-  /** Rows with missing cells are filled in later, left out, or refused. */
-  readonly gaps: 'fill' | 'drop' | 'refuse';
+  /** Rows with missing cells are filled in later, left out, or refused. `plain` also refuses all but plain numbers. */
+  readonly gaps: 'fill' | 'drop' | 'refuse' | 'plain';
   /** Text fields to segment, because their script may lack spaces: see segment-words.ts. */
   readonly cut: readonly number[];
   /** Whether a column is kept as row ids, and whether one is kept as ranking groups. */

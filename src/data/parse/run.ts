@@ -12,8 +12,12 @@ import type {
 } from '../tasks.ts';
 import { decodeImages, measureImages } from '../images/thread.ts';
 import { parseLines, createViolation } from './chunk.ts';
-import { toProfileBlock, profileLines } from './profile.ts';
-import { createKnownTable, countWords, encodeLines } from './table.ts';
+import { createProfilePass, toProfileBlock } from './profile.ts';
+import { createEncodingPass, createKnownTable, createWordsPass } from './table.ts';
+import { feedLines, type TablePass } from './feed.ts';
+import { feedTyped } from './stage.ts';
+import type { ProfileRules, TableRules, WordsRules } from './rules.ts';
+import { probeTyped } from '../probe/typed.ts';
 import { parseErrorCode } from './codes.ts';
 import { probeFile } from '../probe/probe.ts';
 import { insertIds } from './ids.ts';
@@ -31,19 +35,24 @@ import { runSteps } from './steps.ts';
 import { blankZeroWeights } from './zero-weights.ts';
 import { segmentLines } from './segment-words.ts';
 
-function parseAll(lines: LineBatch): void {
-  const { rules } = lines.task;
-  blankZeroWeights(lines);
-  if (rules.kind === 'table') encodeLines(lines, rules);
-  else if (rules.kind === 'words') countWords(lines, rules);
-  else if (rules.kind === 'profile') profileLines(lines, rules);
-  else parseLines(lines, rules);
+type TableTask = ParseTask & { readonly rules: ProfileRules | WordsRules | TableRules };
+
+const isTableTask = (task: ParseTask): task is TableTask => 'needs' in task.rules;
+
+function createPass({ rules }: TableTask): TablePass {
+  if (rules.kind === 'table') return createEncodingPass(rules);
+  return rules.kind === 'words' ? createWordsPass(rules) : createProfilePass(rules);
 }
 
-function parse(thread: LoaderThread, task: ParseTask): ParseResult {
+function parseAll(lines: LineBatch): void {
+  const { task } = lines;
+  blankZeroWeights(lines);
+  if (isTableTask(task)) feedLines(lines, task.rules, createPass(task));
+  else parseLines(lines, task.rules as Parameters<typeof parseLines>[1]);
+}
+
+function parseText(thread: LoaderThread, task: ParseTask, done: ParseProgress): void {
   const { source, chunk } = task;
-  const none = { lines: 0, rows: 0, dropped: 0, incompleteRows: 0, mirrored: 0, notes: 0, last: 0 };
-  const done: ParseProgress = { kind: 'parsed', ...none, bytesOnly: true, pieces: [] };
   const { parts = 1 } = source;
   const part = { ...source, chunkBytes: source.chunkBytes / parts };
   withBytes(source.text ?? source.path, (file) => {
@@ -63,6 +72,15 @@ function parse(thread: LoaderThread, task: ParseTask): ParseResult {
       );
     }
   });
+}
+
+async function parse(thread: LoaderThread, task: ParseTask): Promise<ParseResult> {
+  const { source } = task;
+  const none = { lines: 0, rows: 0, dropped: 0, incompleteRows: 0, mirrored: 0, notes: 0, last: 0 };
+  const done: ParseProgress = { kind: 'parsed', ...none, bytesOnly: true, pieces: [] };
+  if (source.typed !== undefined && isTableTask(task)) {
+    await feedTyped({ thread, task, done, rules: task.rules }, createPass(task));
+  } else parseText(thread, task, done);
   addProgress(source.control, source.chunkBytes);
   const { last: _, profile, ...result } = done;
   return profile === undefined
@@ -113,6 +131,7 @@ type TaskHandler<Task extends LoaderTask> = (
 
 const handlers: { readonly [Task in LoaderTask as Task['kind']]: TaskHandler<Task> } = {
   probe: (_, task) => probeFile(task),
+  typed: (_, task) => probeTyped(task),
   open: async (_, task) => (await import('../convert/convert.ts')).runConversion(task),
   parse,
   images: readIdxRows,

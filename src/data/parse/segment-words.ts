@@ -125,6 +125,19 @@ function needsSegmenting(rules: ParseRules): boolean {
   return rules.kind === 'words' || (rules.kind === 'text' && rules.cut);
 }
 
+/** Returns the function that segments the cells of a field of a typed table. */
+export function createCellSegmenter(
+  { task: { rules }, done }: Pick<LineBatch, 'task' | 'done'>,
+  field: number,
+): (text: string) => string {
+  const isSegmented = findTextFields(rules)?.fields.includes(field) === true;
+  return (text) => {
+    if (!isSegmented || text.search(RUN) < 0) return text;
+    done.notes |= SEGMENTED_FLAG;
+    return segmentTextCached(text);
+  };
+}
+
 /**
  * Joins phrases and segments words. The rewritten lines are placed in scratch after the original text, and the kernel
  * output goes after them.

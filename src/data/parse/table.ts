@@ -1,19 +1,19 @@
-// Parses a chunk of a table on a loader thread: its rows by a plan, or the words of a column.
-import { assert } from '../../base/assert.ts';
-import { limits } from '../../base/limits.ts';
+// The passes over a table's batches that encode its rows by a plan, and that count the words of a column.
 import type { KnownTask, Tallies, UnreadCells } from '../tasks.ts';
 import type { TableRules, WordsRules } from './rules.ts';
 import { storeBlock } from './chunk.ts';
-import { readScratchText, advance, runKernel, type LineBatch } from './kernel.ts';
-import { createOutputAllocator, type LoaderThread } from './thread.ts';
+import { COLUMN_BYTES, type StagedBatch, type TablePass } from './feed.ts';
+import { readScratchText, runKernel } from './kernel.ts';
+import type { LoaderThread } from './thread.ts';
 
-/** Must match assembly/parse/table.ts. */
-const TALLY_BYTES = 96;
+/** These sizes must match assembly/parse/encode.ts. */
+const TALLY_BYTES = 64;
+const countWorkBytes = (records: number) => 20 * records + 21;
 
 /** The kernel's `gaps` argument is an index into this list. */
-const GAPS = ['fill', 'drop', 'refuse'];
+const GAPS = ['fill', 'drop', 'refuse', 'plain'];
 
-/** Reads the kernel's tallies for each record of the plan. `lines`: number of lines before the chunk. */
+/** Reads the kernel's tallies for each record of the plan. `lines`: number of lines before the batch. */
 function readTallies(thread: LoaderThread, at: number, records: number, lines: number): Tallies {
   const { arena, u32 } = thread;
   const numbers = new Float64Array(4 * records);
@@ -21,7 +21,7 @@ function readTallies(thread: LoaderThread, at: number, records: number, lines: n
   for (let record = 0; record < records; record++) {
     const from = at + record * TALLY_BYTES;
     numbers.set(
-      [0, 1, 6, 7].map((offset) => arena.f64[from / 8 + offset]!),
+      [0, 1, 4, 5].map((offset) => arena.f64[from / 8 + offset]!),
       4 * record,
     );
     const cells = arena.i32[from / 4 + 4]!;
@@ -37,81 +37,65 @@ function readTallies(thread: LoaderThread, at: number, records: number, lines: n
 const hasCells = ({ numbers, unread }: Tallies): boolean =>
   unread.length > 0 || numbers.some((value, i) => i % 4 === 1 && value !== 0);
 
-/** Allocates the output of `table_encode` for `bytes` of text. */
-function allocateOutput(thread: LoaderThread, rules: TableRules, bytes: number) {
-  const { fields, records, stride, columns, exactCount } = rules;
-  const allocate = createOutputAllocator(thread);
-  const sparse = stride === 0;
-  // Assume that a row has a delimiter per column. If rows omit trailing cells, the surplus rows go into further blocks.
-  // Labels in f64 take more scratch for each row, so these rows are counted in one chunk of text at most.
-  const rowsIn = exactCount > 0 ? Math.min(bytes, limits.chunkBytes) : bytes;
-  const rowsMax = Math.floor(rowsIn / Math.max(fields, 2)) + 2;
-  const entriesMax = sparse ? bytes + 4 * records : 2 ** 31 - 1;
+/** Allocates the buffers of `table_encode`. */
+function allocateOutput({ rows, wordBytes, allocate }: StagedBatch, rules: TableRules) {
+  const { records, stride, columns, exactCount } = rules;
+  const entriesMax = stride === 0 ? 2 * records * (rows + 1) + wordBytes : 0;
   return {
-    rowsMax,
     entriesMax,
+    work: allocate(countWorkBytes(records) * (rows + 1)),
     tallies: allocate(records * TALLY_BYTES),
-    target: allocate(rowsMax * 4),
-    ids: allocate(rowsMax * 16),
-    exact: exactCount > 0 ? allocate(exactCount * rowsMax * 8) : 0,
+    target: allocate(rows * 4),
+    ids: allocate(rows * 16),
+    exact: exactCount > 0 ? allocate(exactCount * rows * 8) : 0,
     exactFrom: exactCount > 1 ? columns - exactCount : columns,
     exactCount,
-    rowStart: allocate(sparse ? (rowsMax + 1) * 4 : 0),
-    index: allocate(sparse ? entriesMax * 4 : 0),
-    value: allocate(sparse ? entriesMax * 4 : rowsMax * stride * 4),
+    rowStart: allocate((rows + 1) * 4),
+    index: allocate(entriesMax * 4),
+    value: allocate(entriesMax * 4 + rows * stride * 4),
   };
 }
 
-/** Closes the gaps between the targets' arrays of f64 labels, which have `rows` of their `rowsMax` values. */
-function packExact(
-  { arena }: LoaderThread,
-  buffers: ReturnType<typeof allocateOutput>,
-  rows: number,
-): void {
-  const { exact, exactCount, rowsMax } = buffers;
-  for (let t = 1; t < exactCount; t++) {
-    arena.copy(exact + t * rows * 8, exact + t * rowsMax * 8, rows * 8);
-  }
+/** Encodes a batch as one block. */
+function encodeBatch(batch: StagedBatch, rules: TableRules): void {
+  const { thread, done, rows, columns, lines } = batch;
+  const buffers = allocateOutput(batch, rules);
+  const args = { rows, columns, lines, table: rules.known, gaps: GAPS.indexOf(rules.gaps) };
+  const all = { ...rules, ...buffers, ...args, x: buffers.value };
+  const state = runKernel(batch, 'table_encode', all);
+  if (state === undefined) return;
+  done.dropped += state.dropped;
+  done.incompleteRows += state.broken;
+  done.bytesOnly &&= state.bytesOnly;
+  done.notes |= state.notes;
+  done.rows += state.rows;
+  const tallies = readTallies(thread, buffers.tallies, rules.records, done.lines);
+  if (state.rows === 0 && !hasCells(tallies)) return;
+  const groups = rules.groups ? buffers.ids + rows * 8 : 0;
+  const output = { ...buffers, names: rules.ids ? buffers.ids : 0, groups };
+  done.pieces.push({ ...storeBlock(batch, output, state.rows, state.entries), tallies });
 }
 
-/** Encodes the lines, starting a new block whenever the output buffer is full. */
-export function encodeLines(all: LineBatch, rules: TableRules): void {
-  const { thread, end, done } = all;
-  const args = { columns: rules.fields, table: rules.known, gaps: GAPS.indexOf(rules.gaps) };
-  for (let { begin } = all; begin < end;) {
-    const lines = { ...all, begin };
-    const buffers = allocateOutput(thread, rules, Math.min(end - begin, 2 * limits.chunkBytes));
-    const state = runKernel(lines, 'table_encode', {
-      ...rules,
-      ...buffers,
-      ...args,
-      x: buffers.value,
-    });
-    if (state === undefined) return;
-    assert(state.at > begin, 'there is room for a row');
-    done.dropped += state.dropped;
-    done.incompleteRows += state.broken;
-    done.bytesOnly &&= state.bytesOnly;
-    const tallies = readTallies(thread, buffers.tallies, rules.records, done.lines);
-    if (state.rows > 0 || hasCells(tallies)) {
-      packExact(thread, buffers, state.rows);
-      const groups = rules.groups ? buffers.ids + buffers.rowsMax * 8 : 0;
-      const output = { ...buffers, names: rules.ids ? buffers.ids : 0, groups };
-      done.pieces.push({ ...storeBlock(lines, output, state.rows, state.entries), tallies });
-    }
-    advance(lines, state);
-    begin = state.at;
-  }
+export function createEncodingPass(rules: TableRules): TablePass {
+  const { records, stride, exactCount } = rules;
+  const outputBytes = 24 + 8 * exactCount + (stride === 0 ? 16 * records : 4 * stride);
+  return {
+    rowBytes: countWorkBytes(records) + outputBytes,
+    wordFactor: 8,
+    run: (batch) => encodeBatch(batch, rules),
+  };
 }
 
-/** Counts the words of a column. */
-export function countWords(lines: LineBatch, rules: WordsRules): void {
-  const allocate = createOutputAllocator(lines.thread);
-  const entriesMax = ((lines.end - lines.begin) >> 1) + 1;
-  const buffers = { entriesMax, index: allocate(entriesMax * 4), counts: allocate(entriesMax * 4) };
-  const state = runKernel(lines, 'table_words', { ...rules, ...buffers, column: rules.field });
-  if (state !== undefined) advance(lines, state);
-}
+export const createWordsPass = ({ field, table }: WordsRules): TablePass => ({
+  rowBytes: 0,
+  wordFactor: 8,
+  run({ thread: { kernels, state, number }, done, rows, columns, wordBytes, allocate }) {
+    const [index, counts] = [allocate(wordBytes * 4), allocate(wordBytes * 4)];
+    const column = columns + field * COLUMN_BYTES;
+    kernels.table_words(rows, column, state, table, number, wordBytes, index, counts);
+    done.rows += rows;
+  },
+});
 
 /** Builds the hash table of a plan's known texts, and returns its address in the arena. */
 export function createKnownTable(thread: LoaderThread, task: KnownTask): number {

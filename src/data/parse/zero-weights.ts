@@ -1,10 +1,14 @@
 // Blanks the lines of a table whose weight is 0, before a kernel parses them. No pass over the table then sees their
 // categories, words or labels, and the other lines keep their numbers.
+import type { Cell } from '../convert/tables/cells.ts';
 import type { LineBatch } from './kernel.ts';
 import type { LineFormat } from './rules.ts';
 
 const [TAB, LINE_FEED, BLANK, QUOTE] = [9, 10, 32, 34];
 const ZERO = /^[\s"]*[-+]?(0+[.,]?0*|[.,]0+)(e[-+]?\d+)?[\s"%]*$/i;
+
+export const isZeroWeight = (cell: Cell): boolean =>
+  typeof cell === 'string' ? ZERO.test(cell) : cell === 0;
 
 /** The text of a field of the line [start, end); '' if the line is shorter. */
 function readField(
@@ -36,7 +40,7 @@ export function blankZeroWeights(lines: LineBatch): void {
   for (let start = lines.begin - scratch; start < lines.end - scratch;) {
     const end = bytes.indexOf(LINE_FEED, start);
     const weight = readField(bytes, { start, end }, { delimiter, field });
-    if (ZERO.test(weight)) bytes.fill(BLANK, start, end);
+    if (isZeroWeight(weight)) bytes.fill(BLANK, start, end);
     start = end + 1;
   }
 }

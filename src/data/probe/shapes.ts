@@ -1,4 +1,5 @@
 // Results of a probe: the format of a file, and the structure of its lines.
+import type { TypedTable } from '../columns/source.ts';
 
 export const formats = [
   'libsvm',
@@ -135,6 +136,8 @@ export type Probe = {
   /** Byte offset at which the table ends, if that is before the end of the file. */
   readonly endsAt?: number;
   readonly shape?: CsvShape | MtxShape | IdxShape | BagShape | RatingsShape;
+  /** Set if the table is read as typed columns, not as lines. Its rows are numbered as the lines of its CSV file. */
+  readonly typed?: TypedTable;
 };
 
 /** A text of the rating column, and its rating; NaN: not rated. */
@@ -142,3 +145,7 @@ export type RatingText = readonly [text: string, value: number];
 
 /** The probes of the files of a load. */
 export type Probes = readonly [Probe, ...Probe[]];
+
+/** The size of a file's text; for a typed table, an estimate. */
+export const countTextBytes = ({ bytes, typed }: Pick<Probe, 'bytes' | 'typed'>): number =>
+  typed?.textBytes ?? bytes;

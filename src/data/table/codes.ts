@@ -3,7 +3,7 @@
 import { SystemError } from '../../base/errors.ts';
 import type { KnownTask } from '../tasks.ts';
 
-/** Value of a known text that marks a missing cell: see assembly/parse/table.ts. */
+/** Value of a known text that marks a missing cell: see assembly/parse/plan.ts. */
 export const MISSING = -2;
 
 /** Splits the option into codes: `99,-999` gives two. @throws ERR_CONFIG for an empty code */

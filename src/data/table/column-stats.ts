@@ -44,11 +44,10 @@ const counts = {
   unitEithers: 24,
 } as const;
 
-/** Offsets of other fields in a record, in 4-byte words: the line and address of the first text, and flags. */
+/** Offsets of other fields in a record, in 4-byte words: the row of the first text, and flags. */
 export const statsWord = {
   others: counts.others,
-  line: 25,
-  place: 26,
+  firstText: 25,
   many: 28,
   dated: 29,
   timeBits: 30,

@@ -23,7 +23,8 @@ import type { Probe, Probes } from '../probe/shapes.ts';
 import type { KernelStep } from '../tasks.ts';
 import { warnOfUnreadCells, describeDateDrift, warnOfDroppedRows, sumTallies } from './warnings.ts';
 import { updateLastDates } from './extend-schema.ts';
-import { assignRecords, buildKnownTask, encodePlan } from './plan.ts';
+import { assignRecords, buildKnownTask, encodePlan, listFieldNeeds } from './plan.ts';
+import { listCodeSpellings } from './codes.ts';
 import { columnNames, type Schema } from '../../engine/dataset/schema.ts';
 import { createTablePlans, asCsvShape } from './profile.ts';
 import { inferSchema, applySchema, type TableSchemaPlan } from './infer-schema.ts';
@@ -99,6 +100,11 @@ export async function planRows(
     records: assignRecords(fields, placing).count,
     plan: allocateIntegers(session.arena, cells),
     known: await session.ask(buildKnownTask(fields, placing)),
+    needs: listFieldNeeds(fields, cells),
+    codes: [
+      ...placing.codes.flatMap(listCodeSpellings),
+      ...(placing.noLabels?.values() ?? []),
+    ].flat(),
     ids: id >= 0,
     groups: group >= 0,
     cut: placing.features.flatMap(({ feature, field }) => ('cut' in feature ? [field] : [])),
@@ -120,6 +126,11 @@ async function createRowPlans(
   options: SamplesOptions & Layout,
 ) {
   const { like, labels, table = {}, compared = false, columns, stride } = options;
+  const exactCount = schema.targets?.length ?? Number(mapping.label?.kind === 'number');
+  if (plain !== undefined && probes.some(({ typed }) => typed !== undefined)) {
+    const rows = { columns, stride, labelled: false, gaps: 'plain', exactCount } as const;
+    return { plans: await planRows(session, probes, mapping, rows), labelled: false };
+  }
   if (plain !== undefined) {
     const targets = labels === 'number' ? 'numbers' : 'texts';
     const csvRules = {
@@ -138,7 +149,6 @@ async function createRowPlans(
   const gaps = missing === 'drop' ? 'drop' : missing === 'error' ? 'refuse' : 'fill';
   const needsLabels = like === undefined || (compared && mapping.label !== undefined);
   const labelled = schema.targets === undefined && labels !== 'none' && needsLabels;
-  const exactCount = schema.targets?.length ?? Number(mapping.label?.kind === 'number');
   const rows = { columns, stride, labelled, gaps, exactCount } as const;
   const plans = await planRows(session, probes, mapping, rows);
   return { plans, labelled };

@@ -4,7 +4,6 @@
 import { MAX_CODES } from '../../engine/dataset/schema.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
-import { textCapacity } from '../parse/profile.ts';
 import type { Probes } from '../probe/shapes.ts';
 import type { ColumnUses } from './column-options.ts';
 import type { ColumnStats } from './column-stats.ts';
@@ -77,7 +76,7 @@ export async function admitManyCategories(
   const listed = await profileTable(session, probes, {
     asTexts: [...candidates],
     skipped: fields.filter((at) => !candidates.has(at)),
-    distinctMax: textCapacity.large,
+    distinctMax: COUNTED_VALUES_MAX,
     codes,
   });
   const columns = profiled.columns.map((column) => {

@@ -1,5 +1,6 @@
 // Builds the schema from the column types. Also builds the plan by which the kernel encodes a file for a schema.
 import { positionedError } from '../parse/codes.ts';
+import { fieldNeed } from '../parse/needs.ts';
 import { parseAmount } from '../cells/amounts.ts';
 import { indexCategories, mergeSpellings } from '../cells/categories.ts';
 import { createCellParser, type CellParser } from '../cells/parser.ts';
@@ -30,7 +31,7 @@ import { upTo } from '../../base/lists.ts';
 import type { TableLocale, ColumnType } from './column-type.ts';
 import type { FieldMapping } from './field-mapping.ts';
 
-/** Operations of assembly/parse/table.ts. */
+/** Operations of assembly/parse/plan.ts. */
 const operation = {
   skip: 0,
   number: 1,
@@ -191,7 +192,7 @@ export function buildSchema(
   };
 }
 
-/** Bits of a plan: see assembly/parse/table.ts. */
+/** Bits of a plan: see assembly/parse/plan.ts. */
 const flags = {
   recorded: 1,
   times: 2,
@@ -335,6 +336,37 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
   }
   for (const [field, record] of records.rows) set(field, [operation.row], record);
   return appendZones(cells, placing);
+}
+
+/** The types of cells that a record of a plan can read without their texts. */
+function findRecordNeed(record: Int32Array): number {
+  const [kind, , form, , bits = 0] = record;
+  const { used, numbers, dates, spelled, words } = fieldNeed;
+  if (kind === operation.part || kind === operation.days) return used | numbers | dates;
+  if (kind === operation.words) return used | words;
+  if (kind !== operation.number && kind !== operation.date && kind !== operation.numberLabel)
+    return used;
+  const coded = bits & flags.codes ? spelled : 0;
+  if (kind === operation.date || bits & flags.dated) return used | dates | coded;
+  // Beyond 2^53 an offset is subtracted from the digits.
+  const offset = bits & flags.shifted ? new Float64Array(record.slice(5, 7).buffer)[0]! : 0;
+  const isSpelled = form === 44 || Math.abs(offset) >= 2 ** 53;
+  return used | numbers | (isSpelled ? spelled : coded);
+}
+
+/** What a plan needs of each field: see ../parse/needs.ts. A type is allowed if all records of the field can read it. */
+export function listFieldNeeds(fields: number, plan: Int32Array): Uint8Array {
+  const types = fieldNeed.numbers | fieldNeed.dates;
+  return new Uint8Array(fields).map((_, field) => {
+    let [some, all] = [0, types];
+    for (let next = field + 1; next > 0; next = plan[next * PLAN_CELLS - 1]!) {
+      const record = plan.subarray((next - 1) * PLAN_CELLS, next * PLAN_CELLS);
+      if (record[0] === operation.skip) continue;
+      const need = findRecordNeed(record);
+      [some, all] = [some | need, all & need];
+    }
+    return some & (all | ~types);
+  });
 }
 
 /** Builds the task for the table of known texts. Each entry makes a text set one output column to a value. */

@@ -1,11 +1,12 @@
 // Reads all cells of a table to compute its column statistics (column-stats.ts).
 import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
+import { fieldNeed } from '../parse/needs.ts';
 import { countChunksPerTask } from '../parse/profile.ts';
 import type { ParseRules, LineFormat } from '../parse/rules.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { mergeColumnStats, type ColumnStats } from './column-stats.ts';
-import { listMissingEntries, createKnownTask } from './codes.ts';
+import { listCodeSpellings, listMissingEntries, createKnownTask } from './codes.ts';
 import { upTo } from '../../base/lists.ts';
 
 export const asCsvShape = (probe: Probe) => probe.shape as CsvShape;
@@ -21,23 +22,30 @@ export const createTablePlans = (
 
 type ProfileOptions = {
   readonly asTexts: readonly number[];
+  /** Columns whose cells are not examined. They count as missing. */
   readonly skipped?: readonly number[];
   readonly distinctMax: number;
   readonly codes: readonly string[];
 };
 
-export async function profileTable(
+async function computeProfile(
   session: Session,
   probes: Probes,
-  { codes, ...options }: ProfileOptions,
+  { codes, skipped = [], ...options }: ProfileOptions,
 ): Promise<ColumnStats[]> {
   const { fields } = asCsvShape(probes[0]);
   const missing =
     codes.length === 0
       ? 0
       : await session.ask(createKnownTask(listMissingEntries(upTo(fields), codes)));
+  const { used, numbers, dates, spelled } = fieldNeed;
+  const needs = new Uint8Array(fields).fill(used | numbers | dates | (missing && spelled));
+  for (const field of options.asTexts) needs[field]! |= spelled;
+  for (const field of skipped) needs[field] = 0;
   const plans = createTablePlans(probes, (form) => ({
     kind: 'profile',
+    needs,
+    codes: codes.flatMap(listCodeSpellings),
     ...form,
     missing,
     ...options,
@@ -48,4 +56,16 @@ export async function profileTable(
   const parsed = await parseFiles(session, plans, 'shared');
   requireRows(parsed.rows, probes[0].path);
   return mergeColumnStats(asCsvShape(probes[0]), parsed.pieces, parsed.rows);
+}
+
+export async function profileTable(
+  session: Session,
+  probes: Probes,
+  options: ProfileOptions,
+): Promise<ColumnStats[]> {
+  const { profiles } = session;
+  if (profiles === undefined) return computeProfile(session, probes, options);
+  const key = JSON.stringify([options, probes.map(({ typed: _, ...probe }) => probe)]);
+  if (!profiles.has(key)) profiles.set(key, await computeProfile(session, probes, options));
+  return profiles.get(key) as ColumnStats[];
 }

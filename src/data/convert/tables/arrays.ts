@@ -1,5 +1,8 @@
-// Converts NumPy files (.npy, .npz): an array of rows, optionally with an array of labels.
+// Reads NumPy files (.npy, .npz): an array of rows, optionally with an array of labels.
 import { limits } from '../../../base/limits.ts';
+import { upTo } from '../../../base/lists.ts';
+import { splitRange } from '../../../base/ranges.ts';
+import { countBatchRows, type ColumnReader, type IdxArrays } from '../../columns/source.ts';
 import { withOutput } from '../output.ts';
 import { readEntryBytes, type Zip } from '../compression/zip.ts';
 import { unsupportedFormatError } from '../errors.ts';
@@ -10,11 +13,48 @@ import type { ConversionResult, OpenTask } from '../../tasks.ts';
 
 const savezHint = 'save rows and labels together, in Python: numpy.savez("data.npz", X=X, y=y)';
 
+/** Bytes of an array that one task reads. */
+const CHUNK_BYTES = 4 * 2 ** 20;
+
+const isIdx = ({ shape }: NumpyArray, arrays: IdxArrays | undefined) =>
+  arrays === 'all' || (arrays === 'images' && shape.length > 2);
+
+/** Opens a .npy file as typed columns. */
+export function openNpy(path: string, file: ByteReader): ColumnReader {
+  const array = readNumpyArray(path, file);
+  const { shape, names, width, dataAt } = array;
+  const [rows = 0] = shape;
+  const step = countBatchRows(width);
+  return {
+    headings: names.length > 0 ? names : undefined,
+    width,
+    isTable: (arrays) =>
+      !isIdx(array, arrays) &&
+      rows * width > 0 &&
+      (names.length === 0 ? shape.length > 1 : names.length === width),
+    describe() {
+      const count = Math.ceil(Math.min(file.size / CHUNK_BYTES, rows / step));
+      const chunks = upTo(count).map((i) => splitRange(rows, count, i));
+      return {
+        metadata: { first: 0, last: dataAt },
+        chunks: chunks.map((chunk) => ({ ...chunk, extent: array.locateRows(chunk) })),
+        textBytes: Math.max(file.size, 4 * rows * width),
+      };
+    },
+    *read(chunk, isUsed) {
+      for (let { first } = chunk; first < chunk.last; first += step) {
+        const last = Math.min(first + step, chunk.last);
+        yield { rows: last - first, columns: array.readColumns({ first, last }, isUsed) };
+      }
+    },
+  };
+}
+
 /** Converts a .npy file, which holds a single array. */
 export async function convertNpy(task: OpenTask, file: ByteReader): Promise<ConversionResult> {
   const array = readNumpyArray(task.path, file);
   const { shape, names, rows } = array;
-  if (task.arrays === 'all' || (task.arrays === 'images' && shape.length > 2)) {
+  if (isIdx(array, task.arrays)) {
     await withOutput(task, (output) => writeIdx(output, task.path, array, file));
     return { content: 'bytes', was: 'npy', notes: [] };
   }

@@ -3,6 +3,9 @@ import { unsupportedFormatError } from '../errors.ts';
 import { formatTimeCell, type Cell } from './cells.ts';
 import { upTo } from '../../../base/lists.ts';
 import { readExactly, type ByteReader } from '../../../base/files/bytes.ts';
+import type { Range } from '../../../base/ranges.ts';
+import type { Column } from '../../columns/batch.ts';
+import { buildColumn } from '../../columns/transform.ts';
 import { DAY_MS } from '../../../base/format-day.ts';
 
 /** Bytes of a file, or of an entry of an archive. */
@@ -14,6 +17,13 @@ export type NumpyArray = {
   readonly names: readonly string[];
   /** Offset of the data, if it can be used as is: row-major u8 or little-endian f32. */
   readonly raw?: { readonly at: number; readonly floats: boolean };
+  /** Number of cells in a row, and the offset of the data. */
+  readonly width: number;
+  readonly dataAt: number;
+  /** The bytes that hold some rows. */
+  locateRows(rows: Range): Range;
+  /** Some rows as typed columns; undefined for the unused ones. */
+  readColumns(rows: Range, isUsed: (column: number) => boolean): (Column | undefined)[];
   /** Yields the rows, with all dimensions after the first flattened. */
   rows(): Generator<readonly Cell[]>;
 };
@@ -180,6 +190,48 @@ function computeLayout([rows = 0, ...rest]: readonly number[], byColumn: boolean
 
 const toDataView = (bytes: Buffer) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 
+type ArrayLayout = Record<'start' | 'size' | 'step', number> & {
+  readonly bytes: ArrayBytes;
+  readonly offsets: readonly number[];
+};
+
+/** Reads some rows. For each element of a row: the bytes that hold it, and its index there in the first row. */
+function readElements({ bytes, start, size, step, offsets }: ArrayLayout, { first, last }: Range) {
+  const read = (offset: number, length: number) =>
+    toDataView(readExactly(bytes, start + (offset + first * step) * size, length * size));
+  // Row-major data takes one read; column-major data takes one per column.
+  if (step === 1) return offsets.map((offset) => ({ view: read(offset, last - first), first: 0 }));
+  const view = read(0, (last - first) * step);
+  return offsets.map((offset) => ({ view, first: offset }));
+}
+
+/** The fields that are cells, with their offsets in an element. */
+function listCellReaders(fields: readonly Field[]) {
+  let end = 0;
+  return fields.flatMap(({ read, size }) => {
+    end += size;
+    return read === undefined ? [] : [{ read, at: end - size }];
+  });
+}
+
+/** The dtypes that JavaScript has arrays for. */
+const nativeTypes: Readonly<Record<string, new (buffer: ArrayBuffer) => ArrayLike<number>>> = {
+  '<f8': Float64Array,
+  '<f4': Float32Array,
+  '<i4': Int32Array,
+  '<u4': Uint32Array,
+  '<i2': Int16Array,
+  '<u2': Uint16Array,
+  '|i1': Int8Array,
+  '|u1': Uint8Array,
+};
+
+function gatherNumbers(all: ArrayLike<number>, first: number, step: number, count: number) {
+  const values = new Float64Array(count);
+  for (let row = 0; row < count; row++) values[row] = all[first + row * step]!;
+  return values;
+}
+
 /** @throws ERR_DATA for cells that only Python reads, RangeError when the file is cut off. */
 export function readNumpyArray(path: string, bytes: ArrayBytes): NumpyArray {
   const { text, at: start } = readHeader(bytes);
@@ -198,33 +250,45 @@ export function readNumpyArray(path: string, bytes: ArrayBytes): NumpyArray {
   if (bytes.size < start + rows * offsets.length * size) throw new RangeError('it is truncated');
   const isRaw = descr === '|u1' || descr === '<f4';
   const isByRow = step === offsets.length || offsets.length === 1;
-  const readCells = (view: DataView, at: number) => {
-    let next = at;
-    const cells: Cell[] = [];
-    for (const { read, size: fieldSize } of fields) {
-      if (read !== undefined) cells.push(read(view, next));
-      next += fieldSize;
-    }
-    return cells;
-  };
+  const layout = { bytes, start, size, step, offsets };
+  const cells = listCellReaders(fields);
   return {
     shape,
     names: fields.map(({ name }) => name).filter((name) => name !== ''),
     ...(isRaw && isByRow && { raw: { at: start, floats: descr === '<f4' } }),
+    width: offsets.length * cells.length,
+    dataAt: start,
+    locateRows: ({ first, last }) =>
+      isByRow
+        ? { first: start + first * step * size, last: start + last * step * size }
+        : { first: start, last: bytes.size },
+    readColumns(range, isUsed) {
+      const Type = typeof descr === 'string' ? nativeTypes[descr] : undefined;
+      return readElements(layout, range).flatMap((element, i) =>
+        cells.map(({ read, at }, k): Column | undefined => {
+          if (!isUsed(i * cells.length + k)) return undefined;
+          const count = range.last - range.first;
+          if (Type !== undefined) {
+            const all = new Type(element.view.buffer as ArrayBuffer);
+            return { type: 'numbers', values: gatherNumbers(all, element.first, step, count) };
+          }
+          const readRow = (row: number) =>
+            read(element.view, (element.first + row * step) * size + at);
+          return buildColumn(upTo(count).map(readRow));
+        }),
+      );
+    },
     *rows() {
       const block = Math.max(1, Math.floor(BLOCK_BYTES / (step * size)));
       for (let first = 0; first < rows; first += block) {
-        const count = Math.min(block, rows - first);
-        const read = (offset: number, length: number) =>
-          toDataView(readExactly(bytes, start + (offset + first * step) * size, length * size));
-        // Row-major data takes one read per block; column-major data takes one per column.
-        const rowMajor = step > 1 || offsets.length === 1 ? read(0, count * step) : undefined;
-        const columns = rowMajor === undefined ? offsets.map((offset) => read(offset, count)) : [];
-        for (let row = 0; row < count; row++) {
-          yield offsets.flatMap((offset, i) => {
-            if (rowMajor !== undefined) return readCells(rowMajor, (row * step + offset) * size);
-            return readCells(columns[i]!, row * size);
-          });
+        const last = Math.min(first + block, rows);
+        const elements = readElements(layout, { first, last });
+        for (let row = 0; row < last - first; row++) {
+          yield elements.flatMap((element) =>
+            cells.map(({ read, at }) =>
+              read(element.view, (element.first + row * step) * size + at),
+            ),
+          );
         }
       }
     },

@@ -1,3 +1,6 @@
 // The Parquet packages. They are built into a separate file that all bundles share (build/bundle.mjs).
-export { parquetMetadataAsync, parquetRead, parquetSchema } from 'hyparquet';
+export { parquetMetadata, parquetRead, parquetSchema } from 'hyparquet';
+export { parquetHeader, readPage } from 'hyparquet/src/column.js';
+export { convert, DEFAULT_PARSERS } from 'hyparquet/src/convert.js';
+export { decompressPage } from 'hyparquet/src/datapage.js';
 export { compressors } from 'hyparquet-compressors';

@@ -1,0 +1,102 @@
+// Typed columns as kernels read them. `table_split` (split.ts) fills them from lines of text, and
+// src/data/parse/stage.ts from Parquet, NumPy or a program's batches. profile.ts and encode.ts read nothing else.
+//
+//   column    0 u32 cells   4 u32 entries   8 i32 number of entries   12 i32 type of the values   16 u32 spellings, or 0
+//   cells     an f64 per row: a number or a date (days since 1970), or a NaN whose low 32 bits are the index of an entry
+//   entries   the dictionary: u32 start and u32 end of each trimmed text, in order of first use. A missing cell is the
+//             empty text, or a marker such as NA. Texts may repeat, and only entry 0 may be unused.
+//   spellings a byte per row, for numbers from text: the bits of `classifySpelling`
+import { trimCellEnd, trimCellStart, trimmedEnd } from './cells';
+import { digitAfterZero } from './number';
+
+export const COLUMN_BYTES: usize = 32;
+/** Types of values. A column whose type is 0 has only texts. INSTANTS are dates in UTC. */
+export const NUMBER_VALUES: i32 = 1, DATE_VALUES: i32 = 2, INSTANT_VALUES: i32 = 3;
+export const TEXT_CELL: u64 = 0x7ff8000000000000;
+
+@inline
+export function loadCells(column: usize): usize {
+  return load<u32>(column);
+}
+
+@inline
+export function countEntries(column: usize): i32 {
+  return load<i32>(column, 8);
+}
+
+@inline
+export function loadValueType(column: usize): i32 {
+  return load<i32>(column, 12);
+}
+
+/** Address of entry number `code`. */
+@inline
+export function locateEntry(column: usize, code: u32): usize {
+  return <usize>load<u32>(column, 4) + (<usize>code << 3);
+}
+
+/** Address of the entry in a row that has a text. */
+@inline
+export function locateRowEntry(column: usize, row: i32): usize {
+  return locateEntry(column, load<u32>(loadCells(column) + (<usize>row << 3)));
+}
+
+/** The line of a row. `lines`: an i32 per row, or 0 if each row is a line. */
+@inline
+export function findLine(lines: usize, row: i32): i32 {
+  return lines == 0 ? row : load<i32>(lines + (<usize>row << 2));
+}
+
+/** 01234 suggests a code. In 1.234 the point may separate thousands. 5e-4 has no point, although it is a fraction. */
+export const LEADING_ZERO: i32 = 1, GROUPED_DIGITS: i32 = 2, NO_POINT: i32 = 4;
+
+function hasPoint(at: usize, end: usize): bool {
+  while (at < end && load<u8>(at) != 46) at++;
+  return at < end;
+}
+
+/** How the plain number [at, end) is written. `isShort`: it is known to have no exponent. */
+@inline
+export function classifySpelling(at: usize, end: usize, isShort: bool): i32 {
+  const first = at + usize(load<u8>(at) < 48);
+  // Not 1.23, 0.125 or 1234.567.
+  const isGrouped = i32(end - first - 5 <= 2) & i32(load<u8>(end - 4) == 46) & i32(load<u8>(first) != 48);
+  const hasZero = i32(digitAfterZero(at) <= 9) & i32(at + 1 < end);
+  return hasZero | (isGrouped << 1) | (isShort || hasPoint(at, end) ? 0 : NO_POINT);
+}
+
+/**
+ * Turns n f64 values into cells, in place: values that are not finite become entry 0, and −0 becomes 0. With
+ * areDates = 1, milliseconds become days. Returns the number of missing values.
+ */
+export function column_from_values(n: i32, areDates: i32, x: usize): i32 {
+  // The limit of dates is that of JavaScript. Databases write "infinity" as a date beyond it.
+  const limit: f64 = areDates != 0 ? 8.64e15 : f64.MAX_VALUE;
+  let missing = 0;
+  for (let cell = x, end = x + (<usize>n << 3); cell < end; cell += 8) {
+    const value = load<f64>(cell);
+    if (!(abs(value) <= limit)) {
+      store<u64>(cell, TEXT_CELL);
+      missing++;
+    } else if (areDates != 0) {
+      // The same operations as for the text of a date (dates.ts), so that both give the same bits.
+      const day = floor(value / 86400000);
+      store<f64>(cell, day + (value - day * 86400000) / 86400000);
+    } else if (reinterpret<u64>(value) == <u64>1 << 63) store<u64>(cell, 0);
+  }
+  return missing;
+}
+
+/** Trims the blanks around the texts of n entries. */
+export function column_trim(n: i32, entries: usize): void {
+  for (let entry = entries, last = entries + (<usize>n << 3); entry < last; entry += 8) {
+    let at: usize = load<u32>(entry), end = trimmedEnd(at, load<u32>(entry, 4));
+    while (at < end && load<u8>(at) <= 32) at++;
+    if (at < end) {
+      end = trimCellEnd(at, end);
+      at = trimCellStart(at, end);
+    }
+    store<u32>(entry, <u32>at);
+    store<u32>(entry, <u32>end, 4);
+  }
+}

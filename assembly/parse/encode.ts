@@ -1,0 +1,416 @@
+// Encodes a batch of typed columns (columns.ts) as rows, by a plan (plan.ts). Each text of a dictionary is interpreted
+// once, and the columns are read one after the other:
+//
+//   1. read      each record of the plan: cells ──▶ its values and output columns; effects on the rows
+//   2. number    the rows that are kept
+//   3. write     tallies, labels and ids; dense rows by column, or sparse rows by row
+import { EMPTY_FIELD, LARGE_NUMBER, NOTES, OUTPUT_FULL, fail, finish } from './codes';
+import { increment, isMissingLabel } from './cells';
+import { COLUMN_BYTES, INSTANT_VALUES, countEntries, findLine, loadCells, loadValueType, locateEntry, locateRowEntry } from './columns';
+import { toLocalDays, extractDatePart } from './dates';
+import { storeLabel } from './labels';
+import { isFiniteF32, subtractOffset } from './number';
+import {
+  AS_DATE, AS_ID, AS_LABEL, AS_NUMBER_LABEL, AS_PART, AS_ROW, AS_SINCE, AS_TEXT, AS_WORDS, INCOMPLETE, MEANING, NOT_DATA,
+  ONE_HOT, ONLY_PLAIN, PLAN, SHIFTED, SKIP, UNLABELLED, UNREADABLE, ZONED, findZone, interpretText,
+} from './plan';
+import { findKnownText } from './table';
+import { text_bag, word_documents } from './words';
+import { shiftInstant } from './zones';
+
+/** Offsets in `state` of text_bag's buffers (words.ts): `word` and `found`. */
+const WORD: usize = 2048;
+const COUNTERS: usize = 2032;
+
+/** Tallies, 64 bytes per record of the plan. */
+//    0 f64 sum   8 f64 count of numbers   16 i32 unreadable cells
+//   20 i32 line, 24 u32 address, 28 i32 bytes of the first unreadable cell   32 f64 minimum   40 f64 maximum
+const TALLY: usize = 64;
+/** Addresses in a tally, of an element per row: f64 values; i32 output columns, 0 if all are the plan's; f64 dates. */
+const VALUES: usize = 48, OUTPUTS: usize = 52, DAYS: usize = 56;
+/** Bytes of `work` per row and record, for those three arrays. */
+const WORK: usize = 20;
+
+/** Counts the words of the text in a row of a column. Returns the number of entries, or −1 if they do not fit. */
+@inline
+function bagRowWords(column: usize, row: i32, table: usize, thread: i32, state: usize, entriesMax: i32, index: usize, counts: usize): i32 {
+  const entry = locateRowEntry(column, row);
+  // The thread's `where` array in the table of words.
+  const where = <usize>load<u32>(table, 52) + ((<usize>thread * <usize>load<u32>(table, 24)) << 2);
+  return text_bag(load<u32>(entry), load<u32>(entry, 4), table, where, state + WORD, state + COUNTERS, entriesMax, index, counts);
+}
+
+/** Adds the words of a column of texts to a table of words, and counts the cells in which each word occurs. */
+export function table_words(
+  rows: i32, column: usize, state: usize, table: usize, thread: i32, entriesMax: i32, index: usize, counts: usize,
+): void {
+  store<i64>(state, 0, COUNTERS);
+  for (let row = 0; row < rows; row++) {
+    word_documents(bagRowWords(column, row, table, thread, state, entriesMax, index, counts), table, index);
+  }
+}
+
+/** Records an error in a row of a column, unless an earlier row has one. The state has its row until the call ends. */
+function failInRow(state: usize, code: i32, column: usize, row: i32, field: i32): void {
+  if (row >= load<i32>(state, 8)) return;
+  const isText = isNaN(load<f64>(loadCells(column) + (<usize>row << 3)));
+  fail(state, code, isText ? <usize>load<u32>(locateRowEntry(column, row)) : 0, row, field);
+}
+
+@inline
+function addEffects(effects: usize, row: i32, more: i32): void {
+  store<u8>(effects + row, load<u8>(effects + row) | more);
+}
+
+function recordUnreadable(tally: usize, entry: usize, line: i32): void {
+  if (load<i32>(tally, 16) == 0) {
+    store<i32>(tally, line, 20);
+    store<u32>(tally, load<u32>(entry), 24);
+    store<i32>(tally, load<u32>(entry, 4) - load<u32>(entry), 28);
+  }
+  increment(tally + 16);
+}
+
+/** Writes the value of each row to `values`, and its output column to `outputs` unless that is 0. */
+function gatherMeanings(
+  rows: i32, column: usize, field: i32, meanings: usize, lines: usize, state: usize, tally: usize, values: usize, outputs: usize,
+  effects: usize,
+): void {
+  const cells = loadCells(column);
+  for (let row = 0; row < rows; row++) {
+    const cell = cells + (<usize>row << 3);
+    let value = load<f64>(cell);
+    if (value != value) {
+      const meaning = meanings + <usize>load<u32>(cell) * MEANING, more = load<i32>(meaning, 12);
+      value = load<f64>(meaning);
+      if (outputs != 0) store<i32>(outputs + (<usize>row << 2), load<i32>(meaning, 8));
+      if (more != 0) {
+        if (more >= 256) failInRow(state, more >> 8, column, row, field);
+        if ((more & UNREADABLE) != 0) recordUnreadable(tally, locateRowEntry(column, row), findLine(lines, row));
+        addEffects(effects, row, more & (UNLABELLED | INCOMPLETE));
+      }
+    }
+    store<f64>(values + (<usize>row << 3), value);
+  }
+}
+
+function subtractOffsets(rows: i32, column: usize, offset: f64, from: usize, to: usize): void {
+  for (let row = 0; row < rows; row++) {
+    const at = <usize>row << 3, value = load<f64>(from + at);
+    if (isNaN(load<f64>(loadCells(column) + at))) {
+      const entry = locateRowEntry(column, row);
+      store<f64>(to + at, subtractOffset(value, offset, load<u32>(entry), load<u32>(entry, 4)));
+    } else store<f64>(to + at, value - offset);
+  }
+}
+
+/** Converts the instants among `cells` to wall-clock time, in place: only the first record of a field reads its dates. */
+function shiftInstants(rows: i32, zone: usize, cells: usize): void {
+  for (let cell = cells, end = cells + (<usize>rows << 3); cell < end; cell += 8) {
+    if (!isNaN(load<f64>(cell))) store<f64>(cell, shiftInstant(load<f64>(cell), 0, zone));
+  }
+}
+
+/** Reads a record of numbers, dates or categories. `work`: its arrays. */
+function readValues(
+  rows: i32, column: usize, field: i32, step: usize, record: i32, table: usize, gaps: i32, meanings: usize, lines: usize,
+  state: usize, tally: usize, work: usize, effects: usize,
+): void {
+  const isText = load<i32>(step) == AS_TEXT, count = countEntries(column), outputs = isText ? work + (<usize>rows << 4) : 0;
+  let values = loadCells(column);
+  if (loadValueType(column) == INSTANT_VALUES && findZone(step) != 0) shiftInstants(rows, findZone(step), values);
+  if (count > 0) {
+    for (let code = 0; code < count; code++) {
+      const entry = locateEntry(column, code);
+      interpretText(load<u32>(entry), load<u32>(entry, 4), step, record, table, gaps, state, meanings + <usize>code * MEANING);
+    }
+    values = work;
+    gatherMeanings(rows, column, field, meanings, lines, state, tally, values, outputs, effects);
+  }
+  if (load<i32>(step) == AS_DATE) store<u32>(tally, <u32>values, DAYS);
+  if ((load<i32>(step, 16) & SHIFTED) != 0) {
+    subtractOffsets(rows, column, load<f64>(step, 20), values, work + (<usize>rows << 3));
+    values = work + (<usize>rows << 3);
+  }
+  store<u32>(tally, <u32>values, VALUES);
+  store<u32>(tally, <u32>outputs, OUTPUTS);
+}
+
+/** The date that a record has read in a row; NaN if it reads no dates. */
+@inline
+function loadDays(days: usize, row: i32): f64 {
+  return days == 0 ? NaN : load<f64>(days + (<usize>row << 3));
+}
+
+/** Reads a record that is derived from dates: a part of one, or the days between two. */
+function readDateFeature(rows: i32, column: usize, field: i32, step: usize, tallies: usize, tally: usize, work: usize): void {
+  const to = load<i32>(step, 4), form = load<i32>(step, 8), isDifference = load<i32>(step) == AS_SINCE;
+  const days: usize = load<u32>(tallies + <usize>(isDifference ? load<i32>(step, 20) : field) * TALLY, DAYS);
+  const since: usize = isDifference ? <usize>load<u32>(tallies + <usize>form * TALLY, DAYS) : 0;
+  const isAsWritten = (load<i32>(step, 16) & ZONED) == 0;
+  const outputs = (load<i32>(step, 16) & ONE_HOT) != 0 ? work + (<usize>rows << 4) : 0;
+  for (let row = 0; row < rows; row++) {
+    let value = loadDays(days, row);
+    if (isDifference) value -= loadDays(since, row);
+    else if (value == value) {
+      if (isAsWritten && isNaN(load<f64>(loadCells(column) + (<usize>row << 3)))) {
+        const entry = locateRowEntry(column, row);
+        value = toLocalDays(value, load<u32>(entry), load<u32>(entry, 4));
+      }
+      value = extractDatePart(value, form);
+    }
+    if (outputs != 0) {
+      store<i32>(outputs + (<usize>row << 2), value == value ? to + <i32>value : -1);
+      value = 1;
+    }
+    store<f64>(work + (<usize>row << 3), value);
+  }
+  store<u32>(tally, <u32>work, VALUES);
+  store<u32>(tally, <u32>outputs, OUTPUTS);
+}
+
+/** Marks the rows whose text is known to the record as lines that are not data. */
+function markNonData(rows: i32, column: usize, record: i32, table: usize, effects: usize): void {
+  for (let row = 0; row < rows; row++) {
+    const entry = locateRowEntry(column, row);
+    if (findKnownText(table, record, load<u32>(entry), load<u32>(entry, 4)) != 0) addEffects(effects, row, NOT_DATA);
+  }
+}
+
+/** Writes the index of each row's class in `labels` to `target`, or −1. `meanings` caches them by entry. */
+function readClasses(
+  rows: i32, column: usize, field: i32, step: usize, record: i32, table: usize, gaps: i32, meanings: usize, lines: usize,
+  state: usize, labels: usize, labelsMax: i32, labelBytesMax: i32, target: usize,
+): void {
+  const isEveryText = load<i32>(step, 8) != 0 || gaps == ONLY_PLAIN, cells = loadCells(column);
+  memory.fill(meanings, 0x80, <usize>countEntries(column) << 2);
+  for (let row = 0; row < rows; row++) {
+    const known = meanings + (<usize>load<u32>(cells + (<usize>row << 3)) << 2);
+    if (load<i32>(known) < -1) {
+      const entry = locateRowEntry(column, row), at: usize = load<u32>(entry), end: usize = load<u32>(entry, 4);
+      const isCode = load<i32>(step, 16) != 0 && findKnownText(table, record, at, end) != 0;
+      store<i32>(known, -1);
+      if (at == end && gaps == ONLY_PLAIN) return failInRow(state, EMPTY_FIELD, column, row, field);
+      if (at < end && !isCode && (isEveryText || !isMissingLabel(at, end))) {
+        // A failure is written to a spare state first: another column may have failed in an earlier row.
+        const spare = state + WORD;
+        if (!storeLabel(spare, labels, labelsMax, labelBytesMax, at, end, findLine(lines, row), field, known)) {
+          return failInRow(state, load<i32>(spare), column, row, field);
+        }
+      }
+    }
+    store<i32>(target + (<usize>row << 2), load<i32>(known));
+  }
+}
+
+/** Writes each row's position among the kept rows to `places`, or −1. Counts the others in the state. Returns the kept. */
+function numberRows(rows: i32, labelled: bool, label: usize, target: usize, effects: usize, state: usize, places: usize): i32 {
+  let kept = 0, unlabelled = 0, incomplete = 0;
+  for (let row = 0; row < rows; row++) {
+    let all: i32 = load<u8>(effects + row);
+    const lacksLabel = label != 0 ? isNaN(load<f64>(label + (<usize>row << 3))) : load<i32>(target + (<usize>row << 2)) < 0;
+    if (labelled && lacksLabel) all |= UNLABELLED;
+    store<i32>(places + (<usize>row << 2), all == 0 ? kept++ : -1);
+    unlabelled += i32((all & (UNLABELLED | NOT_DATA)) == UNLABELLED);
+    incomplete += i32(all == INCOMPLETE);
+  }
+  store<i32>(state, unlabelled, 28);
+  store<i32>(state, incomplete, 36);
+  return kept;
+}
+
+/** Checks that a record's values fit an f32, and adds those of kept rows to its tally. */
+function tallyValues(rows: i32, column: usize, field: i32, places: usize, state: usize, tally: usize): void {
+  const values: usize = load<u32>(tally, VALUES);
+  let sum: f64 = 0, count = 0, least: f64 = Infinity, largest: f64 = -Infinity;
+  for (let row = 0; row < rows; row++) {
+    const value = load<f64>(values + (<usize>row << 3));
+    if (!(abs(value) < 3e38)) {
+      if (value != value) continue;
+      if (!isFiniteF32(<f32>value)) return failInRow(state, LARGE_NUMBER, column, row, field);
+    }
+    if (load<i32>(places + (<usize>row << 2)) < 0) continue;
+    sum += value;
+    count++;
+    if (value < least) least = value;
+    if (value > largest) largest = value;
+  }
+  store<f64>(tally, sum);
+  store<f64>(tally, count, 8);
+  store<f64>(tally, least, 32);
+  store<f64>(tally, largest, 40);
+}
+
+function areBytes(rows: i32, values: usize): bool {
+  for (let row = 0; row < rows; row++) {
+    const v = <f32>load<f64>(values + (<usize>row << 3));
+    if (!(v >= 0 && v <= 255 && v == nearest(v))) return false;
+  }
+  return true;
+}
+
+/** Copies an 8-byte element of each kept row to its place. */
+function copyKept(rows: i32, places: usize, from: usize, to: usize): void {
+  for (let row = 0; row < rows; row++) {
+    const place = load<i32>(places + (<usize>row << 2));
+    if (place >= 0) store<u64>(to + (<usize>place << 3), load<u64>(from + (<usize>row << 3)));
+  }
+}
+
+function writeIds(rows: i32, places: usize, column: usize, to: usize): void {
+  for (let row = 0; row < rows; row++) {
+    const place = load<i32>(places + (<usize>row << 2));
+    if (place >= 0) store<u64>(to + (<usize>place << 3), load<u64>(locateRowEntry(column, row)));
+  }
+}
+
+/** Moves the classes of kept rows to their places, or writes the numbers at `label` there. */
+function writeTargets(rows: i32, places: usize, label: usize, target: usize): void {
+  for (let row = 0; row < rows; row++) {
+    const place = load<i32>(places + (<usize>row << 2)), to = target + (<usize>place << 2);
+    if (place < 0) continue;
+    if (label != 0) store<f32>(to, <f32>load<f64>(label + (<usize>row << 3)));
+    else store<i32>(to, load<i32>(target + (<usize>row << 2)));
+  }
+}
+
+function writeDenseColumn(rows: i32, places: usize, step: usize, tally: usize, stride: i32, x: usize): void {
+  const values: usize = load<u32>(tally, VALUES), outputs: usize = load<u32>(tally, OUTPUTS);
+  const to = load<i32>(step, 4), indicator = load<i32>(step, 12);
+  for (let row = 0; row < rows; row++) {
+    const place = load<i32>(places + (<usize>row << 2)), out = outputs == 0 ? to : load<i32>(outputs + (<usize>row << 2));
+    if ((place | out) < 0) continue;
+    const v = <f32>load<f64>(values + (<usize>row << 3)), first = x + (<usize>place * stride << 2);
+    store<f32>(first + (<usize>out << 2), v);
+    if (indicator >= 0 && v != v) store<f32>(first + (<usize>indicator << 2), 1);
+  }
+}
+
+@inline
+function storeEntry(index: usize, x: usize, n: i32, out: i32, v: f32): void {
+  store<i32>(index + (<usize>n << 2), out);
+  store<f32>(x + (<usize>n << 2), v);
+}
+
+/** Maps the `count` words from entry n on to the output columns of `step`, and drops the others. Returns the new n. */
+function mapWords(step: usize, n: i32, count: i32, index: usize, x: usize): i32 {
+  const map: usize = load<u32>(step, 8), shift = load<i32>(step, 20);
+  for (let i = n, end = n + count; i < end; i++) {
+    const word = load<i32>(index + (<usize>i << 2)), occurrences = load<i32>(x + (<usize>i << 2));
+    const wordColumn = (map == 0 ? word : load<i32>(map + (<usize>word << 2))) - shift;
+    if (wordColumn >= 0 && wordColumn < load<i32>(step, 24)) storeEntry(index, x, n++, load<i32>(step, 4) + wordColumn, <f32>occurrences);
+  }
+  return n;
+}
+
+/** Writes the kept rows, with entries in the order of the fields. Returns the number of entries, or −1 if they do not fit. */
+function writeSparseRows(
+  rows: i32, fields: i32, records: i32, columns: usize, plan: usize, tallies: usize, places: usize, thread: i32, state: usize,
+  entriesMax: i32, rowStart: usize, index: usize, x: usize,
+): i32 {
+  let n = 0;
+  store<i32>(rowStart, 0);
+  for (let row = 0; row < rows; row++) {
+    const place = load<i32>(places + (<usize>row << 2));
+    if (place < 0) continue;
+    if (n + 2 * records > entriesMax) return -1;
+    for (let field = 0; field < fields; field++) {
+      for (let record = field; record >= 0; record = findNextRecord(plan, record)) {
+        const step = plan + <usize>record * PLAN, tally = tallies + <usize>record * TALLY, operation = load<i32>(step);
+        if (operation == AS_WORDS) {
+          const column = columns + <usize>field * COLUMN_BYTES, room = entriesMax - n - 2 * records, at = <usize>n << 2;
+          const count = room < 0 ? -1 : bagRowWords(column, row, load<u32>(step, 16), thread, state, room, index + at, x + at);
+          if (count < 0) return -1;
+          n = mapWords(step, n, count, index, x);
+        }
+        const values: usize = load<u32>(tally, VALUES), outputs: usize = load<u32>(tally, OUTPUTS);
+        const out = outputs == 0 ? load<i32>(step, 4) : load<i32>(outputs + (<usize>row << 2));
+        if (values == 0 || out < 0) continue;
+        const v = <f32>load<f64>(values + (<usize>row << 3));
+        if (v != 0) storeEntry(index, x, n++, out, v);
+        if (v != v && load<i32>(step, 12) >= 0) storeEntry(index, x, n++, load<i32>(step, 12), 1);
+      }
+    }
+    store<i32>(rowStart + (<usize>place << 2), n, 4);
+  }
+  return n;
+}
+
+/** The next record of the same field, or −1. */
+@inline
+function findNextRecord(plan: usize, record: i32): i32 {
+  return load<i32>(plan + <usize>record * PLAN, 28) - 1;
+}
+
+/**
+ * Encodes the rows of `fields` columns. Dense rows go to x, as rows × stride f32. With stride 0 rows are sparse. Missing
+ * values are NaN, and are imputed later. Returns OUTPUT_FULL if sparse rows need more than `entriesMax` entries.
+ *
+ *   lines      the line of each row, or 0: see `findLine`
+ *   labelled   1: rows without a label are skipped; 0: they get the label −1 or NaN
+ *   gaps       what happens to rows with other missing cells
+ *   records    number of records in the plan
+ *   work       (20 · records + 21) · (rows + 1) bytes
+ *   ids        rows × 2 u32: start and end of each row's id; followed by the same for its group
+ *   exact      `exactCount` arrays of an f64 per kept row, for labels before they are rounded: the numeric label, or the
+ *              output columns from `exactFrom` on, which are several targets
+ */
+export function table_encode(
+  rows: i32, fields: i32, columns: usize, lines: usize, state: usize, records: i32, plan: usize, table: usize, thread: i32,
+  stride: i32, labelled: i32, gaps: i32, entriesMax: i32, labelsMax: i32, labelBytesMax: i32, labels: usize, work: usize,
+  tallies: usize, target: usize, rowStart: usize, index: usize, x: usize, ids: usize, exact: usize, exactFrom: i32, exactCount: i32,
+): i32 {
+  const meanings = work, arrays = meanings + <usize>(rows + 1) * MEANING, recordBytes = <usize>((rows + 1) & ~1) * WORK;
+  const places = arrays + <usize>records * recordBytes, effects = places + (<usize>rows << 2);
+  let label: usize = 0, bytesOnly = true;
+  fail(state, 0, 0, rows, 0);
+  store<i32>(state, 0, NOTES);
+  store<i64>(state, 0, COUNTERS);
+  memory.fill(tallies, 0, <usize>records * TALLY);
+  memory.fill(effects, 0, rows);
+  memory.fill(target, 255, <usize>rows << 2);
+  for (let field = 0, column = columns; field < fields; field++, column += COLUMN_BYTES) {
+    for (let record = field; record >= 0; record = findNextRecord(plan, record)) {
+      const step = plan + <usize>record * PLAN, tally = tallies + <usize>record * TALLY, operation = load<i32>(step);
+      const own = arrays + <usize>record * recordBytes;
+      store<f64>(tally, Infinity, 32);
+      store<f64>(tally, -Infinity, 40);
+      if (operation == SKIP || operation == AS_ID || operation == AS_WORDS) continue;
+      if (operation == AS_ROW) markNonData(rows, column, record, table, effects);
+      else if (operation == AS_PART || operation == AS_SINCE) readDateFeature(rows, column, field, step, tallies, tally, own);
+      else if (operation == AS_LABEL) {
+        readClasses(rows, column, field, step, record, table, gaps, meanings, lines, state, labels, labelsMax, labelBytesMax, target);
+      } else readValues(rows, column, field, step, record, table, gaps, meanings, lines, state, tally, own, effects);
+      if (operation == AS_NUMBER_LABEL) label = load<u32>(tally, VALUES);
+    }
+  }
+  const kept = numberRows(rows, labelled != 0, label, target, effects, state, places);
+  writeTargets(rows, places, label, target);
+  for (let i = 0; i < exactCount * kept; i++) store<f64>(exact + (<usize>i << 3), NaN);
+  if (label != 0 && exactCount != 0) copyKept(rows, places, label, exact);
+  memory.fill(x, 0, <usize>kept * stride << 2);
+  for (let field = 0, column = columns; field < fields; field++, column += COLUMN_BYTES) {
+    for (let record = field; record >= 0; record = findNextRecord(plan, record)) {
+      const step = plan + <usize>record * PLAN, tally = tallies + <usize>record * TALLY, to = load<i32>(step, 4);
+      const values: usize = load<u32>(tally, VALUES);
+      if (load<i32>(step) == AS_ID) {
+        if (load<i32>(step, 8) & 1) writeIds(rows, places, column, ids);
+        if (load<i32>(step, 8) & 2) writeIds(rows, places, column, ids + (<usize>rows << 3));
+      }
+      if (values == 0) continue;
+      if (to >= 0 || values == label) tallyValues(rows, column, field, places, state, tally);
+      if (load<i32>(step) == AS_NUMBER_LABEL) continue;
+      if (<u32>(to - exactFrom) < <u32>exactCount) copyKept(rows, places, values, exact + (<usize>((to - exactFrom) * kept) << 3));
+      bytesOnly = bytesOnly && areBytes(rows, values);
+      if (stride != 0) writeDenseColumn(rows, places, step, tally, stride, x);
+    }
+  }
+  if (load<i32>(state) != 0) {
+    store<i32>(state, findLine(lines, load<i32>(state, 8)), 8);
+    return load<i32>(state);
+  }
+  const n = stride != 0 ? 0 : writeSparseRows(rows, fields, records, columns, plan, tallies, places, thread, state, entriesMax, rowStart, index, x);
+  if (n < 0) return OUTPUT_FULL;
+  store<i32>(state, i32(bytesOnly), 44);
+  return finish(state, 0, kept, n);
+}

@@ -1,0 +1,147 @@
+// Splits lines of delimited text into typed columns (columns.ts). Plain numbers and ISO dates become values, and all
+// other cells entries of the column's dictionary, which point into the text.
+import { OPEN_QUOTE, finish, isComment, lineEnd, fail, skipLine } from './codes';
+import {
+  skipRowEnd, loadCellStart, loadCellEnd, trimCellStart, trimCellEnd, hashText, nextCell, setDelimiter, readCell, isSameText,
+  isUnquoted, findTextEnd, trimmedEnd,
+} from './cells';
+import {
+  COLUMN_BYTES, DATE_VALUES, NUMBER_VALUES, TEXT_CELL, classifySpelling, countEntries, loadCells, loadValueType, locateEntry,
+} from './columns';
+import { parseIsoDate } from './dates';
+import { isFiniteF32, parseShortNumber, parseSlowNumber } from './number';
+
+/** Bits of a field's needs (src/data/parse/needs.ts): it is read; it may have numbers; dates; it must be text. */
+const USED: i32 = 1, NUMBERS: i32 = 2, DATES: i32 = 4, SPELLED: i32 = 8;
+/** Offset in a column of the bits of the values that it may still take. */
+const ALLOWED: usize = 20;
+const SLOT_COUNT: usize = 16384;
+
+/** Returns the entry for the text [at, end). `slots` caches recent entries; after a collision a text gets a second one. */
+@inline
+function internText(column: usize, field: i32, slots: usize, at: usize, end: usize): u32 {
+  const slot = slots + (<usize>(hashText(at, end, field) & (SLOT_COUNT - 1)) << 2);
+  const count = <u32>countEntries(column);
+  let code = load<u32>(slot);
+  const known = locateEntry(column, code);
+  if (code >= count || load<u32>(known, 4) - load<u32>(known) != <u32>(end - at) || !isSameText(load<u32>(known), at, end - at)) {
+    code = count;
+    store<u64>(locateEntry(column, code), <u64>at | <u64>end << 32);
+    store<u32>(column, count + 1, 8);
+    store<u32>(slot, code);
+  }
+  return code;
+}
+
+/** Stores the trimmed text [at, end) in a row of a column. */
+@inline
+function storeCell(column: usize, field: i32, row: i32, slots: usize, state: usize, at: usize, end: usize): void {
+  const allowed = load<i32>(column, ALLOWED), cell = loadCells(column) + (<usize>row << 3);
+  let value: f64 = NaN;
+  // Numbers begin with a digit, a sign or a point.
+  if (<u32>load<u8>(at) - 43 <= 14 && at < end) {
+    if ((allowed & NUMBERS) != 0) {
+      value = parseShortNumber(at, end);
+      const isShort = value == value;
+      if (!isShort) {
+        value = parseSlowNumber(at, end, state);
+        if (!isFiniteF32(<f32>value)) value = NaN;
+      }
+      if (value == value) {
+        store<u8>(<usize>load<u32>(column, 16) + row, classifySpelling(at, end, isShort));
+        if (loadValueType(column) == 0) fixValueType(column, NUMBER_VALUES);
+      }
+    }
+    if (value != value && (allowed & DATES) != 0) {
+      value = parseIsoDate(at, end, state);
+      if (value == value && loadValueType(column) == 0) fixValueType(column, DATE_VALUES);
+    }
+  }
+  if (value == value) store<f64>(cell, value);
+  else store<u64>(cell, TEXT_CELL | internText(column, field, slots, at, end));
+}
+
+/** The first value of a column decides its type. */
+function fixValueType(column: usize, type: i32): void {
+  store<i32>(column, type, 12);
+  store<i32>(column, USED | (type == NUMBER_VALUES ? NUMBERS : DATES), ALLOWED);
+}
+
+/** Counts the line feeds in [text, end). */
+export function text_lines(text: usize, end: usize): i32 {
+  const feed = i8x16.splat(10);
+  let count = 0;
+  for (; text + 16 <= end; text += 16) count += popcnt(i8x16.bitmask(i8x16.eq(v128.load(text), feed)));
+  for (; text < end; text++) count += i32(load<u8>(text) == 10);
+  return count;
+}
+
+/**
+ * Splits up to `rowsMax` rows of the lines [text, end), and stores the address of the next byte in the state. Cells that
+ * a short line lacks are empty. Extra cells must be empty.
+ *
+ *   needs     a byte per field
+ *   columns   a column per field, written here
+ *   lines     rowsMax × i32: the line of each row
+ *   slots     16384 × u32
+ *   room      17 · rowsMax + 7 bytes per used field, for its cells, entries and spellings
+ */
+export function table_split(
+  text: usize, end: usize, state: usize, delimiter: i32, comment: i32, fields: i32, needs: usize, rowsMax: i32,
+  columns: usize, lines: usize, slots: usize, room: usize,
+): i32 {
+  setDelimiter(state, delimiter);
+  memory.fill(slots, 0, SLOT_COUNT << 2);
+  memory.fill(columns, 0, <usize>fields * COLUMN_BYTES);
+  for (let field = 0; field < fields; field++) {
+    const need: i32 = load<u8>(needs + field), column = columns + <usize>field * COLUMN_BYTES;
+    if (need == 0) continue;
+    store<u32>(column, <u32>room);
+    store<u32>(column, <u32>room + (rowsMax << 3), 4);
+    store<u32>(column, <u32>room + (rowsMax << 4), 16);
+    store<i32>(column, (need & SPELLED) != 0 ? USED : need, ALLOWED);
+    room += (<usize>rowsMax * 17 + 7) & ~7;
+  }
+  let p = text, line = 0, rows = 0;
+  for (; p < end; line++) {
+    let first = p;
+    while (load<u8>(first) == 32 || (load<u8>(first) == 9 && delimiter != 9)) first++;
+    if (lineEnd(first) != 0 || isComment(first, comment)) {
+      p = skipLine(first) + 1;
+      continue;
+    }
+    if (rows == rowsMax) break;
+    if (delimiter == 32) p = first;
+    let ended = false;
+    for (let field = 0, column = columns; field < fields; field++, column += COLUMN_BYTES) {
+      let at = p, last = p;
+      if (!ended) {
+        let c: u32 = load<u8>(p), q: usize;
+        if (c == 32) c = load<u8>(++at);
+        if (isUnquoted(c)) {
+          q = findTextEnd(at, state);
+          last = trimmedEnd(at, q);
+        } else {
+          q = readCell(p, state, delimiter);
+          if (q == 0) return fail(state, OPEN_QUOTE, p, line, field);
+          at = loadCellStart(state);
+          last = loadCellEnd(state);
+        }
+        if (at < last) {
+          last = trimCellEnd(at, last);
+          at = trimCellStart(at, last);
+        }
+        ended = load<u8>(q) == 10;
+        p = ended ? q : nextCell(q, delimiter);
+        if (delimiter == 32) ended = load<u8>(p) == 10;
+      }
+      if (load<i32>(column, ALLOWED) != 0) storeCell(column, field, rows, slots, state, at, last);
+    }
+    p = ended ? p + 1 : skipRowEnd(p, state, delimiter, fields, line);
+    if (p == 0) return load<i32>(state);
+    store<i32>(lines + (<usize>rows << 2), line);
+    rows++;
+  }
+  store<u32>(state, <u32>p, 4);
+  return finish(state, line, rows, 0);
+}

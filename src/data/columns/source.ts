@@ -1,0 +1,71 @@
+// Tables whose cells have types: Parquet files, NumPy arrays and a program's batches. A probe cuts such a table into
+// chunks of rows, and each parse task reads one chunk as batches.
+import type { ByteReader } from '../../base/files/bytes.ts';
+import type { Range } from '../../base/ranges.ts';
+import type { ColumnSource } from '../convert/match-parts.ts';
+import type { Column } from './batch.ts';
+import type { StoredBatch } from './store.ts';
+
+/** The rows [first, last) of a table. */
+export type RowChunk = Range & {
+  /** The bytes of the file that hold them. */
+  readonly extent?: Range;
+  /** The program's batch that holds them, and the number of its first row. */
+  readonly stored?: StoredBatch & { readonly first: number };
+};
+
+/** What a task needs to read a table: plain data. */
+export type TypedSource = {
+  readonly format: 'parquet' | 'npy' | 'batches';
+  /** The names by which the reader finds its columns, if it needs them. */
+  readonly names?: readonly string[] | undefined;
+  /** See `FlatteningRules`. */
+  readonly keepsWrappers?: boolean | undefined;
+  /** The bytes of the file that every task reads: its metadata. */
+  readonly metadata?: Range | undefined;
+  /** The fields of the table, if they are not the reader's columns in their order. */
+  readonly sources?: readonly ColumnSource[] | undefined;
+};
+
+/**
+ * Which NumPy arrays become idx files. `images`: only arrays with three or more dimensions; the others become tables.
+ * `all`: every array, as when the labels are in a separate file. `tables`: none, and a separate file of labels
+ * becomes a table of one column.
+ */
+export type IdxArrays = 'images' | 'all' | 'tables';
+
+export type TypedTable = TypedSource & {
+  readonly chunks: readonly RowChunk[];
+  /** Roughly the size of the table as text. */
+  readonly textBytes: number;
+};
+
+/** Some rows of a reader's columns. Those that were not asked for, or that have no cells, may be undefined. */
+export type ColumnRows = {
+  readonly rows: number;
+  readonly columns: readonly (Column | undefined)[];
+};
+
+/** An open file, and how its nested columns are flattened. `path`: its name in messages. */
+export type ColumnFile = Pick<TypedSource, 'names' | 'keepsWrappers'> & {
+  readonly path: string;
+  readonly file: ByteReader;
+  readonly purpose?: string | undefined;
+};
+
+export type ColumnReader = {
+  /** Column names for the header; undefined if the table has none. */
+  readonly headings: readonly string[] | undefined;
+  readonly width: number;
+  /** False for an array that is read as images or labels. */
+  isTable(arrays: IdxArrays | undefined): boolean;
+  describe(): Omit<TypedTable, 'format'>;
+  read(
+    chunk: RowChunk,
+    isUsed: (column: number) => boolean,
+  ): Iterable<ColumnRows> | AsyncIterable<ColumnRows>;
+};
+
+/** Rows of a batch that a reader decodes at once: its cells should stay in the cache, but wide tables need some rows. */
+export const countBatchRows = (width: number): number =>
+  Math.max(Math.ceil(2 ** 18 / width), Math.min(512, Math.ceil(2 ** 21 / width)));

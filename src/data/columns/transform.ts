@@ -1,0 +1,162 @@
+// Builds, slices, gathers and joins typed columns.
+import { concatArrays } from '../../base/concat.ts';
+import { upTo } from '../../base/lists.ts';
+import { formatPlainCell, type Cell } from '../convert/tables/cells.ts';
+import type { Column, DateColumn, NumberColumn, StringColumn, Utf8Strings } from './batch.ts';
+import { readColumnCell } from './cells.ts';
+import { encodeUtf8 } from './pack.ts';
+
+/** The types to which all others reduce. */
+export type SimpleColumn = NumberColumn | DateColumn | StringColumn;
+
+export const countRows = (column: Column): number =>
+  column.type === 'lists'
+    ? column.offsets.length - 1
+    : (column.type === 'strings' ? column.codes : column.values).length;
+
+export const toUtf8 = ({ dictionary }: StringColumn): Utf8Strings =>
+  'bytes' in dictionary ? dictionary : encodeUtf8(dictionary);
+
+/** Dictionary-encodes the keys of some rows. `format` gives the text of a key; NaN is missing. */
+export function encodeKeys<Key>(keys: ArrayLike<Key>, format: (key: Key) => string): StringColumn {
+  const codes = new Int32Array(keys.length);
+  const known = new Map<unknown, number>([[NaN, -1]]);
+  const dictionary: string[] = [];
+  for (let row = 0; row < codes.length; row++) {
+    const key = keys[row]!;
+    let code = known.get(key);
+    if (code === undefined) known.set(key, (code = dictionary.push(format(key)) - 1));
+    codes[row] = code;
+  }
+  return { type: 'strings', codes, dictionary };
+}
+
+const formatCell = (cell: Cell) => formatPlainCell(cell, '.');
+const listCells = (column: Column) => upTo(countRows(column)).map((i) => readColumnCell(column, i));
+const isAbsent = (cell: Cell) => cell === null || cell === undefined;
+
+/** The column with each cell as its text. */
+export function formatColumn(column: Column): StringColumn {
+  if (column.type === 'numbers') return encodeKeys(column.values, formatCell);
+  if (column.type === 'dates') return encodeKeys(column.values, (ms) => formatCell(new Date(ms)));
+  if (column.type === 'strings' && column.numbers === undefined) return column;
+  if (column.type !== 'booleans') return encodeKeys(listCells(column), formatCell);
+  return { type: 'strings', codes: new Int32Array(column.values), dictionary: ['false', 'true'] };
+}
+
+/** A column of these cells. `isInstant`: its dates are instants. */
+export function buildColumn(cells: readonly Cell[], isInstant = false): SimpleColumn {
+  const first = cells.find((cell) => !isAbsent(cell));
+  const values = new Float64Array(cells.length).fill(NaN);
+  const areDates = first instanceof Date;
+  let hasTexts = false;
+  for (const [row, cell] of cells.entries()) {
+    const isNumber =
+      typeof cell === 'number' || (typeof cell === 'bigint' && Number.isSafeInteger(Number(cell)));
+    if (areDates ? cell instanceof Date : isNumber) values[row] = Number(cell);
+    else hasTexts ||= !isAbsent(cell);
+  }
+  if (!hasTexts)
+    return areDates ? { type: 'dates', values, isInstant } : { type: 'numbers', values };
+  if (areDates || values.every(Number.isNaN)) return encodeKeys(cells, formatCell);
+  const others = cells.map((cell, row) => (Number.isNaN(values[row]) ? cell : NaN));
+  return { ...encodeKeys(others, formatCell), numbers: values };
+}
+
+/** Converts 64-bit integers to numbers; undefined if float64 would round one of them. */
+function narrowIntegers(values: BigInt64Array | BigUint64Array, valid?: Uint8Array) {
+  const words = new Int32Array(values.buffer, values.byteOffset, 2 * values.length);
+  const [least, largest] = [values instanceof BigInt64Array ? -(2 ** 21) : 0, 2 ** 21 - 1];
+  const numbers = new Float64Array(values.length);
+  for (let row = 0; row < numbers.length; row++) {
+    const high = words[2 * row + 1]!;
+    if (valid !== undefined && valid[row] === 0) numbers[row] = NaN;
+    else if (high < least || high > largest) return undefined;
+    else numbers[row] = high * 2 ** 32 + (words[2 * row]! >>> 0);
+  }
+  return numbers;
+}
+
+export function simplifyColumn(column: Column): SimpleColumn {
+  if (column.type === 'booleans' || column.type === 'lists') return formatColumn(column);
+  if (column.type !== 'int64') return column;
+  const values = narrowIntegers(column.values, column.valid);
+  return values === undefined ? formatColumn(column) : { type: 'numbers', values };
+}
+
+/** A column with the same text in all rows; '' is missing. */
+export const repeatText = (text: string, rows: number): StringColumn => ({
+  type: 'strings',
+  codes: new Int32Array(rows),
+  dictionary: [text],
+});
+
+/** Rows [first, last) of a column, without a copy. */
+export function sliceColumn(column: SimpleColumn, first: number, last: number): SimpleColumn {
+  if (column.type === 'numbers') return { ...column, values: column.values.subarray(first, last) };
+  if (column.type === 'dates') return { ...column, values: column.values.subarray(first, last) };
+  const { codes, numbers } = column;
+  return { ...column, codes: codes.subarray(first, last), numbers: numbers?.subarray(first, last) };
+}
+
+function gatherValues(from: Float64Array, rows: Int32Array): Float64Array {
+  const values = new Float64Array(rows.length);
+  for (let i = 0; i < rows.length; i++) {
+    const row = rows[i]!;
+    if (row < 0) values[i] = NaN;
+    else values[i] = from[row]!;
+  }
+  return values;
+}
+
+function gatherCodes(from: Int32Array, rows: Int32Array): Int32Array {
+  const codes = new Int32Array(rows.length);
+  for (let i = 0; i < rows.length; i++) codes[i] = rows[i]! < 0 ? -1 : from[rows[i]!]!;
+  return codes;
+}
+
+/** The cells in `rows`; −1 gives a missing cell. */
+export function takeRows(column: SimpleColumn, rows: Int32Array): SimpleColumn {
+  if (column.type !== 'strings') {
+    const { values } = column;
+    const from = values instanceof Float64Array ? values : new Float64Array(values);
+    return { ...column, values: gatherValues(from, rows) };
+  }
+  const { codes, numbers } = column;
+  return {
+    ...column,
+    codes: gatherCodes(codes, rows),
+    numbers: numbers && gatherValues(numbers, rows),
+  };
+}
+
+function concatStrings(parts: readonly StringColumn[]): StringColumn {
+  const codes = concatArrays(
+    parts.map((part) => part.codes),
+    Int32Array,
+  );
+  const { dictionary } = parts[0]!;
+  if (parts.every((part) => part.dictionary === dictionary))
+    return { type: 'strings', codes, dictionary };
+  const dictionaries = parts.map(toUtf8);
+  const offsets = [0];
+  let row = 0;
+  const texts = dictionaries.map(({ bytes, offsets: own }, i) => {
+    const [base, shift] = [offsets.length - 1, offsets.at(-1)! - own[0]!];
+    for (const code of parts[i]!.codes) codes[row++] = code < 0 ? -1 : base + code;
+    for (const end of own.subarray(1)) offsets.push(shift + end);
+    return bytes.subarray(own[0], own.at(-1));
+  });
+  const bytes = concatArrays(texts, Uint8Array);
+  return { type: 'strings', codes, dictionary: { bytes, offsets: Int32Array.from(offsets) } };
+}
+
+/** The rows of one or more parts. If their types differ, the cells become texts. */
+export function concatColumns(parts: readonly SimpleColumn[]): SimpleColumn {
+  const first = parts[0]!;
+  if (parts.length === 1) return first;
+  if (first.type === 'strings' || parts.some(({ type }) => type !== first.type))
+    return concatStrings(parts.map(formatColumn));
+  const values = parts.map((part) => (part as DateColumn).values);
+  return { ...first, values: concatArrays(values, Float64Array) };
+}

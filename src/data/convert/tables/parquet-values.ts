@@ -1,0 +1,210 @@
+// Decodes the two common encodings of Parquet pages into typed columns: PLAIN values, and the hybrid of run-length
+// encoding and bit-packing that levels and dictionary codes use. See Encodings.md of apache/parquet-format.
+import type { SchemaElement } from 'hyparquet';
+import { DAY_MS } from '../../../base/format-day.ts';
+import type { Range } from '../../../base/ranges.ts';
+import { simplifyColumn, type SimpleColumn } from '../../columns/transform.ts';
+
+/** Decodes the first `count` values of a page. */
+export type PlainDecoder = (bytes: Uint8Array, count: number) => SimpleColumn;
+
+/** Wider codes do not fit the 32 bits in which they are collected. */
+export const HYBRID_BITS_MAX = 24;
+export const CUT_PAGE = 'a page ends before its values';
+const BOOLEANS = ['false', 'true'];
+const JULIAN_DAY_OF_1970 = 2_440_588;
+
+function requireBytes(bytes: Uint8Array, size: number): void {
+  if (size > bytes.length) throw new RangeError(CUT_PAGE);
+}
+
+/** Unpacks values of `width` bits from byte `at` on into to[first, last). Returns the largest. */
+function unpackBits(
+  view: DataView,
+  at: number,
+  width: number,
+  to: Int32Array,
+  { first, last }: Range,
+) {
+  if (at + ((last - first) * width) / 8 > view.byteLength) throw new RangeError(CUT_PAGE);
+  const mask = (1 << width) - 1;
+  const lastWord = view.byteLength - 4;
+  let largest = 0;
+  for (let i = first, bit = 0; i < last; i++, bit += width) {
+    const byte = at + (bit >>> 3);
+    const word = byte <= lastWord ? view.getInt32(byte, true) : readTail(view, byte);
+    const value = (word >> (bit & 7)) & mask;
+    to[i] = value;
+    largest = Math.max(largest, value);
+  }
+  return largest;
+}
+
+/** Up to three bytes from `at` on, as an integer. */
+function readTail(view: DataView, at: number): number {
+  let word = 0;
+  for (let i = Math.min(at + 3, view.byteLength) - 1; i >= at; i--)
+    word = (word << 8) | view.getUint8(i);
+  return word;
+}
+
+export const toDataView = ({ buffer, byteOffset, length }: Uint8Array): DataView =>
+  new DataView(buffer, byteOffset, length);
+
+/** Decodes `count` values below `limit` from runs of `width` bits. Also returns how many of them repeat the value 1. */
+export function decodeHybrid(bytes: Uint8Array, width: number, count: number, limit: number) {
+  const view = toDataView(bytes);
+  const values = new Int32Array(count);
+  let at = 0;
+  let ones = 0;
+  for (let first = 0; first < count;) {
+    let header = 0;
+    for (let shift = 0, byte = 128; byte >= 128; shift += 7) {
+      byte = view.getUint8(at++);
+      header |= (byte & 127) << shift;
+    }
+    const length = header >>> 1;
+    const last = Math.min(first + (header & 1 ? 8 * length : length), count);
+    let largest;
+    if (header & 1) {
+      largest = unpackBits(view, at, width, values, { first, last });
+      at += length * width;
+    } else {
+      largest = readTail(view, at) & ((1 << width) - 1);
+      at += (width + 7) >> 3;
+      requireBytes(bytes, at);
+      values.fill(largest, first, last);
+      if (largest === 1) ones += last - first;
+    }
+    if (largest >= limit) throw new RangeError('a code is out of range');
+    first = last;
+  }
+  return { values, ones };
+}
+
+type ArrayType<T> = {
+  readonly BYTES_PER_ELEMENT: number;
+  new (buffer: ArrayBuffer, at: number, length: number): T;
+};
+
+/** The first `count` elements of `bytes`, copied if they are not aligned. */
+function viewAs<T>(Type: ArrayType<T>, bytes: Uint8Array, count: number): T {
+  const size = count * Type.BYTES_PER_ELEMENT;
+  requireBytes(bytes, size);
+  const isAligned = bytes.byteOffset % Type.BYTES_PER_ELEMENT === 0;
+  const { buffer, byteOffset } = isAligned ? bytes : new Uint8Array(bytes.subarray(0, size));
+  return new Type(buffer as ArrayBuffer, byteOffset, count);
+}
+
+function decodeStrings(page: Uint8Array, count: number): SimpleColumn {
+  requireBytes(page, 4 * count);
+  const view = toDataView(page);
+  const [codes, offsets] = [new Int32Array(count), new Int32Array(count + 1)];
+  const bytes = new Uint8Array(page.length - 4 * count);
+  for (let i = 0, at = 0, to = 0; i < count; i++) {
+    const end = at + 4 + view.getUint32(at, true);
+    requireBytes(page, end);
+    for (at += 4; at < end; at++) bytes[to++] = page[at]!;
+    codes[i] = i;
+    offsets[i + 1] = to;
+  }
+  return { type: 'strings', codes, dictionary: { bytes, offsets } };
+}
+
+function decodeBooleans(bytes: Uint8Array, count: number): SimpleColumn {
+  requireBytes(bytes, count / 8);
+  const codes = new Int32Array(count);
+  unpackBits(toDataView(bytes), 0, 1, codes, { first: 0, last: count });
+  return { type: 'strings', codes, dictionary: BOOLEANS };
+}
+
+/** Divides 64-bit integers by at most a million, exactly, and rounds towards zero. */
+function divideIntegers(bytes: Uint8Array, count: number, divisor: number): Float64Array {
+  const words = viewAs(Int32Array, bytes, 2 * count);
+  const values = new Float64Array(count);
+  for (let i = 0; i < count; i++) {
+    const high = words[2 * i + 1]!;
+    const whole = Math.floor(high / divisor);
+    const rest = ((high - whole * divisor) * 2 ** 32 + (words[2 * i]! >>> 0)) / divisor;
+    values[i] = whole * 2 ** 32 + (high < 0 ? Math.ceil(rest) : Math.floor(rest));
+  }
+  return values;
+}
+
+/** The timestamps of Impala and Spark: nanoseconds of the day, and the Julian day. */
+function decodeInt96(bytes: Uint8Array, count: number): Float64Array {
+  const words = viewAs(Uint32Array, bytes, 3 * count);
+  return new Float64Array(count).map((_, i) => {
+    const nanoseconds = words[3 * i + 1]! * 2 ** 32 + words[3 * i]!;
+    return (words[3 * i + 2]! - JULIAN_DAY_OF_1970) * DAY_MS + Math.floor(nanoseconds / 1e6);
+  });
+}
+
+const ticksPerMs = { MILLIS: 1, MICROS: 1e3, NANOS: 1e6 } as const;
+
+function findTimestampUnit({ converted_type, logical_type }: SchemaElement) {
+  if (logical_type?.type === 'TIMESTAMP') return logical_type.unit;
+  if (converted_type === 'TIMESTAMP_MILLIS') return 'MILLIS';
+  return converted_type === 'TIMESTAMP_MICROS' ? 'MICROS' : undefined;
+}
+
+/** True for timestamps in UTC, as opposed to dates and wall-clock times. */
+export function isInstantType(element: SchemaElement): boolean {
+  const { type, logical_type } = element;
+  if (logical_type?.type === 'TIMESTAMP') return logical_type.isAdjustedToUTC;
+  return type === 'INT96' || findTimestampUnit(element) !== undefined;
+}
+
+/** The milliseconds of a column of dates or timestamps; undefined for other columns. */
+function findDateDecoder(element: SchemaElement) {
+  const unit = findTimestampUnit(element);
+  if (element.type === 'INT96') return decodeInt96;
+  if (element.type === 'INT64' && unit !== undefined)
+    return (bytes: Uint8Array, count: number) => divideIntegers(bytes, count, ticksPerMs[unit]);
+  if (element.type !== 'INT32' || element.converted_type !== 'DATE') return undefined;
+  return (bytes: Uint8Array, count: number) =>
+    new Float64Array(viewAs(Int32Array, bytes, count)).map((days) => days * DAY_MS);
+}
+
+function findNumberDecoder(element: SchemaElement): PlainDecoder | undefined {
+  const { type, converted_type, logical_type, scale = 0 } = element;
+  const isUnsigned =
+    converted_type?.startsWith('UINT') ??
+    (logical_type?.type === 'INTEGER' && !logical_type.isSigned);
+  const isDecimal = converted_type === 'DECIMAL';
+  if (type === 'INT64' && !isDecimal) {
+    const Type: ArrayType<BigInt64Array | BigUint64Array> = isUnsigned
+      ? BigUint64Array
+      : BigInt64Array;
+    return (bytes, count) => simplifyColumn({ type: 'int64', values: viewAs(Type, bytes, count) });
+  }
+  const decoders: Partial<Record<string, (bytes: Uint8Array, count: number) => Float64Array>> = {
+    DOUBLE: (bytes, count) => viewAs(Float64Array, bytes, count),
+    FLOAT: (bytes, count) => new Float64Array(viewAs(Float32Array, bytes, count)),
+    INT32: (bytes, count) =>
+      new Float64Array(
+        viewAs<ArrayLike<number>>(isUnsigned ? Uint32Array : Int32Array, bytes, count),
+      ),
+    INT64: (bytes, count) => divideIntegers(bytes, count, 1),
+  };
+  const decode = decoders[type ?? ''];
+  if (decode === undefined) return undefined;
+  return (bytes, count) => {
+    const values = decode(bytes, count);
+    return { type: 'numbers', values: isDecimal ? values.map((x) => x / 10 ** scale) : values };
+  };
+}
+
+/** The decoder of a column's PLAIN pages; undefined for a rare type. */
+export function findPlainDecoder(element: SchemaElement): PlainDecoder | undefined {
+  const { type, converted_type = 'UTF8', logical_type } = element;
+  if (type === 'BOOLEAN') return decodeBooleans;
+  if (type === 'BYTE_ARRAY') {
+    const isText = /^(UTF8|STRING|ENUM)$/.test(logical_type?.type ?? converted_type);
+    return isText ? decodeStrings : undefined;
+  }
+  const decodeDates = findDateDecoder(element);
+  if (decodeDates === undefined) return findNumberDecoder(element);
+  const isInstant = isInstantType(element);
+  return (bytes, count) => ({ type: 'dates', values: decodeDates(bytes, count), isInstant });
+}

@@ -1,0 +1,251 @@
+// Copies the batches of a typed table into a thread's scratch, as the columns that kernels read
+// (assembly/parse/columns.ts). Values keep their type where the pass allows it, and otherwise become texts.
+import { assert } from '../../base/assert.ts';
+import { limits } from '../../base/limits.ts';
+import { findIndices } from '../../base/lists.ts';
+import type { DateColumn, StringColumn } from '../columns/batch.ts';
+import { readColumnCell } from '../columns/cells.ts';
+import { readFields, withColumnReader, type FieldRows } from '../columns/read.ts';
+import {
+  buildColumn,
+  encodeKeys,
+  formatColumn,
+  sliceColumn,
+  takeRows,
+  toUtf8,
+  type SimpleColumn,
+} from '../columns/transform.ts';
+import { formatDateCell, formatPlainCell } from '../convert/tables/cells.ts';
+import { createViolation } from './chunk.ts';
+import { parseErrorCode } from './codes.ts';
+import { COLUMN_BYTES, countFittingRows, hasWords, valueType, type TablePass } from './feed.ts';
+import type { LineBatch } from './kernel.ts';
+import { fieldNeed } from './needs.ts';
+import type { ColumnRules } from './rules.ts';
+import { createCellSegmenter } from './segment-words.ts';
+import { isCancelled } from './stream.ts';
+import { createOutputAllocator } from './thread.ts';
+import { isZeroWeight } from './zero-weights.ts';
+
+type Job = Omit<LineBatch, 'begin' | 'end'> & { readonly rules: ColumnRules };
+/** The scratch for the texts of a batch: `at` is its next free address. */
+type TextRoom = { at: number; wordBytes: number; readonly end: number };
+
+/** Must match assembly/parse/columns.ts. */
+const TEXT_CELL_HIGH = 0x7ff80000;
+const [LINE_FEED, CARRIAGE_RETURN] = [10, 13];
+/** Kernels read this many bytes around a text. */
+const TEXT_MARGIN = 32;
+
+/** Turns the numbers that are codes for missing values into texts, under which the kernels know them. */
+function spellCodes(column: SimpleColumn, codes: readonly string[]): SimpleColumn {
+  const numbers = new Set(codes.filter((code) => String(Number(code)) === code).map(Number));
+  const values = column.type === 'strings' ? column.numbers : column.values;
+  if (values?.some((value) => numbers.has(value)) !== true) return column;
+  const spell = (value: number, row: number) =>
+    numbers.has(value) ? String(value) : readColumnCell(column, row);
+  return buildColumn(Array.from(values, spell));
+}
+
+/** Turns dates into texts, because some are codes for missing values. Instants keep their zone. */
+const spellDates = ({ values, isInstant }: DateColumn, codes: readonly string[]) =>
+  encodeKeys(values, (ms) => {
+    const text = formatDateCell(new Date(ms));
+    return isInstant && text !== '' && !codes.includes(text) ? new Date(ms).toISOString() : text;
+  });
+
+/** Gives a column a type that the pass allows. */
+function adaptColumn(column: SimpleColumn, need: number, codes: readonly string[]): SimpleColumn {
+  const mayBeCode = (need & fieldNeed.spelled) !== 0 && codes.length > 0;
+  if (column.type === 'dates') {
+    if (!(need & fieldNeed.dates)) return formatColumn(column);
+    const hasDateCode = mayBeCode && codes.some((code) => /^\d{4}-/.test(code));
+    return hasDateCode ? spellDates(column, codes) : column;
+  }
+  if (!(need & fieldNeed.numbers)) return formatColumn(column);
+  return mayBeCode ? spellCodes(column, codes) : column;
+}
+
+/** Copies an ASCII text without line breaks. Returns false for any other text. */
+function copyPlainText(from: Uint8Array, first: number, last: number, to: Uint8Array, at: number) {
+  for (let i = first; i < last; i++) {
+    const byte = from[i]!;
+    if (byte > 127 || byte === LINE_FEED || byte === CARRIAGE_RETURN) return false;
+    to[at++] = byte;
+  }
+  return true;
+}
+
+/** Returns a function that appends an entry of a dictionary to the texts, normalized. It returns false if they are full. */
+function createTextWriter(job: Job, column: StringColumn, field: number, room: TextRoom) {
+  const { bytes: to, scratch } = job.thread;
+  const { bytes, offsets } = toUtf8(column);
+  const segment = createCellSegmenter(job, field);
+  return (code: number): boolean => {
+    const [first, last] = [offsets[code]!, offsets[code + 1]!];
+    let size = last - first;
+    assert(size >= 0, 'a code is in its dictionary');
+    if (room.at + size >= room.end) return false;
+    if (!copyPlainText(bytes, first, last, to, room.at - scratch)) {
+      const raw = Buffer.from(bytes.buffer, bytes.byteOffset + first, size).toString();
+      const text = segment(formatPlainCell(raw, '.'));
+      if (room.at + Buffer.byteLength(text) >= room.end) return false;
+      size = to.write(text, room.at - scratch);
+    }
+    to[room.at - scratch + size] = LINE_FEED;
+    room.at += size + 1;
+    return true;
+  };
+}
+
+/** For each code of a dictionary, its entry in the column being staged; all 0 between columns. */
+let entryByCode = new Int32Array(0);
+
+/** Writes cells from `first` on, and returns the first row whose text has no entry yet. */
+function stageKnownTexts(
+  codes: Int32Array,
+  first: number,
+  areAll: boolean,
+  cells: Uint32Array,
+): number {
+  const known = entryByCode;
+  for (let row = first; row < codes.length; row++) {
+    const code = codes[row]!;
+    if (code < 0 && !areAll) continue;
+    const entry = code < 0 ? 0 : known[code]!;
+    if (entry === 0 && code >= 0) return row;
+    cells[2 * row] = entry;
+    cells[2 * row + 1] = TEXT_CELL_HIGH;
+  }
+  return codes.length;
+}
+
+/** Writes the cells that have a text, and their entries from 1 on. Returns the number of entries; 0 if the texts are full. */
+function stageTexts(job: Job, column: StringColumn, field: number, to: ColumnPlace): number {
+  const { codes, dictionary, numbers } = column;
+  const { room } = to;
+  const { u32 } = job.thread;
+  const size = 'bytes' in dictionary ? dictionary.offsets.length : dictionary.length;
+  if (entryByCode.length < size) entryByCode = new Int32Array(size);
+  const cells = u32.subarray(to.cells / 4, to.cells / 4 + 2 * codes.length);
+  const entries = u32.subarray(to.entries / 4);
+  const write = createTextWriter(job, column, field, room);
+  const used: number[] = [];
+  let row = 0;
+  while ((row = stageKnownTexts(codes, row, numbers === undefined, cells)) < codes.length) {
+    const entry = used.push(codes[row]!);
+    entryByCode[codes[row]!] = entry;
+    entries[2 * entry] = room.at;
+    if (!write(codes[row]!)) break;
+    entries[2 * entry + 1] = room.at - 1;
+  }
+  for (const code of used) entryByCode[code] = 0;
+  if (row < codes.length) return 0;
+  for (row = 0; job.rules.needs[field]! & fieldNeed.words && row < codes.length; row++) {
+    const entry = 2 * cells[2 * row]!;
+    room.wordBytes += entries[entry + 1]! - entries[entry]! + 1;
+  }
+  return used.length + 1;
+}
+
+type ColumnPlace = Record<'column' | 'cells' | 'entries', number> & { readonly room: TextRoom };
+
+/** Returns false if the texts are full. */
+function stageColumn(job: Job, column: SimpleColumn, field: number, to: ColumnPlace): boolean {
+  const { arena, kernels, u32, text } = job.thread;
+  const values = column.type === 'strings' ? column.numbers : column.values;
+  let [entries, type] = [0, 0];
+  // Entry 0 is the empty text.
+  u32.fill(text + TEXT_MARGIN - 1, to.entries / 4, to.entries / 4 + 2);
+  if (values !== undefined) {
+    const areDates = column.type === 'dates';
+    arena.f64.set(values, to.cells / 8);
+    entries = Math.sign(kernels.column_from_values(values.length, Number(areDates), to.cells));
+    type = valueType[!areDates ? 'numbers' : column.isInstant ? 'instants' : 'dates'];
+  }
+  if (column.type === 'strings') {
+    entries = stageTexts(job, column, field, to);
+    if (entries === 0) return false;
+    kernels.column_trim(entries, to.entries);
+  }
+  u32.set([to.cells, to.entries, entries, type, 0], to.column / 4);
+  return true;
+}
+
+/** Stages some rows; undefined if their texts do not fit. `lines`: the line of each row, unless each line is one. */
+function stageRows(job: Job, { rows, fields }: FieldRows, lines: Int32Array | undefined) {
+  const { thread } = job;
+  const allocate = createOutputAllocator(thread);
+  const columns = allocate(fields.length * COLUMN_BYTES);
+  const begin = thread.text + TEXT_MARGIN;
+  const room = { at: begin, wordBytes: 0, end: thread.textEnd - TEXT_MARGIN };
+  thread.arena.wipe(columns, fields.length * COLUMN_BYTES);
+  thread.arena.u8.fill(LINE_FEED, thread.text, begin);
+  for (const [field, cells] of fields.entries()) {
+    if (cells === undefined) continue;
+    const column = columns + field * COLUMN_BYTES;
+    const to = { column, cells: allocate(rows * 8), entries: allocate((rows + 1) * 8), room };
+    if (!stageColumn(job, cells, field, to)) return undefined;
+  }
+  if (rows > 1 && room.wordBytes > limits.chunkBytes) return undefined;
+  const linesAt = lines === undefined ? 0 : allocate(rows * 4);
+  if (lines !== undefined) thread.arena.i32.set(lines, linesAt / 4);
+  const wordBytes = Math.min(room.wordBytes, 2 * limits.chunkBytes);
+  return { ...job, begin, end: room.at, rows, columns, lines: linesAt, wordBytes, allocate };
+}
+
+/** Leaves out the rows whose weight is 0. */
+function dropZeroWeights(batch: FieldRows, weights: SimpleColumn | undefined) {
+  if (weights === undefined) return { batch, lines: undefined };
+  const isKept = (_: unknown, row: number) => !isZeroWeight(readColumnCell(weights, row));
+  const lines = Int32Array.from(findIndices(Array.from({ length: batch.rows }), isKept));
+  const fields = batch.fields.map((field) => field && takeRows(field, lines));
+  return { batch: { rows: lines.length, fields }, lines };
+}
+
+/** Runs a pass over a batch, in parts that fit the scratch. */
+function feedBatch(job: Job, { rows, fields }: FieldRows, pass: TablePass): void {
+  const { thread, rules, done } = job;
+  const { needs, codes, weightField = -1 } = rules;
+  const fitting = countFittingRows(thread, rules, pass, hasWords(rules) ? limits.chunkBytes : 0);
+  let step = Math.ceil(rows / Math.ceil(rows / fitting));
+  for (let first = 0; first < rows && done.violation === undefined;) {
+    const last = Math.min(first + step, rows);
+    const slices = fields.map((field) => field && sliceColumn(field, first, last));
+    const adapted = slices.map((slice, field) =>
+      needs[field] === 0 ? undefined : adaptColumn(slice!, needs[field]!, codes),
+    );
+    const part = { rows: last - first, fields: adapted };
+    const { batch, lines } = dropZeroWeights(part, slices[weightField]);
+    const staged = stageRows(job, batch, lines);
+    if (staged !== undefined) {
+      if (staged.rows > 0) pass.run(staged);
+      locateViolation(job, slices);
+      done.lines += last - first;
+      first = last;
+    } else if (step > 1) step = Math.ceil(step / 2);
+    else done.violation = createViolation(done, parseErrorCode.longLine, 'a longer row');
+  }
+}
+
+/** Gives a violation the number of its field as its column, and its cell as its text. */
+function locateViolation({ done }: Job, fields: FieldRows['fields']): void {
+  if (done.violation === undefined) return;
+  const { field, line } = done.violation;
+  const found = formatPlainCell(readColumnCell(fields[field]!, line - done.lines), '.').trim();
+  done.violation = { ...done.violation, column: field + 1, found: found || ',' };
+}
+
+/** Runs a pass over the chunk of a typed table that the task names. */
+export function feedTyped(job: Job, pass: TablePass): Promise<void> {
+  const { rules, done } = job;
+  const { path, text, typed, control } = job.task.source;
+  const isUsed = (field: number) => rules.needs[field] !== 0 || field === rules.weightField;
+  return withColumnReader({ path: typed!.name, place: text ?? path }, typed!, async (reader) => {
+    for await (const batch of readFields(reader, typed!, isUsed)) {
+      if (isCancelled(control)) done.violation = createViolation(done, parseErrorCode.stopped);
+      else feedBatch(job, batch, pass);
+      if (done.violation !== undefined) return;
+    }
+  });
+}

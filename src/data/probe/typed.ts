@@ -1,0 +1,130 @@
+// Probes a table whose cells have types. Its first and last rows are formatted as lines, so that the rules for the
+// head and the foot of a CSV file (csv.ts) hold for it, too.
+import { withBytes } from '../../base/files/bytes.ts';
+import { limits } from '../../base/limits.ts';
+import { sumBy } from '../../base/lists.ts';
+import type { Range } from '../../base/ranges.ts';
+import { readColumnCell } from '../columns/cells.ts';
+import { readFields, withColumnReader } from '../columns/read.ts';
+import type { ColumnReader, RowChunk, TypedTable } from '../columns/source.ts';
+import { formatCsvRow } from '../convert/tables/cells.ts';
+import type { TypedProbeTask } from '../tasks.ts';
+import { probeCsv } from './csv.ts';
+import type { FileHead } from './head.ts';
+import type { Probe } from './shapes.ts';
+
+/** The sample has these rows, as far as they fit the bytes that a probe reads of a text file. */
+const [HEAD_ROWS, TAIL_ROWS] = [200, 32];
+const [HEAD_BYTES, WIDE_HEAD_BYTES, TAIL_BYTES] = [64 * 1024, 1024 * 1024, 16 * 1024];
+
+const clipChunks = (chunks: readonly RowChunk[], { first, last }: Range): RowChunk[] =>
+  chunks
+    .map((chunk) => ({
+      ...chunk,
+      first: Math.max(chunk.first, first),
+      last: Math.min(chunk.last, last),
+    }))
+    .filter((chunk) => chunk.first < chunk.last);
+
+async function* formatRows(reader: ColumnReader, { chunks, sources }: TypedTable, range: Range) {
+  for (const chunk of clipChunks(chunks, range)) {
+    for await (const { rows, fields } of readFields(reader, { sources, chunk }, () => true)) {
+      const hasStrings = fields.some((field) => field!.type === 'strings');
+      for (let row = 0; row < rows; row++) {
+        const cells = fields.map((field) => readColumnCell(field!, row));
+        yield { line: Buffer.from(`${formatCsvRow(cells)}\n`), hasStrings };
+      }
+    }
+  }
+}
+
+async function sampleLines(reader: ColumnReader, table: TypedTable, header: readonly Buffer[]) {
+  const rows = table.chunks.at(-1)?.last ?? 0;
+  const head = [...header];
+  let [bytes, bytesMax, hasTotals] = [header[0]?.length ?? 0, HEAD_BYTES, false];
+  const first = { first: 0, last: HEAD_ROWS };
+  for await (const { line, hasStrings } of formatRows(reader, table, first)) {
+    bytes += line.length;
+    const isFirst = head.length === header.length;
+    if (isFirst && bytes > bytesMax) bytesMax = WIDE_HEAD_BYTES;
+    if (!isFirst && bytes > bytesMax) break;
+    head.push(line);
+    // A line of totals has a word for them.
+    hasTotals ||= hasStrings || table.format === 'batches';
+  }
+  const rest = rows - (head.length - header.length);
+  const tailRows = hasTotals ? Math.ceil((TAIL_BYTES * head.length) / bytes) : 0;
+  const last = { first: rows - Math.min(rest, tailRows, TAIL_ROWS), last: rows };
+  const tail: Buffer[] = [];
+  for await (const { line } of formatRows(reader, table, last)) tail.push(line);
+  return { head, tail, rows, isWhole: tail.length === rest };
+}
+
+type Sample = Awaited<ReturnType<typeof sampleLines>>;
+
+function toFileHead({ head, tail, isWhole }: Sample, path: string): FileHead {
+  const text = Buffer.concat(isWhole ? [...head, ...tail] : head);
+  // The first line of a tail counts as cut.
+  const end = { text: Buffer.concat([Buffer.from('\n'), ...tail]), at: text.length - 1 };
+  const rest = !isWhole && tail.length > 0 && { tail: end };
+  return { path, text, mark: 0, whole: isWhole, ...rest, bytes: text.length, purpose: 'samples' };
+}
+
+/** The number of the row whose line begins at byte `at` of the sample. */
+function findRowAt({ head, tail, rows }: Sample, headerLines: number, at: number): number {
+  let end = 0;
+  const line = [...head, ...tail].findIndex(({ length }) => (end += length) > at);
+  return line < head.length ? line - headerLines : rows - (head.length + tail.length - line);
+}
+
+function describeBatches({ batches }: NonNullable<TypedProbeTask['table']>) {
+  let rows = 0;
+  const chunks = batches.map((batch): RowChunk => {
+    const first = rows;
+    rows += batch.rows;
+    return { first, last: rows, stored: { ...batch, first } };
+  });
+  return { chunks, textBytes: sumBy(batches, ({ bytes }) => bytes) };
+}
+
+/** Null for a file that must be converted to text: one that is not a table, has a special layout (layout.ts), or is too wide. */
+export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
+  const { path, text, typedFormat: format, sources, keepsWrappers, table: given } = task;
+  const place = text ?? task.place ?? path;
+  return withColumnReader(
+    { path, place },
+    { format, keepsWrappers, names: given?.names },
+    async (reader) => {
+      const mayConvert = given === undefined && sources === undefined;
+      if (mayConvert && (reader.width > limits.typedColumnsMax || !reader.isTable(task.arrays)))
+        return null;
+      const table = {
+        ...reader.describe(),
+        ...(given && describeBatches(given)),
+        format,
+        sources,
+        keepsWrappers,
+      };
+      const headings = sources?.map(({ name }) => name) ?? reader.headings;
+      const header = headings === undefined ? [] : [Buffer.from(`${formatCsvRow(headings)}\n`)];
+      const sample = await sampleLines(reader, table, header);
+      const form = { kind: 'probe', delimiter: ',', header: headings !== undefined } as const;
+      const { shape, dataLine, endsAt, layout } = probeCsv(toFileHead(sample, path), {
+        ...task,
+        ...form,
+      })!;
+      if (layout !== undefined && mayConvert) return null;
+      const first = dataLine - 1 - header.length;
+      const last = endsAt === undefined ? sample.rows : findRowAt(sample, header.length, endsAt);
+      return {
+        path,
+        bytes: given === undefined ? withBytes(place, ({ size }) => size) : table.textBytes,
+        format: 'csv',
+        dataAt: 0,
+        dataLine,
+        shape: { ...shape, comment: 0 },
+        typed: { ...table, chunks: clipChunks(table.chunks, { first, last }) },
+      };
+    },
+  );
+}

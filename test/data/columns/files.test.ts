@@ -1,0 +1,147 @@
+// Parquet and NumPy files are read as typed columns, and give the data set that their CSV file gives.
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import type { SamplesOptions } from '../../../src/data/load/sample-options.ts';
+import type { LoaderPool } from '../../../src/data/loader-pool.ts';
+import { captureLoadError, loadPlainSamples, put, toDenseRows } from '../../helpers/loading.ts';
+import {
+  assertShares,
+  closeShares,
+  getTestHost,
+  loadShares,
+  values,
+} from '../../helpers/shares.ts';
+
+test.after(closeShares);
+
+/**
+ * The table `csv`, written by PyArrow. `dictionary`: two row groups, Snappy. `plain`: small pages of version 2, zstd.
+ * `rare`: other encodings, INT96, gzip, and the column "city" first.
+ */
+const readParquet = (name: 'dictionary' | 'plain' | 'rare') =>
+  readFileSync(`test/testdata/parquet/${name}.parquet`);
+
+const formatRow = (i: number) =>
+  [
+    i % 7 === 0 ? '' : ((i * 37) % 101) / 4,
+    ((i * 5) % 11) / 2,
+    i % 9 === 0 ? '' : ((i * 11) % 23) - 5,
+    4e9 + ((i * 13) % 29) * 1000,
+    ((i * 17) % 50) / 4,
+    i === 3 ? '' : i % 5 === 0,
+    new Date((18_000 + ((i * 31) % 400)) * 864e5).toISOString().slice(0, 10),
+    new Date((1.6e9 + ((i * 7919) % 1000) * 25_201) * 1000).toISOString().slice(0, 19),
+    i % 13 === 0 ? '' : ['Rome', 'Zürich', 'Oslo'][i % 3],
+    i % 2,
+  ].join();
+const header = 'price,half,count,big,amount,member,day,at,city,y';
+const csv = [header, ...upTo(60).map(formatRow)].join('\n');
+
+/** Loads files under fixed names, and counts the conversions. */
+async function loadFiles(files: readonly (string | Uint8Array)[], options: SamplesOptions = {}) {
+  const host = getTestHost();
+  const paths = files.map((content, i) => put(host, content, `table${i}`));
+  let conversions = 0;
+  const run: LoaderPool['run'] = (task) => {
+    conversions += Number(task.kind === 'open');
+    return host.pool.run(task);
+  };
+  const samples = await loadPlainSamples({ ...host, pool: { ...host.pool, run } }, paths, options);
+  // Addresses depend on the blocks.
+  const targets = samples.targets?.map(({ name, classes }) => ({ name, classes }));
+  return {
+    samples,
+    summary: JSON.stringify({ ...samples, blockRows: [], targets, conversions }, null, 1),
+  };
+}
+
+const load = async (...args: Parameters<typeof loadFiles>) => (await loadFiles(...args)).summary;
+
+const optionSets: readonly SamplesOptions[] = [
+  {},
+  { coded: true, label: 'price', labels: 'number', ids: true },
+  { table: { missing: 'drop', categorical: ['count', 'day'] } },
+  { table: { missingValues: [6, '2019-05-15'], text: ['city'], missing: 'category' } },
+  { rowColumns: { weights: 'half' }, table: { drop: ['at'] } },
+  { several: ['amount', 'member'], group: 'y' },
+];
+
+test('parquet: every encoding gives what the CSV file gives, without a conversion', async () => {
+  for (const options of optionSets) {
+    const wanted = await load([csv], options);
+    assert.equal(await load([readParquet('dictionary')], options), wanted);
+    assert.equal(await load([readParquet('plain')], options), wanted);
+  }
+});
+
+test('parquet: a model of the CSV file reads it, alone and as parts in another column order', async () => {
+  const like = { ...(await loadFiles([csv])).samples, blocks: [] };
+  const options = { like, compared: true };
+  assert.equal(await load([readParquet('rare')], options), await load([csv], options));
+  assert.equal(await load([csv, readParquet('rare')]), await load([csv, csv]));
+});
+
+test('parquet: partition columns come from the paths', async () => {
+  const host = getTestHost();
+  for (const shop of ['east', 'west']) {
+    mkdirSync(join(host.folder, 'sales', `shop=${shop}`), { recursive: true });
+    put(host, readParquet('plain'), `sales/shop=${shop}/part-0.parquet`);
+  }
+  const samples = await loadPlainSamples(host, [join(host.folder, 'sales')], { coded: true });
+  const shops = toDenseRows(samples).map((row) => row.at(-1));
+  assert.equal(
+    [samples.columnNames.at(-1), shops],
+    ['shop', upTo(120).map((i) => Number(i >= 60))],
+  );
+});
+
+test('parquet: hosts share the row groups', async () => {
+  const paths = (['dictionary', 'plain'] as const).map((name) =>
+    put(getTestHost(), readParquet(name)),
+  );
+  const whole = await loadPlainSamples(getTestHost(), paths);
+  assertShares(values(await loadShares([1, 1], () => paths)), whole, [1, 1], 'parquet');
+});
+
+test('parquet: an error names the row and the column', async () => {
+  const refused = () =>
+    load([readParquet('plain')], { table: { missing: 'error', drop: ['price'] } });
+  const { message } = await captureLoadError(getTestHost(), refused);
+  assert.match(message, /^table0:2:3: column .*count.*: the value is missing/);
+});
+
+test('parquet: a damaged byte gives a data error, or a table', async () => {
+  const codes = new Set<string>();
+  for (const name of ['dictionary', 'plain'] as const) {
+    for (let at = 4; at < readParquet(name).length; at += 97) {
+      const file = readParquet(name);
+      file[at]! ^= 0xd5;
+      codes.add((await captureLoadError(getTestHost(), () => load([file]))).code);
+    }
+  }
+  assert.equal([...codes].sort(), ['ERR_DATA', 'none']);
+});
+
+test('npy: a lone array in either order gives what its CSV file gives, without a conversion', async () => {
+  const rows = upTo(40).map((i) => [((i * 7) % 13) / 4, i === 30 ? NaN : (i * 5) % 17, i % 2]);
+  const text = rows.map((row) => row.join().replace('NaN', '')).join('\n');
+  for (const [count, order] of [
+    [30, 'False'],
+    [40, 'True'],
+  ] as const) {
+    const part = rows.slice(0, count);
+    const cells =
+      order === 'True' ? upTo(3).flatMap((at) => part.map((row) => row[at]!)) : part.flat();
+    const head = `{'descr': '<f4', 'fortran_order': ${order}, 'shape': (${count}, 3), }`.padEnd(
+      118,
+    );
+    const start = Buffer.from(`\x93NUMPY\x01\x00\x76\x00${head}`, 'latin1');
+    const file = Buffer.concat([start, Buffer.from(Float32Array.from(cells).buffer)]);
+    assert.equal(await load([file]), await load([text.split('\n', count).join('\n')]));
+  }
+});
+
+test.run();
