@@ -112,7 +112,7 @@ async function searchLoaded(
   const model = loaded.model as unknown as Model<Dataset>;
   // Interactions without ratings have no error to compare.
   const isImplicit = data.kind === 'ratings' && data.minimum === data.maximum;
-  const { by = isImplicit ? 'ndcg' : undefined } = search;
+  const { by = isImplicit ? 'ndcg10' : undefined } = search;
   try {
     return await tune(candidates, {
       ...search,

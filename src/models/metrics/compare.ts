@@ -8,6 +8,7 @@ const lowerIsBetter = new Set([
   'logLoss',
   'brier',
   'rmse',
+  'mae',
   'meanAbsoluteError',
   'medianAbsoluteError',
   'inertia',
