@@ -123,26 +123,6 @@ export function createThresholdMetadata(
   };
 }
 
-/**
- * Checks that a classifier can have a threshold, and returns the function that finds it after the training. Costs are
- * tuned on held-out rows. @throws ERR_CONFIG
- */
-export function prepareThreshold(
-  session: Session,
-  trial: { readonly model: Model<Samples>; readonly request: TrainRequest<Samples> },
-  spec: ThresholdSpec,
-): () => Promise<OperatingPoint> {
-  const { data } = trial.request;
-  const wish = { ...spec, ...(data.wanted !== undefined && { label: data.wanted }) };
-  const how = spec.costs && { asked: true };
-  const request = trial.request as unknown as TrainRequest<never>;
-  checkEvaluationPossible(session, { model: trial.model, request, heldBack: how }, wish);
-  return async () => {
-    const result = how && (await evaluateHoldout(session, { ...trial, how, wish }));
-    return result?.operatingPoint ?? toOperatingPoint(data.classes, wish);
-  };
-}
-
 /** True if rows have labels, and predictions are classes or numbers. */
 async function predictsLabels(
   session: Session,

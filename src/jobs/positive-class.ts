@@ -1,11 +1,15 @@
 // Finds the class of interest (the positive class) and records it in the training data, for the model to use.
+// For fits in memory it also finds the threshold of that class.
 import { SystemError } from '../base/errors.ts';
 import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
 import { withTarget } from '../engine/dataset/targets.ts';
-import { choosePositiveClass } from '../models/metrics/positive-class.ts';
+import { choosePositiveClass, type OperatingPoint } from '../models/metrics/positive-class.ts';
 import { countWeights } from '../models/core/sample-weights.ts';
 import { countClassRows } from '../models/core/label-values.ts';
-import type { TrainedModel } from '../models/core/model.ts';
+import type { Model, Session, TrainedModel, TrainRequest } from '../models/core/model.ts';
+import { toOperatingPoint, type ThresholdSpec } from '../models/metrics/operating-point.ts';
+import { evaluateHoldout } from './holdout.ts';
+import { checkEvaluationPossible } from './holdout-evaluation.ts';
 
 type Labelled = Parameters<typeof countClassRows>[0];
 type CountContext = Parameters<typeof countClassRows>[1];
@@ -60,4 +64,24 @@ export async function assignPositiveClass<Data extends Dataset>(
     choices.push(await resolvePositiveClass(labelled, context, requested));
   if (!('targets' in data)) return { ...data, ...choices[0] };
   return { ...data, targets: data.targets?.map((target, t) => ({ ...target, ...choices[t] })) };
+}
+
+/**
+ * Checks that a classifier can have a threshold, and returns the function that finds it after the training. Costs are
+ * tuned on held-out rows. @throws ERR_CONFIG
+ */
+export function prepareThreshold(
+  session: Session,
+  trial: { readonly model: Model<Samples>; readonly request: TrainRequest<Samples> },
+  spec: ThresholdSpec,
+): () => Promise<OperatingPoint> {
+  const { data } = trial.request;
+  const wish = { ...spec, ...(data.wanted !== undefined && { label: data.wanted }) };
+  const how = spec.costs && { asked: true };
+  const request = trial.request as unknown as TrainRequest<never>;
+  checkEvaluationPossible(session, { model: trial.model, request, heldBack: how }, wish);
+  return async () => {
+    const result = how && (await evaluateHoldout(session, { ...trial, how, wish }));
+    return result?.operatingPoint ?? toOperatingPoint(data.classes, wish);
+  };
 }

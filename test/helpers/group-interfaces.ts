@@ -141,7 +141,6 @@ export const interfaces: readonly GroupInterface[] = [
       'src/jobs/validation.ts',
       'src/jobs/search/spec.ts',
       'src/jobs/file-options.ts',
-      'src/jobs/holdout-evaluation.ts',
       'src/jobs/launcher/',
     ],
   },

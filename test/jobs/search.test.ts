@@ -86,6 +86,17 @@ test('search: a candidate that diverges does not end the search', async () => {
   assert.ok(search!.results[0]!.error);
 });
 
+test('search: interactions without ratings are compared by NDCG', async () => {
+  const pairs = join(folder, 'pairs.csv');
+  const bought = Array.from(
+    { length: 400 },
+    (_, i) => `u${i % 40},i${(i % 2) + 2 * prng.below(15)}`,
+  );
+  writeFileSync(pairs, `user,item\n${bought.join('\n')}\n`);
+  const { search } = await run(`mf ${pairs} --passes 3 --search rank=1,2 --search-folds 2`);
+  assert.is(search!.score, Math.max(...search!.results.map(({ metrics }) => metrics['ndcg10']!)));
+});
+
 test('search: wrong spaces and combinations are refused', async () => {
   const cases = {
     '--search dept=1,2': /cannot vary "dept" of boosting.*depth/,

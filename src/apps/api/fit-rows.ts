@@ -15,7 +15,11 @@ import {
   type OptionTable,
 } from '../../models/core/options.ts';
 import { selectRowColumns } from '../../models/core/row-columns.ts';
-import { readSavedPositiveClass, assignPositiveClass } from '../../jobs/positive-class.ts';
+import {
+  readSavedPositiveClass,
+  assignPositiveClass,
+  prepareThreshold,
+} from '../../jobs/positive-class.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { resolveModelOptions, withDefaults, type FitOptions } from './estimator.ts';
 import { findWarmStart, createTrainRequest, extractFitted, type Fitted } from './fitted.ts';
@@ -24,7 +28,6 @@ import type { InputData, LoadedInput, Reload } from './input-data.ts';
 import { tableName } from './tables/load-table.ts';
 import { createLabelMetadata, restoreClassTypes, type ClassLabel } from './labels.ts';
 import type { RowsOptions } from './rows.ts';
-import { prepareThreshold } from '../../jobs/holdout-evaluation.ts';
 import { recordHistory } from './history.ts';
 import { toThresholdSpec, type ThresholdOptions } from './threshold.ts';
 import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';

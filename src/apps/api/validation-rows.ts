@@ -43,10 +43,13 @@ export function readValidationRows(
   if (typeof validation !== 'object' || validation === null) {
     throw configError('validation must be rows, or { X, y }', validation);
   }
-  const labelled: LabelledData = 'X' in validation ? validation : { X: validation };
+  // An object of arrays may have a column named X.
+  const isLabelled =
+    'X' in validation && Object.keys(validation).every((key) => key === 'X' || key === 'y');
+  const labelled: LabelledData = isLabelled ? validation : { X: validation };
   const { X, y = typeof trainY === 'string' ? trainY : undefined } = labelled;
   if (y === undefined) throw configError('validation needs its labels: pass { X, y }', 'only rows');
-  return { X, y } as InputData;
+  return { X, y };
 }
 
 /** @throws ERR_CONFIG for a model without early stopping, or if `validation` names a file, too */

@@ -110,8 +110,10 @@ async function searchLoaded(
   const lanes = openLanes(session, { job, data, trials: candidates.length * splits.length });
   // TypeScript cannot know that the data has the kind that the model reads.
   const model = loaded.model as unknown as Model<Dataset>;
-  // Interactions without ratings have no error to compare.
-  const isImplicit = data.kind === 'ratings' && data.minimum === data.maximum;
+  // Implicit feedback has no ratings whose errors could be compared.
+  const isImplicit =
+    data.kind === 'ratings' &&
+    ((job.options['implicit'] ?? data.areEvents) === true || data.minimum === data.maximum);
   const { by = isImplicit ? 'ndcg10' : undefined } = search;
   try {
     return await tune(candidates, {

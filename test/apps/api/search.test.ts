@@ -7,6 +7,7 @@ import { createPrng } from '../../../src/base/prng.ts';
 import {
   Boosting,
   close,
+  type ClassModel,
   crossValidate,
   gridSearch,
   halvingSearch,
@@ -92,6 +93,27 @@ test('pipeline: a search varies both parts, and the step never sees the label co
     () => reduced().clone({ lambda: 1 } as never),
     /must begin with "step." or "model."/,
   );
+});
+
+test('search and pipeline: a stream is read once, and gives the results of its list', async () => {
+  const stream = () => rows.values();
+  const grid = { 'step.components': [3] };
+  const expected = await gridSearch(reduced(), grid, rows, 'sick', { folds: 2 });
+  const found = await gridSearch(reduced(), grid, stream(), 'sick', { folds: 2 });
+  assert.equal(found.results, expected.results);
+  const model = await reduced().clone(found.params).fit(stream(), 'sick');
+  assert.equal(await model.score(stream()), await expected.model.score(rows));
+});
+
+test('pipeline: validation rows are transformed for the final model', async () => {
+  const trees = pipeline(
+    new Pca({ ...threads, components: 3 }),
+    new Boosting({ ...threads, trees: 4 }),
+  );
+  const validation = rows.slice(80);
+  const fitted = await trees.fit(rows.slice(0, 80), 'sick', { validation });
+  const best = Math.min(...(fitted.model as ClassModel<boolean>).history.validation.slice(1));
+  assert.ok(Math.abs(best - (await fitted.score(validation))['logLoss']!) < 1e-5);
 });
 
 test('pipeline: a saved one predicts the same, also if it is nested or replaces another', async () => {
