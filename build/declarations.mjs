@@ -14,8 +14,9 @@ const toCamelCase = (name) => name.replace(/-(.)/g, (_, letter) => letter.toUppe
 /** `/** Help; default 8. *\/` above each option of a model's declaration. */
 function commentOptions(text, models) {
   return text.replace(
-    /(export declare const (\w+): .*Defined<[^{]*\{\n)([^}]*)/g,
-    (_, head, name, body) => {
+    // The table of auto is a declaration of its own.
+    /(export declare const (\w+): .*Defined<[^{]*\{\n|declare const table: \{\n(?=[^]*const auto:))([^}]*)/g,
+    (_, head, name = 'auto', body) => {
       const model = models.find((candidate) => toCamelCase(candidate.name) === name);
       const lines = body.split('\n').filter((line) => !line.trimStart().startsWith('/**'));
       const commented = lines.flatMap((line) => {

@@ -1,7 +1,7 @@
 // Errors that users can meet, their codes, and the exit codes of the command line. Bugs are assertions, and failure
 // to converge is a result: neither belongs here.
 
-/** All codes: src/apps/cli/arguments/error-meanings.ts explains them. */
+/** The code of a `SystemError`. Codes never change between releases. */
 export type ErrorCode =
   | 'ERR_INTERNAL'
   | 'ERR_PROGRAM'
@@ -46,10 +46,13 @@ type ErrorDetails = {
   readonly wantedBytes?: number | undefined;
 };
 
-/** The one error class. Match on `code`, never on the text. */
+/** The class of all errors of the library. Match on `code`, not on the message. */
 export class SystemError extends Error {
+  /** The stable error code, such as `'ERR_CONFIG'`. */
   readonly code: ErrorCode;
+  /** After running out of memory: the number of processes that the training would fit into. */
   readonly hosts: number | undefined;
+  /** After running out of memory: the number of bytes that were needed. */
   readonly wantedBytes: number | undefined;
 
   constructor(code: ErrorCode, message: string, options?: ErrorOptions & ErrorDetails) {

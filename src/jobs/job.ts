@@ -247,9 +247,15 @@ export type Job =
   | InspectJob
   | RecommendJob;
 
+/** A report of a running job: progress, a note or a warning. */
 export type JobEvent =
   /** Loading progress, in bytes over all files. */
-  | { readonly kind: 'load'; readonly bytesDone: number; readonly bytesTotal: number }
+  | {
+      /** The type of the event. */
+      readonly kind: 'load';
+      readonly bytesDone: number;
+      readonly bytesTotal: number;
+    }
   /** A note, such as the shape of the data. A `transient` one is progress, and the next replaces it. */
   | { readonly kind: 'facts'; readonly text: string; readonly transient?: true }
   | { readonly kind: 'warning'; readonly text: string }
@@ -296,17 +302,27 @@ export type TimeShares = Readonly<
   readonly trainedAlone: boolean;
 };
 
+/** The result of `train`. It equals the last line that `perpetuum train --json` prints. */
 export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
+  /** Name of the model. */
   readonly model: string;
+  /** Number of worker threads that trained on this host. */
   readonly threads: number;
+  /** Number of hosts. */
   readonly hosts: number;
+  /** The consistency model that was used. */
   readonly consistency: Consistency;
+  /** The staleness bound that was used. */
   readonly staleness: number;
+  /** The random seed. */
   readonly seed: number;
+  /** Wall time of loading, of training, and in total. */
   readonly seconds: { readonly load: number; readonly train: number; readonly total: number };
   /** On several hosts: where the time went. */
   readonly timeShares?: TimeShares;
+  /** Peak resident memory of the process, in bytes. */
   readonly memoryBytesMax: number;
+  /** Bytes that this host sent to the others. */
   readonly bytesSent: number;
   /** Traffic of this host with each of the others. */
   readonly links: readonly LinkStatistics[];
@@ -314,14 +330,15 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   readonly clusters?: readonly Cluster[];
   /** The components, for models that compute the share of each. */
   readonly factors?: readonly Factor[];
-  /** The predicted column, and the columns that it is predicted from. */
+  /** The target and the feature columns. */
   readonly learnt?: DataSummary;
   /** If several models were tried: the best, with its options. */
   readonly chosen?: { readonly model: string; readonly options: ModelOptions };
   /** The results of a hyperparameter search. Options have their command-line names. */
   readonly search?: SearchSummary<ModelOptions>;
-  /** Quality of the model on unseen rows. */
+  /** The evaluation on the test set or on held-out rows. */
   readonly unseen?: HoldoutEvaluation;
+  /** Hash of the model's parameters. Equal hashes mean bit-identical models. */
   readonly modelHash: string;
   /** p99 delay of the supervisor's event loop while training, milliseconds. */
   readonly eventLoopLagP99Ms: number;

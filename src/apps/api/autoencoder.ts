@@ -37,12 +37,12 @@ export class AutoencoderModel {
     this.#predictor = new Predictor(this, fitted, options, kind);
   }
 
-  /** The code of every row. @throws ERR_CONFIG when X lacks columns. */
+  /** Encodes every row as its latent vector. @throws ERR_CONFIG when X lacks columns. */
   transform<R extends AnyRow>(X: Data<R>): Promise<number[][]> {
     return this.#predictor.predict(X);
   }
 
-  /** The code of one row, computed synchronously in the caller's thread. */
+  /** Encodes one row as its latent vector, synchronously in the caller's thread. */
   transformOne<R extends AnyRow>(
     row: R | ArrayLike<number>,
     checks: RowChecks = {},
@@ -55,7 +55,7 @@ export class AutoencoderModel {
     return this.#predictor.restore(codes);
   }
 
-  /** Evaluates the reconstruction. `loss` is 0 if nothing is lost, and 0.5 if everything is. */
+  /** Computes the reconstruction `loss`: 0 for a perfect reconstruction, and 0.5 for predicting the mean. */
   async score<R extends AnyRow>(X: Data<R>): Promise<Metrics> {
     return (await this.#predictor.evaluate(X)).metrics;
   }

@@ -64,7 +64,10 @@ export class ClassModel<L extends ClassLabel = Label> {
     });
   }
 
-  /** Weights of the columns: d × K, row-major, for mlr; d for logistic; empty for models that are not linear. */
+  /**
+   * The coefficients of a linear model: features × classes, row-major; one per feature for `Logistic`. Otherwise
+   * empty.
+   */
   get weights(): Float32Array {
     return this.#predictor.weights;
   }
@@ -80,7 +83,7 @@ export class ClassModel<L extends ClassLabel = Label> {
     );
   }
 
-  /** Names of the columns that the weights belong to: `age`, `city=Paris`. Empty after a training on rows of numbers. */
+  /** Names of the features that the weights belong to, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
   get columns(): readonly string[] {
     return this.#predictor.columns;
   }
@@ -142,8 +145,8 @@ export class ClassModel<L extends ClassLabel = Label> {
   }
 
   /**
-   * Evaluates the model on labelled rows: accuracy and log loss. For rows as objects, labels are in the column that
-   * was predicted, or in `y`. Rows without a label are left out.
+   * Computes accuracy, AUC, log loss and other metrics on labelled rows. Labels come from `y`, or from the column
+   * that was named to `fit`. Rows without a label are skipped.
    */
   async score<R extends AnyRow>(X: Data<R>, y?: LabelList): Promise<ClassificationScores> {
     return (await this.#predictor.evaluate(X, y)).metrics as ClassificationScores;

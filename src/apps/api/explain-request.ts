@@ -3,8 +3,9 @@ import { configError } from '../../base/errors.ts';
 import type { explainModel } from '../../models/explain/explain.ts';
 import type { Fitted } from './fitted.ts';
 
+/** Options of `explain`. */
 export type ExplainOptions = {
-  /** Number of a row, from 1: explains the contribution of each of its cells to its score. */
+  /** The 1-based index of a row to explain. The result has the contribution of each feature (SHAP values). */
   readonly row?: number;
   /** The class whose score is explained; by default the second of two, else the predicted class of the row. */
   readonly label?: string | number | boolean;
@@ -12,7 +13,7 @@ export type ExplainOptions = {
   readonly show?: number;
   /** Writes the explanation to `file` as an HTML page, with `title` as its heading. */
   readonly page?: { readonly file: string; readonly title?: string };
-  /** For trees and linear models: writes the contribution of each cell of every row to a CSV file. */
+  /** For trees and linear models: path of a CSV file for the SHAP values of every row. */
   readonly rows?: string;
 };
 

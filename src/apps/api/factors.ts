@@ -69,7 +69,7 @@ export class FactorModel {
     );
   }
 
-  /** Names of the columns of `factors`: `age`, `city=Paris`. Empty if it was trained on rows of numbers. */
+  /** Names of the features of `factors`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
   get columns(): readonly string[] {
     return this.#predictor.columns;
   }

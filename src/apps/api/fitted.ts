@@ -40,7 +40,7 @@ export type FitSummary = Pick<
   TrainOutcome,
   'objective' | 'metrics' | 'converged' | 'gap' | 'tolerance' | 'passes' | 'clocks'
 > & {
-  /** Notes about the columns of rows, and the warnings of the training. */
+  /** Notes about the data, and warnings of the training. */
   readonly notes: readonly string[];
 };
 

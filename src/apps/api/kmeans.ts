@@ -44,7 +44,7 @@ export class KmeansModel {
     return declareAsFloat32(centres);
   }
 
-  /** Names of the columns of `centres`: `age`, `city=Paris`. Empty if it was trained on rows of numbers. */
+  /** Names of the features of `centres`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
   get columns(): readonly string[] {
     return this.#predictor.columns;
   }

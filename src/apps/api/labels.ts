@@ -6,6 +6,7 @@ import { toCell, toNumber, type DriverValue } from '../../data/cells/values.ts';
 import type { SavedLabels } from '../../models/anywhere/labels.ts';
 import { isMissingLabel } from '../../data/missing.ts';
 
+/** A class label that is a string or a number. */
 export type Label = string | number;
 /** Types of class labels. Predictions have the same types. */
 export type AnyLabel = Label | boolean;

@@ -3,25 +3,30 @@ import { configError } from '../../base/errors.ts';
 import { copyArray } from './caller-arrays.ts';
 import { upTo } from '../../base/lists.ts';
 
-/** n rows of d numbers. */
+/** A dense matrix as a list of rows. */
 export type Matrix = readonly ArrayLike<number>[];
 
-/** Compressed rows: row i has entries rowStart[i] … rowStart[i + 1] − 1, columns ascending. */
+/** A matrix in compressed sparse row (CSR) format. Column indices ascend within each row. */
 export type SparseMatrix = {
+  /** Number of columns. */
   readonly columns: number;
-  /** n + 1 numbers, the first 0. */
+  /** Offset of each row's first entry, followed by the number of entries (SciPy's `indptr`). */
   readonly rowStart: ArrayLike<number>;
   /** Column of each entry, from 0. */
   readonly index: ArrayLike<number>;
+  /** The value of each entry. */
   readonly value: ArrayLike<number>;
 };
 
-/** n × d numbers in one array, row after row. */
+/** A dense matrix in one row-major array. */
 export type FlatMatrix = {
+  /** The values, row after row. */
   readonly data: ArrayLike<number>;
+  /** The numbers of rows and columns. */
   readonly shape: readonly [rows: number, columns: number];
 };
 
+/** A numeric feature matrix: dense, flat or sparse. */
 export type Numbers = Matrix | SparseMatrix | FlatMatrix;
 
 export const isSparse = (X: Numbers): X is SparseMatrix => 'rowStart' in X;

@@ -46,7 +46,10 @@ export class NumberModel {
     return this.#predictor.weights;
   }
 
-  /** Names of the columns that the coefficients belong to: `age`, `city=Paris`. Empty if trained on rows of numbers. */
+  /**
+   * Names of the features that the coefficients belong to, such as `age` or `city=Paris`. Empty if fitted to a
+   * matrix.
+   */
   get columns(): readonly string[] {
     return this.#predictor.columns;
   }
@@ -77,7 +80,7 @@ export class NumberModel {
     return this.#predictor.fitted.facts['lambda'] as number;
   }
 
-  /** The regularisation path of a lasso or an elastic net: a point for each solved λ, the largest first. */
+  /** The regularization path of a lasso or an elastic net, the largest λ first. */
   get path(): readonly PathPoint[] {
     return this.#predictor.fitted.facts['path'] as readonly PathPoint[];
   }
@@ -123,9 +126,8 @@ export class NumberModel {
   }
 
   /**
-   * Evaluates the model on rows with known numbers: rmse and r2. For rows as objects, the numbers are in the column
-   * that was predicted, or in `y`. Rows without one are left out. A ranking model is evaluated by ndcg, and needs
-   * the group column in the rows.
+   * Computes RMSE, R² and other metrics. Targets come from `y`, or from the column that was named to `fit`. Rows
+   * without a target are skipped. A ranker is evaluated by NDCG, and needs the group column.
    */
   async score<R extends AnyRow>(X: Data<R>, y?: NumberList): Promise<RegressionScores> {
     return (await this.#predictor.evaluate(X, y)).metrics as RegressionScores;

@@ -21,15 +21,28 @@ export type AnyNumber = number | bigint | string | boolean | DriverValue;
 
 /** Parallel arrays: rating k is users[k], items[k], ratings[k]. Ids are texts, BigInts, or integers from 0. */
 export type Triples<I = Id, N = number> = {
+  /** The user of each rating. */
   readonly users: ArrayLike<I>;
+  /** The item of each rating. */
   readonly items: ArrayLike<I>;
+  /** The value of each rating. */
   readonly ratings: ArrayLike<N>;
 };
+/** User-item pairs as parallel arrays. */
 export type Pairs<I = Id> = Omit<Triples<I>, 'ratings'>;
 
 /** A user and an item, without a rating. */
-export type Pair<I = Id> = { readonly user: I; readonly item: I };
-export type Rating<I = Id, N = number> = Pair<I> & { readonly rating: N };
+export type Pair<I = Id> = {
+  /** The id of the user. */
+  readonly user: I;
+  /** The id of the item. */
+  readonly item: I;
+};
+/** A user's rating of an item. */
+export type Rating<I = Id, N = number> = Pair<I> & {
+  /** The rating, or for implicit feedback the number of interactions. */
+  readonly rating: N;
+};
 
 export type AnyPairs =
   | Pairs<AnyId>

@@ -19,16 +19,27 @@ import { listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
 
 type JsonType = 'array' | 'boolean' | 'null' | 'number' | 'object' | 'string';
 
+/** The subset of JSON Schema that `jsonSchemaOf` produces. */
 export type JsonSchema = {
+  /** The allowed JSON type or types. */
   readonly type: JsonType | readonly JsonType[];
+  /** A description of the value. */
   readonly description?: string;
+  /** Example values. */
   readonly examples?: readonly string[];
+  /** The schemas of an object's fields. */
   readonly properties?: Readonly<Record<string, JsonSchema>>;
+  /** Names of the fields that must be present. */
   readonly required?: readonly string[];
+  /** Schemas that must all match. */
   readonly allOf?: readonly JsonSchema[];
+  /** Schemas of which at least one must match. */
   readonly anyOf?: readonly JsonSchema[];
+  /** The schema of an array's items. */
   readonly items?: JsonSchema;
+  /** Minimum length of an array. */
   readonly minItems?: number;
+  /** Maximum length of an array. */
   readonly maxItems?: number;
 };
 

@@ -13,8 +13,11 @@ export type AnyRow = object & { readonly [Symbol.iterator]?: never };
 
 /** A table or a record batch of the package apache-arrow. */
 export type ArrowTable<R = Row> = {
+  /** The names of the columns. */
   readonly schema: { readonly fields: readonly { readonly name: string }[] };
+  /** Number of rows. */
   readonly numRows: number;
+  /** The rows. */
   toArray(): readonly { toJSON(): R }[];
 };
 

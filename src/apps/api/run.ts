@@ -36,6 +36,7 @@ import {
   type Target,
 } from './program-data.ts';
 
+/** Options of `run`. */
 export type RunOptions = FitOptions & {
   /** The path of a file, or data in memory: rows as objects, rows of numbers, ratings or texts. */
   readonly data: ProgramData;
@@ -92,8 +93,9 @@ function withProgramHost<D, T>(
   );
 }
 
-/** The model that a user-defined program has trained. It is plain data. */
+/** A model that a custom algorithm has trained. */
 export class ProgramModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   /** Tables by name, each a list of its rows. */
   readonly tables: TrainedTables;

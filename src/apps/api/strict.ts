@@ -12,8 +12,9 @@ import { booleanWords } from '../../base/booleans.ts';
 import { limits } from '../../base/limits.ts';
 import { isRecord, toCell } from '../../data/cells/values.ts';
 
+/** Options that validate rows before a prediction. */
 export type RowChecks = {
-  /** Refuses columns and categories that the training data does not have, texts in place of numbers, and unreadable dates. */
+  /** Rejects unknown columns and categories, strings in numeric columns, and invalid dates. Default: false. */
   readonly strict?: boolean;
 };
 

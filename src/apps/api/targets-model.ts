@@ -25,8 +25,11 @@ import { isStream } from './tables/sources.ts';
 
 /** A model of one target, such as `ClassModel` and `NumberModel`. */
 export type TargetModel = {
+  /** The prediction for every row. */
   predict(X: never, checks?: RowChecks): Promise<readonly unknown[]>;
+  /** The prediction for one row. */
   predictOne(row: never, checks?: RowChecks): unknown;
+  /** Evaluates the model on labelled rows. */
   score(X: never, y?: never): Promise<Metrics>;
 };
 

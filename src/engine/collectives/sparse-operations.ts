@@ -42,9 +42,11 @@ export type SparsePatternSpec = {
 
 /** The local vectors of a partition. */
 export type SparsePart = {
+  /** Index of the data partition. */
   readonly partition: number;
-  /** Numbers of the elements that the partition uses, and of those that it owns. */
+  /** Number of elements that the partition uses. */
   readonly used: number;
+  /** Number of elements that the partition owns. */
   readonly owned: number;
   /** Address of the indices of the owned elements in the whole vector, i32. */
   readonly ownedIndices: number;
@@ -52,11 +54,15 @@ export type SparsePart = {
   readonly values: number;
   /** Address of the first vector of terms. The next one lies `termStride` bytes later. They are not cleared. */
   readonly terms: number;
+  /** Bytes from one vector of terms to the next. */
   readonly termStride: number;
 };
 
 /** `parts` has an entry for each partition of this worker. It can be read from the next push on. */
-export type SparsePattern = { readonly parts: readonly SparsePart[] };
+export type SparsePattern = {
+  /** The layout of each partition of this worker. */
+  readonly parts: readonly SparsePart[];
+};
 
 export type SparseTransfer = {
   readonly pattern: SparsePattern;

@@ -133,19 +133,23 @@ export type SampleFile = DataFile & {
 
 /** Samples with a label each. */
 export type Samples = LabelScaling & {
+  /** Tells samples from other data sets. */
   readonly kind: 'samples';
   /** Default 'class'. With 'number' (regression), targets are f32 and `classes` is empty. With 'none', they are −1. */
   readonly labels?: Labelling;
+  /** How the features are stored: dense floats, dense bytes, or sparse rows. */
   readonly storage: Storage;
   /** Rows of the whole data set. */
   readonly rows: number;
   /** Index of this host's first row; 0 on a single host. */
   readonly first: number;
+  /** Number of features. */
   readonly columns: number;
   /** Number of columns in the files, if `columns` counts only the columns that occur in some row. */
   readonly allColumns?: number;
   /** Elements from one dense row to the next; 0 for csr. */
   readonly stride: number;
+  /** Number of stored entries of sparse rows. */
   readonly nonzeros: number;
   /** Stored u8 values are multiplied by this: 1/255 for idx pixels, else 1. */
   readonly scale: number;
@@ -155,7 +159,7 @@ export type Samples = LabelScaling & {
   readonly classes: readonly string[];
   /** Classes of these rows that the training data lacks. */
   readonly unknownClasses?: readonly string[];
-  /** For a training set: the positive class (metrics/positive-class.ts). */
+  /** The positive class of a training set. */
   readonly wanted?: string;
   /** Names of the columns where the file has them. */
   readonly columnNames: readonly string[];
@@ -210,6 +214,7 @@ export type Samples = LabelScaling & {
   readonly exposureColumn?: number;
   /** The 0-based position of each row in its source, if rows of weight 0 were dropped and this host has all others. */
   readonly rowNumbers?: Int32Array;
+  /** The rows on this host, in blocks. */
   readonly blocks: readonly SampleBlock[];
   /**
    * The spill file, if the data is not in memory. The blocks' `x`, `index` and `value` are then positions in this file
@@ -271,22 +276,31 @@ export type RatingFile = DataFile & Required<Pick<SpillFile, 'arrayBytes'>>;
 
 /** Triples `user item rating`. */
 export type Ratings = {
+  /** Tells ratings from other data sets. */
   readonly kind: 'ratings';
+  /** Number of ratings. */
   readonly count: number;
+  /** Number of users. */
   readonly users: number;
+  /** Number of items. */
   readonly items: number;
   /** Ids of the file's first user and first item: an id minus its base is its row. */
   readonly userBase: number;
+  /** The numeric id of the first item. */
   readonly itemBase: number;
   /** The ids as texts; absent for small integer ids. If set, the corresponding base is 0 and unused. */
   readonly userIds?: IdTexts;
+  /** The ids of the items, if they are strings. */
   readonly itemIds?: IdTexts;
   /** Columns of the file by name, or by number where it has no names. */
   readonly columns?: RatingNames;
   /** Numbers of users and items with at least one rating; absent if they were not counted. */
   readonly seen?: { readonly users: number; readonly items: number };
+  /** The mean rating. */
   readonly mean: number;
+  /** The lowest rating. */
   readonly minimum: number;
+  /** The highest rating. */
   readonly maximum: number;
   /** True if the files have pairs of users and items alone: each line counts as 1. */
   readonly areEvents?: boolean;
@@ -325,6 +339,7 @@ export type CorpusBlock = {
 
 /** A set of documents. Empty documents are kept. */
 export type Corpus = {
+  /** Tells a corpus from other data sets. */
   readonly kind: 'corpus';
   /** Number of documents on all hosts. `tokens` and `nonzeros` are such totals too. */
   readonly documents: number;
@@ -334,7 +349,9 @@ export type Corpus = {
   readonly words: number;
   /** Number of the first word in the files: 0, or 1 (UCI, Matrix Market, most libsvm). */
   readonly base: number;
+  /** Number of tokens. */
   readonly tokens: number;
+  /** Number of distinct document-word pairs. */
   readonly nonzeros: number;
   /** The words in order; empty if no file has them. */
   readonly vocabulary: readonly string[];
@@ -350,11 +367,13 @@ export type Corpus = {
   readonly classes: readonly string[];
   /** See `Samples`. */
   readonly unknownClasses?: readonly string[];
+  /** The positive class. */
   readonly wanted?: string;
   /** The table column that had the labels; `name` is '' if it has none. Later tables are read the same way. */
   readonly labelColumn?: { readonly name: string; readonly at: number; readonly columns: number };
   /** Multi-label: each class is a set of labels, such as "1,2". Later documents may have other sets. */
   readonly sets?: true;
+  /** The documents on this host, in blocks. */
   readonly blocks: readonly CorpusBlock[];
   /**
    * The spill file, if the documents are not in memory. The blocks' `index` and `count` are then positions in this file

@@ -4,9 +4,13 @@ import type { Prng } from '../../base/prng.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
 
+/** The declaration of a parameter table. */
 export type TableSpec = {
+  /** The name by which `ctx.table` finds the table. */
   readonly name: string;
+  /** Number of rows. */
   readonly rows: number;
+  /** Number of columns. */
   readonly columns: number;
   /** Default f32. i32 sums are exact in any order. */
   readonly type?: 'f32' | 'i32';

@@ -9,7 +9,9 @@ import type { TablePlan } from './types.ts';
 
 /** A table as a push sees it. Byte offsets are for kernels. */
 export type TableView = {
+  /** Number of rows. */
   readonly rows: number;
+  /** Number of columns. */
   readonly columns: number;
   /** Bytes from one row to the next: 4 · columns, rounded up to a multiple of 16. */
   readonly rowBytes: number;
@@ -42,6 +44,7 @@ export type TableView = {
    * have, ERR_LIMIT when the log is full
    */
   inc(row: number, delta: ArrayLike<number>): void;
+  /** Like `inc`, for a delta that is given as column indices and values. */
   incSparse(row: number, columns: ArrayLike<number>, values: ArrayLike<number>): void;
   /**
    * Adds values[i] to column columns[i] of a dense row. Only these entries are logged and sent, 8 bytes each. A

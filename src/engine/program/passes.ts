@@ -42,6 +42,7 @@ export type FileRequest = {
 
 type PassSteps<Work, Answer, T> = Generator<readonly Work[], T, readonly Answer[]>;
 
+/** A scheduled algorithm as a sequence of passes, between which checkpoints can be saved. */
 export type Passes<Work, Answer, State> = {
   /** The state before the first pass. */
   begin(): PassSteps<Work, Answer, State>;

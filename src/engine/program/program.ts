@@ -33,8 +33,11 @@ export type { TableSpec };
 
 /** What every thread of a run knows before it starts. */
 export type Setup<Options> = {
+  /** The options of the run. */
   readonly options: Options;
+  /** The data set. */
   readonly data: Dataset;
+  /** Number of workers. */
   readonly workers: number;
   /** Each host's workers, as a range [first, last) of global worker numbers. A run on one host has one entry. */
   readonly hosts: readonly Range[];
@@ -43,6 +46,7 @@ export type Setup<Options> = {
    * partition order, so their result does not depend on the number of workers.
    */
   readonly partitions: number;
+  /** The random seed of the run. */
   readonly seed: number;
 };
 
@@ -56,7 +60,9 @@ export type BufferSpec = {
 
 /** The parts of the context that all functions of a program may use. */
 export type Context<Options> = Setup<Options> & {
+  /** The shared WebAssembly memory of this host. */
   readonly arena: Arena;
+  /** The built-in WebAssembly kernels. */
   readonly kernels: Kernels;
   /** Exports of the user's own kernel module, over the same memory; empty without one. */
   readonly userKernels: Readonly<Record<string, (...args: number[]) => number>>;
@@ -133,14 +139,18 @@ export type OwnRows = {
    *     for (const { x, y } of ctx.rows()) …
    */
   rows(): PartitionedRows<SampleRow, SampleBlock>;
+  /** The ratings of this push's partition. */
   ratings(): PartitionedRows<RatingRow, RatingBlock>;
+  /** The documents of this push's partition. */
   documents(): PartitionedRows<DocumentRow, RawRows>;
 };
 
+/** The context of a `push`: data, parameter tables and the worker's state. */
 export type PushContext<Options, State> = Context<Options> &
   OwnRows &
   Sharing &
   Collectives & {
+    /** The worker's private state, which `start` returned. */
     readonly state: State;
     /**
      * Starts sending what `share`, `send` and `pass` have queued, so that the transfer overlaps the rest of the push.
@@ -149,12 +159,15 @@ export type PushContext<Options, State> = Context<Options> &
     flush(): void;
     /** This partition's state, initialised by the program's `own`. With a schedule: `rows().partitions[i].own`. */
     readonly own: OwnState;
+    /** Index of this worker. */
     readonly worker: number;
+    /** Number of iterations that this worker has finished. */
     readonly clock: number;
     /** Random numbers that depend only on seed, partition and clock. */
     readonly prng: Prng;
     /** The generator that this partition's push starts with at the given clock. */
     prngAt(clock: number): Prng;
+    /** Returns a parameter table by name. */
     table(name: string): TableView;
     /**
      * Ends a data-parallel run early, for programs with `passClocks` that detect that they are done. Only the call
@@ -183,11 +196,14 @@ export type BegunPhase = {
   readonly turnedDown?: number;
 };
 
+/** The context of `schedule` and `pull`. */
 export type ScheduleContext<Options, State> = Context<Options> &
   Sharing & {
+    /** The scheduler's private state, which `startSchedule` returned. */
     readonly state: State;
     /** Clock of the work that is being scheduled, or of the partials that are being pulled. */
     readonly clock: number;
+    /** A seeded random number generator. */
     readonly prng: Prng;
     /**
      * True if the run was asked to end early. A schedule that reads `true` must finish its pass, schedule the work
@@ -235,20 +251,26 @@ export type Reads = Readonly<Record<string, { readonly at: number; readonly coun
 
 /** Work of a data-parallel push: one partition of the data at one clock. */
 export type PartitionWork = {
+  /** Index of the data partition. */
   readonly partition: number;
+  /** Number of iterations that the worker has finished. */
   readonly clock: number;
   /** For programs with `stages`: the stage of the clock, from 0. */
   readonly stage?: number;
 };
 
+/** A distributed training algorithm: its parameter tables, and its `schedule`, `push` and `pull` functions. */
 export type Program<Options, Work, State, ScheduleState = unknown, Partial = unknown> = {
+  /** Name of the algorithm. */
   readonly name: string;
   /**
    * If true, each host holds only the rows of its own partitions, and the program reads them with `ctx.rows` and
    * similar functions. Otherwise every host holds all rows, in `ctx.data.blocks`. Ratings are always on every host.
    */
   readonly spread?: boolean;
+  /** Declares the parameter tables. */
   tables(setup: Setup<Options>): readonly TableSpec[];
+  /** Declares buffers in shared memory, which `ctx.buffer` finds by name. */
   buffers?(setup: Setup<Options>): readonly BufferSpec[];
   /**
    * For programs with `schedule`: declares state that is sharded over the hosts, as a map from a name to its number of
@@ -280,6 +302,7 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    * fetches are already pending. Called after `reads`; the row numbers are copied at once.
    */
   prefetch?(ctx: PushContext<Options, State>, work: Work): Reads;
+  /** Computes an update on a worker: reads tables, and adds deltas to them. It must not wait. */
   push(ctx: PushContext<Options, State>, work: Work): Partial;
   /**
    * True: the pushes of `clock` see all updates of all earlier clocks, for any staleness. They wait for the slowest
@@ -357,6 +380,7 @@ export function defineProgram<O, W, S, R = unknown, P = unknown>(
 
 /** Exports of a user's program module. */
 export type ProgramModule = {
+  /** The algorithm. */
   readonly program: AnyProgram;
   /** The kind of data that the program reads. Default: `samples`. */
   readonly input?: Dataset['kind'];

@@ -4,11 +4,14 @@ import type { SampleBlock } from '../dataset/dataset.ts';
 import type { SampleRow } from '../dataset/rows/samples.ts';
 import type { PartitionedRows, PushContext, ScheduleContext } from './program.ts';
 
+/** A schedule written as a generator. It yields work for the workers, and receives their partial results. */
 export type Steps<Work, Partial> = Generator<readonly Work[], void, readonly Partial[]>;
 
 /** State of a stepwise schedule: the generator, and the partials that answer its last yield. */
 export type StepState<Work, Partial> = {
+  /** The running generator. */
   steps: Steps<Work, Partial> | undefined;
+  /** The partial results of the last step. */
   partials: readonly Partial[];
 };
 

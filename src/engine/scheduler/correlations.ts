@@ -162,6 +162,7 @@ function findUnknown(
   return [...all.filter((i) => isNew[i]), ...all.filter((i) => !isNew[i])];
 }
 
+/** Creates the cache of pairwise correlations that a schedule uses as its dependency filter. */
 export function createCorrelations(options: {
   readonly threshold: number;
   readonly slots?: number;

@@ -36,6 +36,7 @@ export type ScheduleKind = 'dynamic' | 'static' | 'random' | 'cyclic';
 
 export type { Phase };
 
+/** A model-parallel schedule: it decides which variables are updated together next. */
 export type Schedule = {
   /**
    * Candidates whose mutual correlations `next` needs: note their moments before calling it. Empty when it needs
@@ -131,6 +132,7 @@ export function toDispatchOptions(options: ScheduleOptions): DispatchOptions {
   return { targetPhaseSize, most: max, depth, correlations, poolSize, ranges };
 }
 
+/** Creates a priority schedule that updates only weakly correlated variables at the same time. */
 export function createSchedule(options: ScheduleOptions): Schedule {
   checkOptions(options);
   const { variables, schedulers = 1 } = options;

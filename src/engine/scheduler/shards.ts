@@ -50,6 +50,7 @@ export type Shard = {
   setPriorities(values: Float64Array): void;
 };
 
+/** Creates one shard of a sharded schedule. It proposes variables from its range by their priorities. */
 export function createShard(options: ScheduleOptions, shard: number): Shard {
   const { variables, schedulers = 1 } = options;
   const range = splitRange(variables, schedulers, shard);
@@ -83,6 +84,7 @@ type ShardState = {
   left: number[];
 };
 
+/** Creates the coordinator of a sharded schedule, which merges the proposals of the shards. */
 export function createCoordinator(options: ScheduleOptions): Coordinator {
   checkOptions(options);
   const { variables, schedulers = 1 } = options;

@@ -15,7 +15,7 @@ import { isMissing } from '../../data/missing.ts';
 import { findRewritten } from '../../data/table/rewritten-names.ts';
 import { sourceColumnName, type Schema } from '../../engine/dataset/schema.ts';
 
-/** Cells, keyed by column name. */
+/** A row of a table: values by column name. */
 export type Row = { readonly [column: string]: Cell };
 
 /** True if a row is an array, a typed array, or array-like. */

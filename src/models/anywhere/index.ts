@@ -11,4 +11,5 @@ export type { Row } from './cells.ts';
 export type { Prediction, Ranged, RowModel, TargetsPrediction } from './row-model.ts';
 export type { SystemError } from '../../base/errors.ts';
 
+/** Opens a saved model from its parsed model.json and the bytes of its weights.safetensors. */
 export const open = createOpener(shallowModels);

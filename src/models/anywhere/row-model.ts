@@ -17,16 +17,27 @@ export type Prediction = string | number | boolean | readonly number[];
 /** For a model of several targets, the predictions, keyed by target name. */
 export type TargetsPrediction = Readonly<Record<string, string | number | boolean>>;
 
-/** A predicted number, with the ends of the interval around it. */
-export type Ranged = { readonly value: number; readonly low: number; readonly high: number };
+/** A predicted number with its prediction interval. */
+export type Ranged = {
+  /** The point prediction. */
+  readonly value: number;
+  /** The lower bound of the interval. */
+  readonly low: number;
+  /** The upper bound of the interval. */
+  readonly high: number;
+};
 
 /** The input of a prediction: cells keyed by column name, a list of numbers, or a string for a text model. */
 export type RowInput = object | string;
 
+/** A model that predicts single rows synchronously, in any JavaScript runtime. */
 export type RowModel<P extends Prediction | bigint | TargetsPrediction = Prediction> = {
   /** The classes; empty if the model does not predict any. */
   readonly classes: readonly P[];
-  /** @throws ERR_CONFIG for a row that lacks a column, ERR_DATA for a number that is too large */
+  /**
+   * The prediction for one row. @throws ERR_CONFIG for a row that lacks a column, ERR_DATA for a number that is too
+   * large
+   */
   predict(row: RowInput): P;
   /** The probabilities, in the order of `classes`. @throws as `predict`, and ERR_CONFIG if the model has none */
   probabilities(row: RowInput): number[];

@@ -6,4 +6,5 @@ export type { Row } from './cells.ts';
 export type { Prediction, RowModel, TargetsPrediction } from './row-model.ts';
 export type { SystemError } from '../../base/errors.ts';
 
+/** Opens a saved model of tabular data from its parsed model.json and the bytes of its weights.safetensors. */
 export const open = createOpener(tableModels);

@@ -148,7 +148,7 @@ export type TrainRequest<Data, Values = ModelOptions> = {
 
 export type TrainOutcome = {
   readonly trained: TrainedModel;
-  /** Value of the model's formula at the returned parameters, in float64. */
+  /** The final value of the objective function, computed in float64. */
   readonly objective: number;
   /** Metrics that the training computed, by name. */
   readonly metrics: Metrics;

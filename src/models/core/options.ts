@@ -5,13 +5,17 @@ export type ModelOptions = Readonly<Record<string, number | string | boolean>>;
 export type OptionSpec = {
   /** Without dashes: `learning-rate`. A boolean `x` is also `--no-x`. */
   readonly name: string;
+  /** The type of the option's value. */
   readonly type: 'number' | 'integer' | 'boolean' | 'choice' | 'text';
+  /** The allowed values of a choice. */
   readonly choices?: readonly string[];
   /** Undefined: chosen from the data when training starts. */
   readonly default: number | string | boolean | undefined;
+  /** The smallest allowed value. */
   readonly minimum?: number;
   /** The minimum itself is not allowed. */
   readonly exclusive?: boolean;
+  /** The largest allowed value. */
   readonly maximum?: number;
   /** Another value that an integer option accepts: the word `auto`, or a fraction between 0 and 1. */
   readonly or?: 'auto' | 'share';
@@ -186,14 +190,19 @@ export function toModelOptions(table: OptionTable, settings: object): ModelOptio
 
 export type Metrics = Readonly<Record<string, number>>;
 
-/** Result for one λ of a path. */
+/** One point of a regularization path. */
 export type PathPoint = {
+  /** The regularization strength. */
   readonly lambda: number;
+  /** The value of the objective function. */
   readonly objective: number;
+  /** The duality gap. */
   readonly gap: number;
+  /** Number of nonzero coefficients. */
   readonly nonzeros: number;
-  /** Mean squared error over the folds of the cross-validation, and its standard error. */
+  /** The cross-validated mean squared error. */
   readonly error?: number;
+  /** The standard error of `error`. */
   readonly standardError?: number;
 };
 

@@ -33,6 +33,7 @@ export type LearningContext<Options, State, Data, Own = OwnState> = Omit<
   PushContext<Options, State>,
   'data' | 'own'
 > & {
+  /** The data set. */
   readonly data: Data;
   /** State of this push's partition, which the program's `own` has created and earlier pushes have changed. */
   readonly own: Own;
@@ -45,6 +46,7 @@ export type LearningContext<Options, State, Data, Own = OwnState> = Omit<
   sum(values: Sums): void;
 };
 
+/** The definition of a data-parallel algorithm, for `defineSamples`, `defineRatings` and `defineDocuments`. */
 export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> = {
   /** Name of the model; default: the name of its file. */
   readonly name?: string;
@@ -54,6 +56,7 @@ export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> =
   readonly passes?: number;
   /** Rows that a push visits; default: all rows of its partition. After each push, others see its changes. */
   readonly batch?: number | ((setup: TypedSetup<ProgramOptions<O>, Data>) => number);
+  /** Declares the parameter tables. */
   tables(setup: TypedSetup<ProgramOptions<O>, Data>): readonly TableSpec[];
   /**
    * Initial value of `ctx.own`, which a partition keeps between pushes: typed arrays by name. They are saved with the
@@ -80,6 +83,7 @@ export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> =
     ctx: Omit<LearningContext<ProgramOptions<O>, State, Data, Own>, 'sum' | 'table'>,
     work: PartitionWork,
   ): NamedRows;
+  /** Computes an update from a batch of rows, and adds it to the tables. */
   push(ctx: LearningContext<ProgramOptions<O>, State, Data, Own>, work: PartitionWork): void;
   /** Called after each pass except the first, with the sums of this pass and the one before: true ends the training. */
   stop?(now: Sums, before: Sums): boolean;
@@ -134,7 +138,9 @@ type State = {
   done: boolean;
 };
 
+/** A custom algorithm, as `defineSamples` and its siblings return it. */
 export type OwnProgram = Program<PassOptions, PartitionWork, State> & {
+  /** What the algorithm needs to be trained, saved and evaluated as a model. */
   readonly model: CustomModel;
 };
 

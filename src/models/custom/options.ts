@@ -7,7 +7,9 @@ type Value = number | string | boolean;
 
 /** An option: its default determines its type, unless it has `integer` or `choices`. */
 export type OptionDeclaration = Partial<Omit<Option<Value>, 'default' | 'help'>> & {
+  /** The default value. */
   readonly default: Value;
+  /** The description that `--help` shows. */
   readonly help: string;
 };
 

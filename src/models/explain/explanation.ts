@@ -66,31 +66,37 @@ export type RowExplanation = {
 /** Unit of scores: probability, log odds, the predicted number or its logarithm, or distance from 0. */
 export type ScoreUnit = 'share' | 'log odds' | 'number' | 'logarithm' | 'distance';
 
+/** Feature importances and partial dependence of a model, and optionally the SHAP values of one row. */
 export type Explanation = {
   /** Description of the scores. */
   readonly score: string;
+  /** The unit of the explained scores, such as log odds. */
   readonly unit?: ScoreUnit;
   /** The explained prediction: `churned = yes`, or the predicted number. */
   readonly subject?: string;
   /** The mean score; for linear models the score of a row of zeros. */
   readonly mean?: number;
+  /** The intercept of a linear model. */
   readonly intercept?: number;
   /** For labels far from 0: a difference of scores that printed numbers must show. */
   readonly resolution?: number;
-  /** Name of the metric that `lost` and `shuffled` refer to, its value, and the number of rows. */
+  /** Name of the metric by which permutation importance is measured. */
   readonly metric?: string;
+  /** The value of `metric` without any permutation. */
   readonly quality?: number;
+  /** Number of rows on which `metric` was measured. */
   readonly tried?: number;
   /** Columns, the most important first. */
   readonly columns: readonly ColumnExplanation[];
+  /** The contributions of the features to the prediction for the requested row. */
   readonly row?: RowExplanation;
   /** Present for models of clusters. */
   readonly clusters?: readonly Cluster[];
   /** Present for factor models. `score` is then the name of their vectors. */
   readonly factors?: readonly Factor[];
-  /** File of the page. */
+  /** Path of the HTML page, if one was written. */
   readonly page?: string;
-  /** File with an explanation of each row. */
+  /** Path of the CSV file of SHAP values, if one was written. */
   readonly rows?: string;
 };
 

@@ -20,33 +20,39 @@ export type ClassMetrics = {
   readonly averagePrecision: number | null;
 };
 
+/** A classification report: overall metrics, metrics per class, and the confusion matrix. */
 export type ClassReport = {
+  /** Tells this report from a regression report. */
   readonly kind: 'classes';
+  /** Number of evaluated rows. */
   readonly rows: number;
-  /** Rows whose label the model does not know: they count as wrong. */
+  /** Number of rows whose class did not occur in training. They count as misclassified. */
   readonly unknown: number;
+  /** Fraction of rows that are classified correctly. */
   readonly accuracy: number;
-  /** Half the width of the accuracy's 95 % interval. Optional fields are absent in records of earlier versions. */
+  /** Half-width of the 95% confidence interval of the accuracy. */
   readonly margin?: number;
-  /** Accuracy of always predicting the most frequent label. */
+  /** The baseline that always predicts the most frequent class, and its accuracy. */
   readonly guess: { readonly label: string; readonly accuracy: number };
-  /** The model's classes, and then those that only the rows have. */
+  /** Metrics per class: first the model's classes, then those that did not occur in training. */
   readonly classes: readonly ClassMetrics[];
   /** The positive class; absent for more than two classes, unless the training named one. */
   readonly wanted?: string;
   /** Confusion matrix: true classes by predicted ones; absent above 100 classes. */
   readonly confusion?: readonly (readonly number[])[];
-  /** The most frequent first, at most 20. */
+  /** The 20 most frequent misclassifications, in descending order. */
   readonly mistakes: readonly Mistake[];
   /** Mean recall of the classes that have rows. */
   readonly balancedAccuracy: number;
   /** Mean F1 of the classes that have rows or are predicted. */
   readonly macroF1: number;
-  /** Scores of the positive class if there are two classes, else means over all classes. */
+  /** Area under the ROC curve; with more than two classes, the one-vs-rest mean. */
   readonly auc?: number;
+  /** Average precision of the positive class; with more than two classes, the one-vs-rest mean. */
   readonly averagePrecision?: number;
   /** Log loss of the model's probabilities, which are clipped at 2⁻⁵². */
   readonly logLoss?: number;
+  /** The Brier score: the mean squared error of the probabilities. */
   readonly brier?: number;
 };
 
@@ -67,17 +73,23 @@ export type IntervalReport = {
   readonly meanWidth: number;
 };
 
+/** A regression report: overall errors, a baseline, and the errors by decile of the target. */
 export type NumberReport = {
+  /** Tells this report from a classification report. */
   readonly kind: 'numbers';
+  /** Number of evaluated rows. */
   readonly rows: number;
+  /** Root mean squared error. */
   readonly rmse: number;
+  /** Mean absolute error. */
   readonly meanAbsoluteError: number;
-  /** Half the width of the 95 % interval of the mean absolute error. */
+  /** Half-width of the 95% confidence interval of the mean absolute error. */
   readonly margin?: number;
+  /** Median absolute error. */
   readonly medianAbsoluteError: number;
-  /** Share of the variance that is explained; null if all numbers are equal. */
+  /** Coefficient of determination; null if all targets are equal. */
   readonly r2: number | null;
-  /** Errors of always predicting the mean. */
+  /** The baseline that always predicts the mean, and its errors. */
   readonly guess: {
     readonly value: number;
     readonly rmse: number;
@@ -85,7 +97,7 @@ export type NumberReport = {
   };
   /** The loss that the model was trained with, unless it is the squared error. */
   readonly loss?: LossReport;
-  /** Intervals around the predictions, if the model has them. */
+  /** Coverage and width of the prediction intervals, if the model has them. */
   readonly interval?: IntervalReport;
   /** The numbers are dates, in days since 1970. */
   readonly dated?: true;

@@ -19,7 +19,7 @@ import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Axes, Remapping } from '../core/axes.ts';
 import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
-import { choice, flag, integer, type OptionValues } from '../core/options.ts';
+import { dataDependent, choice, flag, integer, type OptionValues } from '../core/options.ts';
 import type { Predictions } from '../core/predictions.ts';
 import { bufferAddress } from '../core/run.ts';
 import type { StateRules } from '../store/stored-rules.ts';
@@ -49,11 +49,10 @@ const options = {
     defaultText: 'tuned on the data, 1 to 60',
   }),
   votes: choice('neighbour weighting; nearer: by distance; equal: uniform', votes),
-  standardize: {
-    ...flag('standardize numeric features to unit variance', true),
-    default: undefined as boolean | undefined,
-    defaultText: 'tuned on the data',
-  },
+  standardize: dataDependent(
+    flag('standardize numeric features to unit variance', true),
+    'tuned on the data',
+  ),
   ...weightsOption,
 };
 

@@ -8,9 +8,13 @@ import type { Fault } from '../../base/errors.ts';
 import type { JobEvent, TrainDone, TrainJob } from '../../jobs/job.ts';
 
 /** Time since the run began, by the clock of the watching process. */
-type Timestamp = { readonly at: number };
+type Timestamp = {
+  /** Seconds since the start of the run. */
+  readonly at: number;
+};
 
 export type RunStartLine = Timestamp & {
+  /** The type of the line. */
   readonly kind: 'begin';
   /** Version of Perpetuum. */
   readonly version: string;
@@ -53,6 +57,7 @@ export type RunEndLine = Timestamp & {
   readonly fault?: Fault;
 };
 
+/** One line of a run's log. */
 export type LogLine = RunStartLine | EventLine | RunEndLine;
 
 /** Kinds of lines that come several times a second. They are points of curves, so they can be downsampled. */

@@ -1,7 +1,7 @@
 // Formats cells as CSV that the parsers can read directly: NFC, a decimal point, ISO 8601 dates, and no line breaks.
 import { DAY_MS } from '../../../base/format-day.ts';
 
-/** null, undefined, NaN and '' are missing. */
+/** A value in a table. null, undefined, NaN and '' are missing values. */
 export type Cell = string | number | bigint | boolean | Date | null | undefined;
 
 /** 2021-03-04, or 2021-03-04 12:30:00 when it has a time of day. */

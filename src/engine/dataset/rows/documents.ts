@@ -13,6 +13,7 @@ export type DocumentRow = {
   readonly y: number;
   /** Its word indices, ascending, and the count of each. */
   readonly words: Int32Array;
+  /** How often each of the words occurs in the document. */
   readonly counts: Int32Array;
 };
 

@@ -11,7 +11,9 @@ export type RatingRow = {
   readonly number: number;
   /** Numbers of the user and the item, from 0; −1 if the training data lacks the id. */
   readonly user: number;
+  /** Index of the item. */
   readonly item: number;
+  /** The rating. */
   readonly rating: number;
 };
 

@@ -11,7 +11,9 @@ import { sliceSamples } from './slice.ts';
  *     for (const { x, y } of ctx.rows()) …
  */
 export type Rows<Row, Block> = Iterable<Row> & {
+  /** Number of rows. */
   readonly count: number;
+  /** The rows as blocks in shared memory, for kernels. */
   readonly blocks: readonly Block[];
 };
 
