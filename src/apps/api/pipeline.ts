@@ -64,6 +64,10 @@ function cloneParts(parts: Parts, changes: object): Parts {
 
 type Fittable<Model> = { fit(X: unknown, y: unknown, options?: FitCallOptions): Promise<Model> };
 
+/** The transformer reads the rows twice. A transformer of the user's may take any input, which is passed on as it is. */
+const withRows = <T>(parts: Parts, X: unknown, use: (rows: unknown) => Promise<T>) =>
+  estimatorInfos.has(parts.step) ? withRowList(X, undefined, use) : use(X);
+
 async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOptions) {
   // The library's transformers would learn from the label column, and their output has no columns by name.
   const target = typeof y === 'string' && estimatorInfos.has(parts.step) ? y : undefined;
@@ -71,11 +75,13 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
   const features = target === undefined ? X : (X as Row[]).map((row) => omitColumn(row, target));
   const step = await (parts.step as Fittable<PipelineModel['step']>).fit(features, labels);
   const rows = readValidationRows(options, y);
-  const validation = rows && {
-    X: (await step.transform(rows.X)) as object,
-    y:
-      target !== undefined && typeof rows.y === 'string' ? readLabelColumn(rows.X, rows.y) : rows.y,
-  };
+  const validation =
+    rows &&
+    (await withRows(parts, rows.X, async (held) => ({
+      X: (await step.transform(held)) as object,
+      y:
+        target !== undefined && typeof rows.y === 'string' ? readLabelColumn(held, rows.y) : rows.y,
+    })));
   const final = parts.model as Fittable<PipelineModel['model']>;
   const model = await final.fit(
     await step.transform(features),
@@ -84,10 +90,6 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
   );
   return new PipelineModel(step, model, target);
 }
-
-/** The transformer reads the rows twice. A transformer of the user's may take any input, which is passed on as it is. */
-const withRows = <T>(parts: Parts, X: unknown, use: (rows: unknown) => Promise<T>) =>
-  estimatorInfos.has(parts.step) ? withRowList(X, undefined, use) : use(X);
 
 /** The pipeline of two estimators. */
 export function createPipeline(parts: Parts): Pipeline<unknown, unknown, unknown> {

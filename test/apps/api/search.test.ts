@@ -111,7 +111,7 @@ test('pipeline: validation rows are transformed for the final model', async () =
     new Boosting({ ...threads, trees: 4 }),
   );
   const validation = rows.slice(80);
-  const fitted = await trees.fit(rows.slice(0, 80), 'sick', { validation });
+  const fitted = await trees.fit(rows.slice(0, 80), 'sick', { validation: validation.values() });
   const best = Math.min(...(fitted.model as ClassModel<boolean>).history.validation.slice(1));
   assert.ok(Math.abs(best - (await fitted.score(validation))['logLoss']!) < 1e-5);
 });

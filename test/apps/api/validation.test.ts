@@ -110,7 +110,10 @@ test('threshold: it decides every kind of prediction, and is saved', async () =>
     await refusal(new Logistic({ threshold: 2 }).fit(rows, 'sick')),
     /from 0 to 1, got 2/,
   );
-  assert.match(await refusal(new Boosting({ threshold: 0.2 }).fit(rows, 'city')), /two classes/);
+  assert.match(
+    await refusal(new Boosting({ threshold: 0.2 }).fit(rows, 'city')),
+    /binary classification/,
+  );
 });
 
 test('threshold: costs choose the one that they choose for the same table as a file', async () => {
