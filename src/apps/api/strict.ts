@@ -1,6 +1,11 @@
 // Strict checks of a service's rows: each must look like a row of the training data.
 import { readCell, matchColumnNames, type Row } from '../../models/anywhere/cells.ts';
-import { lookUpColumn, toRecord } from '../../data/cells/records.ts';
+import {
+  expandVector,
+  lookUpColumn,
+  toRecord,
+  type VectorCache,
+} from '../../data/cells/records.ts';
 import { SystemError } from '../../base/errors.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
@@ -10,7 +15,7 @@ import type { Cell } from '../../data/convert/tables/cells.ts';
 import type { FeatureColumn, NumberColumn, Schema } from '../../engine/dataset/schema.ts';
 import { booleanWords } from '../../base/booleans.ts';
 import { limits } from '../../base/limits.ts';
-import { isRecord, toCell } from '../../data/cells/values.ts';
+import { isList, isRecord, toCell } from '../../data/cells/values.ts';
 
 /** Options that validate rows before a prediction. */
 export type RowChecks = {
@@ -20,12 +25,19 @@ export type RowChecks = {
 
 type RowCheck = (row: Row, path: string) => void;
 
-/** Column names of a row. Nested objects are flattened, as in JSON files: `size.width`. */
-function listRowColumns(row: object, levels: number = limits.nestingMax): readonly string[] {
-  return Object.entries(toRecord(row)).flatMap(([name, value]) => {
-    const cell = toCell(value);
-    return levels > 1 && isRecord(cell)
-      ? listRowColumns(cell, levels - 1).map((child) => `${name}.${child}`)
+/** Column names of a row. Nested objects are flattened as in JSON files, and so are the vectors of the `known` columns. */
+function listRowColumns(
+  row: object,
+  known: ReadonlySet<string>,
+  parents: readonly string[] = [],
+): readonly string[] {
+  return Object.entries(toRecord(row)).flatMap(([key, value]) => {
+    const [cell, path] = [toCell(value), [...parents, key]];
+    const name = path.join('.');
+    const vector = known.has(`${name}.0`) ? (isList(cell) ? cell : expandVector(cell)) : undefined;
+    if (vector !== undefined) return Array.from(vector, (_, i) => `${name}.${i}`);
+    return path.length < limits.nestingMax && isRecord(cell)
+      ? listRowColumns(cell, known, path)
       : [name];
   });
 }
@@ -92,7 +104,9 @@ function createStrictCheck(schema: Schema): RowCheck {
     // A nested object may be null. Its columns then count as missing.
     const isNullParent = (name: string) =>
       lookUpColumn(row, name) === null && names.some((column) => column.startsWith(`${name}.`));
-    const unknown = listRowColumns(row).find((name) => !known.has(name) && !isNullParent(name));
+    const unknown = listRowColumns(row, known).find(
+      (name) => !known.has(name) && !isNullParent(name),
+    );
     if (unknown !== undefined) {
       const rule = `${path}.${unknown} is not a column of the training data`;
       throw new SystemError(
@@ -100,8 +114,9 @@ function createStrictCheck(schema: Schema): RowCheck {
         `${rule}, which has ${formatTruncatedList([...known], 50)}`,
       );
     }
+    const vectors: VectorCache = new Map();
     for (const [i, name] of names.entries()) {
-      const cell = readCell(row, name, path);
+      const cell = readCell(row, name, path, { vectors });
       if (cell === null || cell === undefined || cell === '') continue;
       const text = String(cell);
       const rule = rules[i]?.(text.normalize('NFC').trim(), cell);

@@ -10,7 +10,7 @@ import { restoreClassTypes, type Labels } from './labels.ts';
 import { checkNamed } from './rows.ts';
 import { sharedHostPool } from './shared-hosts.ts';
 import { collectTable, type CollectedTable } from './tables/collect.ts';
-import { selectFields } from './tables/field-selection.ts';
+import { createFieldRules, selectFields } from './tables/field-selection.ts';
 import { loadTable } from './tables/load-table.ts';
 import { isStream } from './tables/sources.ts';
 
@@ -60,6 +60,7 @@ export async function collectInput(
   if (job === 'fit' && Array.isArray(X)) checkRowLimit(X.length);
   return collectTable(X, {
     selection: selectFields(options, targets),
+    rules: createFieldRules(options),
     targets,
     beside,
     hasClasses: labels === 'class' && isForTraining(options),

@@ -74,6 +74,10 @@ export function splitVectorText(text: string): readonly unknown[] | undefined {
   return length ? expandSparse(Number(length), pick(0), pick(1), 1) : items;
 }
 
-/** True if a text with this many numbers is a vector: in brackets, and longer than a pair or a box such as [120, 80]. */
+/** Without brackets, fewer numbers are separate quantities, as in 120 80. */
+export const LONG_VECTOR = 16;
+
+/** True if a text with this many numbers is a vector: long, sparse, or in brackets and longer than a box of four. */
 export const isVectorText = (text: string, count: number): boolean =>
-  /^[[({]/.test(text) && (count > 4 || (count > 0 && /^\(\d+, *\[|\}\/\d+$/.test(text)));
+  count >= LONG_VECTOR ||
+  (/^[[({]/.test(text) && (count > 4 || (count > 0 && /^\(\d+, *\[|\}\/\d+$/.test(text))));

@@ -113,6 +113,10 @@ export function formatList(items: readonly unknown[], between: string = TAG_SEPA
   return texts.join(between === TAG_SEPARATOR && !items.every(isText) ? ' ' : between);
 }
 
+/** A list where a model has a single column: tags, or the few numbers of a cell such as [120, 80]. */
+export const formatListCell = (items: readonly unknown[]): string =>
+  items.length > 0 && items.every(isVectorItem) ? `[${items.join(', ')}]` : formatList(items);
+
 /** The error for a value that is used as a cell, but is none. `path`: its place, such as `rows[3].price`. */
 export const invalidCellError = (path: string, value: unknown): SystemError =>
   configError(`${path} must be a string, number, boolean, Date or null`, value);

@@ -6,7 +6,7 @@
 //     turned    gene,S0,S1 · GENE0,4.3,1.2      columns become rows
 //     quoted    "age,city" · "34,Rome"          each quoted line is split into cells
 import { SystemError } from '../../base/errors.ts';
-import { isVectorText, splitVectorText } from '../cells/lists.ts';
+import { isVectorText, LONG_VECTOR, splitVectorText } from '../cells/lists.ts';
 import { detectSplitRole } from '../convert/splits.ts';
 import { isTotalName, SUBTOTAL } from './footer.ts';
 import { isNumber, isText, splitCells, selectFilledCells, type CellRows } from './cells.ts';
@@ -32,8 +32,6 @@ export type TableRewriter = {
   end?(write: WriteRow): readonly string[] | undefined;
 };
 
-/** Minimum number of values for a cell to count as a list. Fewer, as in 120/80, are separate quantities. */
-const MIN_LIST_LENGTH = 16;
 /** Image bytes in hexadecimal. The minimum length excludes checksums. */
 const BYTES = /^(?:0x|\\x)?((?:[\da-f]{2}){65,})$/i;
 
@@ -59,7 +57,7 @@ function findLists({ names, rows }: Dialect, known: readonly string[] | undefine
     const cells = selectFilledCells(rows, column);
     const [first = ''] = cells;
     const count = splitNumberCell(first).length;
-    const isLong = count >= MIN_LIST_LENGTH || (name !== undefined && isVectorText(first, count));
+    const isLong = name === undefined ? count >= LONG_VECTOR : isVectorText(first, count);
     if (isVector && count > 0) return { column, count };
     if (!isLong || 2 * cells.length < rows.length) continue;
     if (cells.every((cell) => splitNumberCell(cell).length === count)) return { column, count };

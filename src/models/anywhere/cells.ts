@@ -4,16 +4,15 @@ import type { Cell } from '../../data/convert/tables/cells.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
 import { lookUpColumn, type VectorCache } from '../../data/cells/records.ts';
 import {
-  formatList,
+  formatListCell,
   invalidCellError,
   isCell,
   isList,
-  isVectorItem,
   toCell,
 } from '../../data/cells/values.ts';
 import { isMissing } from '../../data/missing.ts';
 import { findRewritten } from '../../data/table/rewritten-names.ts';
-import { sourceColumnName, type Schema } from '../../engine/dataset/schema.ts';
+import { sourceColumnName, type FeatureColumn, type Schema } from '../../engine/dataset/schema.ts';
 
 /** A row of a table: values by column name. */
 export type Row = { readonly [column: string]: Cell };
@@ -23,18 +22,27 @@ export function isNumberArray(row: object): row is ArrayLike<number> {
   return Array.isArray(row) || ArrayBuffer.isView(row) || ('length' in row && '0' in row);
 }
 
-/** A list where the model has a single column: tags, or the few numbers of a cell such as [120, 80]. */
-export const formatListCell = (items: readonly unknown[]): string =>
-  items.length > 0 && items.every(isVectorItem) ? `[${items.join(', ')}]` : formatList(items);
+/** False for a column that holds a single number, date or truth value. */
+export const takesLists = ({ kind, part }: FeatureColumn): boolean =>
+  part !== undefined || !['number', 'date', 'truth'].includes(kind);
+
+/** `feature`: the model's feature that the cell is for. */
+type CellContext = { readonly vectors?: VectorCache | undefined; readonly feature?: FeatureColumn };
 
 /**
  * A cell of a row; undefined if the row lacks the column. `rowName`: name of the row in messages.
  * @throws ERR_CONFIG for a value that is not a valid cell
  */
-export function readCell(row: Row, name: string, rowName: string, vectors?: VectorCache): Cell {
+export function readCell(
+  row: Row,
+  name: string,
+  rowName: string,
+  { vectors, feature }: CellContext = {},
+): Cell {
   const cell = lookUpColumn(row, name, vectors);
   if (isCell(cell)) return cell;
-  if (isList(cell)) return formatListCell(Array.from(cell, toCell));
+  if (isList(cell) && (!feature || takesLists(feature)))
+    return formatListCell(Array.from(cell, toCell));
   throw invalidCellError(`${rowName}.${name}`, cell);
 }
 

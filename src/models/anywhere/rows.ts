@@ -123,7 +123,7 @@ export function createRowEncoder(schema: Schema, columns: number): (row: Row) =>
     const vectors = hasVectors ? new Map() : undefined;
     for (let i = 0; i < writers.length; i++) {
       const name = names[i]!;
-      let cell = readCell(row, name, 'row', vectors);
+      let cell = readCell(row, name, 'row', { vectors, feature: features[i]! });
       if (cell === undefined) {
         // Fall back to a key that differs only in case and spaces, as the file readers do.
         const matches = Object.keys(row).filter((other) => foldName(other) === foldName(name));

@@ -31,7 +31,7 @@ const anything: readonly (readonly [unknown, RegExp])[] = [
   [7, /^ERR_CONFIG the row must be/],
   [{}, /^ERR_CONFIG the row must have "age" \(use null for a missing value\)/],
   [{ ...given, age: { x: 1 } }, /^ERR_CONFIG row\.age must be a string, number, .* got { x: 1 }$/],
-  [{ ...given, city: ['Oslo'] }, /^ERR_CONFIG row\.city must be/],
+  [{ ...given, age: [30] }, /^ERR_CONFIG row\.age must be/],
   [{ ...given, age: () => 1 }, /^ERR_CONFIG row\.age must be/],
   [{ ...given, age: Symbol('x') }, /^ERR_CONFIG row\.age must be/],
   [{ ...given, age: { toString: 1 } }, /^ERR_CONFIG row\.age must be/],

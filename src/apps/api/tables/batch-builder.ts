@@ -1,19 +1,28 @@
 // Turns rows into batches of typed columns. Nested objects are flattened as in JSON files: `size.width`.
+import { attempt } from '../../../base/attempt.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { lookUpColumn, toRecord } from '../../../data/cells/records.ts';
+import { isSparkVector, isVectorText, requireSparkVector } from '../../../data/cells/lists.ts';
 import {
+  expandVector,
+  lookUpColumn,
+  toRecord,
+  type VectorCache,
+} from '../../../data/cells/records.ts';
+import {
+  formatListCell,
   invalidCellError,
   isCell,
   isList,
   isRecord,
+  isVectorItem,
   toCell,
   type List,
 } from '../../../data/cells/values.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
 import type { Column, ColumnBatch } from '../../../data/load-samples.ts';
 import { ColumnBuilder, type BatchUsage } from './column-builder.ts';
-import { listParentNames, type FieldSelection } from './field-selection.ts';
+import { listParentNames, type FieldRules, type FieldSelection } from './field-selection.ts';
 
 /** A key of the rows, or of an object in them. */
 export type Field = {
@@ -24,6 +33,8 @@ export type Field = {
   /** Undefined until it has held a cell. */
   column: ColumnBuilder | undefined;
   members: Members | undefined;
+  /** Whether it has a column for each number of a vector. In training, its first string decides that for strings. */
+  isVector: boolean | undefined;
 };
 
 /** `order`: the keys of the previous object. Most rows repeat it, which saves the lookup in `byKey`. */
@@ -39,8 +50,13 @@ const createMembers = (prefix: string): Members => ({ prefix, order: [], byKey: 
 // oxlint-disable-next-line typescript/unbound-method
 const { hasOwnProperty } = Object.prototype;
 
-const isNumeric = (item: unknown) =>
-  typeof item === 'number' || typeof item === 'bigint' || item === null;
+/** The numbers of a string in a field of vectors; else the string. */
+function expandText(field: Field, text: string): unknown {
+  if (text === '') return null;
+  const vector = expandVector(text);
+  field.isVector ??= vector !== undefined && isVectorText(text, vector.length);
+  return field.isVector ? (vector ?? text) : text;
+}
 
 export class BatchBuilder {
   /** Rows in the current batch, and in all batches before it. */
@@ -54,10 +70,16 @@ export class BatchBuilder {
   /** The nested objects that enclose the current value. */
   readonly #parents: unknown[] = [];
   readonly #selection: FieldSelection;
+  readonly #rules: FieldRules;
 
   /** `labels`: sets that collect the distinct cells of some columns. */
-  constructor(selection: FieldSelection, labels: ReadonlyMap<string, Set<Cell>>) {
+  constructor(
+    selection: FieldSelection,
+    rules: FieldRules,
+    labels: ReadonlyMap<string, Set<Cell>>,
+  ) {
     this.#selection = selection;
+    this.#rules = rules;
     this.labels = labels;
   }
 
@@ -66,8 +88,8 @@ export class BatchBuilder {
     return this.rows * (this.#usage.columns + 1) + (this.#usage.characters >> 3);
   }
 
-  createColumn(distinct: Set<Cell> | undefined): ColumnBuilder {
-    return new ColumnBuilder(this.#usage, distinct);
+  createColumn(name: string, distinct: Set<Cell> | undefined): ColumnBuilder {
+    return new ColumnBuilder(this.#usage, distinct, this.#rules.findDateRule(name));
   }
 
   /** Adds a column that has no cells in the builder. */
@@ -85,6 +107,7 @@ export class BatchBuilder {
         isRead: this.#selection.isRead(name),
         column: undefined,
         members: undefined,
+        isVector: this.#rules.isVector(name),
       };
       byKey.set(key, field);
       if (!field.isRead) this.declareColumn(name);
@@ -93,14 +116,16 @@ export class BatchBuilder {
   }
 
   #openColumn(field: Field): ColumnBuilder {
-    field.column = this.columns.get(field.name) ?? this.createColumn(this.labels.get(field.name));
+    field.column =
+      this.columns.get(field.name) ?? this.createColumn(field.name, this.labels.get(field.name));
     this.columns.set(field.name, field.column);
     return field.column;
   }
 
   /** Sets a field of the current row. @throws ERR_CONFIG */
   putValue(field: Field, value: unknown): void {
-    const cell = toCell(value);
+    let cell = toCell(value);
+    if (typeof cell === 'string' && field.isVector !== false) cell = expandText(field, cell);
     if (isCell(cell)) (field.column ?? this.#openColumn(field)).put(this.rows, cell);
     else this.#putCompound(field, cell);
   }
@@ -119,15 +144,25 @@ export class BatchBuilder {
     parents.push(value);
     field.members ??= createMembers(`${field.name}.`);
     if (isList(value)) this.#putList(field, value);
+    else if (isSparkVector(value) && this.#rules.isVector(`${field.name}.values`) !== true)
+      this.#putList(field, Array.from(requireSparkVector(this.#formatPath(field), value)));
     else this.#putRecord(field.members, toRecord(value));
     parents.pop();
   }
 
-  /** As in JSON files, a list of numbers has a column per item. */
+  /** As in JSON files, a list of numbers has a column per item, and any other list is one cell. */
   #putList(field: Field, list: List): void {
     const items = ArrayBuffer.isView(list) ? list : Array.from(list, toCell);
-    if (Array.isArray(items) && !items.every(isNumeric))
-      throw invalidCellError(this.#formatPath(field), list);
+    const hasItems =
+      this.#rules.isVector(field.name) ?? (!Array.isArray(items) || items.every(isVectorItem));
+    if (!hasItems || items.length === 0) {
+      // Objects in a list may refer back to their row.
+      const text = attempt(() => formatListCell(Array.from(items)));
+      if (text === undefined || this.#rules.refusesLists(field.name))
+        throw invalidCellError(this.#formatPath(field), list);
+      (field.column ?? this.#openColumn(field)).put(this.rows, text === '' ? null : text);
+      return;
+    }
     const members = field.members!;
     for (let i = 0; i < items.length; i++) {
       const item =
@@ -151,7 +186,10 @@ export class BatchBuilder {
       if (!field.isRead) continue;
       const value = record[key];
       const { column } = field;
-      if (column !== undefined && (typeof value === 'number' || typeof value === 'string'))
+      if (
+        column !== undefined &&
+        (typeof value === 'number' || (typeof value === 'string' && field.isVector === false))
+      )
         column.put(row, value);
       else this.putValue(field, value);
     }
@@ -160,8 +198,9 @@ export class BatchBuilder {
   /** Asks an instance for the columns of a model. False if it lacks one under that exact name. */
   #putNeeded(row: object, needed: readonly string[]): boolean {
     let hasAll = true;
+    const vectors: VectorCache = new Map();
     for (const name of needed) {
-      const value = lookUpColumn(row, name);
+      const value = lookUpColumn(row, name, vectors);
       if (value === undefined) hasAll = false;
       else this.putValue(this.findField(name), value);
     }

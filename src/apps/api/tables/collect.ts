@@ -8,11 +8,12 @@ import { createBatchStore, type Column, type ColumnTable } from '../../../data/l
 import { createPacer, forEachInTurn, type Pending } from '../slices.ts';
 import { BatchBuilder } from './batch-builder.ts';
 import type { ColumnChunk } from './chunk.ts';
-import type { FieldSelection } from './field-selection.ts';
+import type { FieldRules, FieldSelection } from './field-selection.ts';
 import { isStream, openList, visitChunkRows, visitTable } from './sources.ts';
 
 export type CollectOptions = {
   readonly selection: FieldSelection;
+  readonly rules: FieldRules;
   /** The columns to predict. The table must have them. */
   readonly targets: readonly string[];
   /** Labels that are passed beside the rows. Without a `name`, their column gets one that the rows do not use. */
@@ -82,10 +83,10 @@ class Collector {
     const needed = selection.needed?.filter((name) => !replaced.has(name));
     const isRead = (name: string) => !replaced.has(name) && selection.isRead(name);
     const labels = new Map(hasClasses ? targets.map((name) => [name, new Set<Cell>()]) : []);
-    this.builder = new BatchBuilder({ isRead, ...(needed && { needed }) }, labels);
+    this.builder = new BatchBuilder({ isRead, ...(needed && { needed }) }, options.rules, labels);
     this.beside = beside.map(({ name, cells }) => {
       const distinct = new Set<Cell>();
-      const column = this.builder.createColumn(hasClasses ? distinct : undefined);
+      const column = this.builder.createColumn(name ?? '', hasClasses ? distinct : undefined);
       return { name, length: cells.length, read: openList(cells).read, column, distinct };
     });
     this.store = createBatchStore(options.store);

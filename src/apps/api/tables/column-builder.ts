@@ -1,10 +1,18 @@
 // Collects the cells of one column for a batch, whatever their types, and returns them as a typed column.
 import { limits } from '../../../base/limits.ts';
+import { DAY_MS } from '../../../base/format-day.ts';
+import { findLocalDay } from '../../../data/cells/zones.ts';
 import { formatPlainCell, type Cell } from '../../../data/convert/tables/cells.ts';
 import type { Column } from '../../../data/load-samples.ts';
 
 /** The kinds of cells, as bits; 0 is a missing cell. */
 const [NUMBER, STRING, BOOLEAN, DATE] = [1, 2, 4, 8];
+
+/**
+ * What the Dates of a column stand for (src/data/cells/zones.ts). 'days': one at local midnight is that calendar date.
+ * 'detect': they are days as long as all are at midnight. 'categories': they are texts, in UTC.
+ */
+export type DateRule = 'instants' | 'days' | 'detect' | 'categories';
 
 /** A class, because `put` runs for every cell: V8 inlines a method that all columns share, but not their closures. */
 export class ColumnBuilder {
@@ -15,9 +23,11 @@ export class ColumnBuilder {
   readonly #codes = new Map<string, number>();
   readonly #usage: BatchUsage;
   readonly #distinct: Set<Cell> | undefined;
+  #dateRule: DateRule;
 
   /** `distinct`: a set to which each cell is added, for a column of classes. */
-  constructor(usage: BatchUsage, distinct: Set<Cell> | undefined) {
+  constructor(usage: BatchUsage, distinct: Set<Cell> | undefined, dateRule: DateRule) {
+    this.#dateRule = distinct === undefined ? dateRule : 'categories';
     this.#usage = usage;
     this.#distinct = distinct;
   }
@@ -77,12 +87,32 @@ export class ColumnBuilder {
     return out;
   }
 
+  /** Replaces the batch's Dates at local midnight by their days, if the rule allows it. */
+  #resolveDays(rows: number): void {
+    if (this.#dateRule !== 'days' && this.#dateRule !== 'detect') return;
+    const dayByInstant = new Map<number, number>();
+    const days = this.#values.slice(0, rows);
+    for (let row = 0; row < rows; row++) {
+      if (this.#kinds[row] !== DATE) continue;
+      const ms = days[row]!;
+      const day = dayByInstant.get(ms) ?? findLocalDay(new Date(ms));
+      if (day !== undefined) dayByInstant.set(ms, (days[row] = day));
+      else if (this.#dateRule === 'detect' && ms % DAY_MS !== 0) {
+        this.#dateRule = 'instants';
+        return;
+      }
+    }
+    this.#values.set(days);
+  }
+
   /** Only strings and numbers can share a column, so booleans and dates among other cells become text. */
   #formatMixedCells(rows: number): void {
     for (let row = 0; row < rows; row++) {
       const [kind, value] = [this.#kinds[row], this.#values[row]!];
       if (kind !== BOOLEAN && kind !== DATE) continue;
-      this.#convert(row, formatPlainCell(kind === DATE ? new Date(value) : value === 1, '.'));
+      const isInstant = kind === DATE && this.#dateRule === 'instants';
+      const cell = kind === DATE ? new Date(value) : value === 1;
+      this.#convert(row, isInstant ? new Date(value).toISOString() : formatPlainCell(cell, '.'));
     }
   }
 
@@ -90,7 +120,9 @@ export class ColumnBuilder {
     const selectFloats = (kind: number) => this.#select(kind, new Float64Array(rows), NaN);
     const used = this.#usedKinds;
     if (used === NUMBER) return { type: 'numbers', values: selectFloats(NUMBER) };
-    if (used === DATE) return { type: 'dates', values: selectFloats(DATE), isInstant: true };
+    if ((used & DATE) !== 0) this.#resolveDays(rows);
+    const isInstant = this.#dateRule === 'instants';
+    if (used === DATE) return { type: 'dates', values: selectFloats(DATE), isInstant };
     if (used === BOOLEAN) {
       return { type: 'booleans', values: this.#select(BOOLEAN, new Int8Array(rows), -1) };
     }

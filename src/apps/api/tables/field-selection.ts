@@ -1,7 +1,10 @@
-// Decides from its name whether a field of a row is read. Other fields may hold anything, and their getters never run.
+// Decides from its name whether a field of a row is read, and how. Other fields may hold anything, and their getters
+// never run.
 import { isForTraining, type SamplesOptions } from '../../../data/load/sample-options.ts';
 import { foldName } from '../../../data/table/names.ts';
-import { sourceColumnName } from '../../../engine/dataset/schema.ts';
+import { sourceColumnName, type Schema } from '../../../engine/dataset/schema.ts';
+import { takesLists } from '../../../models/anywhere/cells.ts';
+import type { DateRule } from './column-builder.ts';
 
 export type FieldSelection = {
   /** `name` is dotted for a nested field. A nested object is read if any of its fields is. */
@@ -55,4 +58,40 @@ export function selectFields(
   ];
   const headings = [...features, ...labels].flatMap(({ heading }) => heading ?? []);
   return { ...selectNames([...needed, ...headings], roles), needed };
+}
+
+/** How the values of a field become cells. A trained model decides; in training, the values do. */
+export type FieldRules = {
+  readonly findDateRule: (name: string) => DateRule;
+  /** Whether the field has a column for each number of a vector; undefined if its values decide. */
+  readonly isVector: (name: string) => boolean | undefined;
+  readonly refusesLists: (name: string) => boolean;
+};
+
+function createModelRules({ features, label, named }: Schema): FieldRules {
+  const dates = [...features.filter(({ kind }) => kind === 'date'), label?.form?.date && label];
+  const dateRules = new Map(
+    dates.flatMap((column) => {
+      if (!column || !('form' in column)) return [];
+      return [[foldName(column.name), column.form?.calendar ? 'days' : 'instants'] as const];
+    }),
+  );
+  const names = new Set(features.map((feature) => foldName(sourceColumnName(feature))));
+  const vectors = new Set(features.flatMap(({ name }) => /^(.+)\.\d+$/.exec(name)?.[1] ?? []));
+  const scalars = new Set(features.flatMap((feature) => (takesLists(feature) ? [] : feature.name)));
+  return {
+    refusesLists: (name) => scalars.has(name),
+    findDateRule: (name) => dateRules.get(foldName(name)) ?? (named ? 'categories' : 'instants'),
+    isVector: (name) => vectors.has(name) || (names.has(foldName(name)) ? false : undefined),
+  };
+}
+
+export function createFieldRules({ like, table = {} }: SelectionOptions): FieldRules {
+  if (like?.schema !== undefined) return createModelRules(like.schema);
+  const { categorical = [] } = table;
+  return {
+    findDateRule: (name) => (categorical.includes(name) ? 'categories' : 'detect'),
+    isVector: () => undefined,
+    refusesLists: () => false,
+  };
 }
