@@ -9,3 +9,47 @@ export function runToCompletion<T>(steps: Iterator<void, T>): T {
     if (done === true) return value;
   }
 }
+
+/** Numbers that a step handles: well below a millisecond of work. */
+const STEP_NUMBERS = 1 << 15;
+
+/** Calls `step` with consecutive ranges of 0 … count − 1, and yields after each. `width`: numbers per index. */
+export function* forEachRange(
+  count: number,
+  width: number,
+  step: (first: number, last: number) => void,
+): Steps {
+  const size = Math.ceil(STEP_NUMBERS / Math.max(1, width));
+  for (let first = 0; first < count; first += size) {
+    step(first, Math.min(count, first + size));
+    yield;
+  }
+}
+
+/** Sorts like `values.sort()`, in place: short runs at once, and then merged. */
+export function* sortInSteps(values: Float64Array): Steps<Float64Array> {
+  const { length } = values;
+  yield* forEachRange(length, 1, (first, last) => values.subarray(first, last).sort());
+  if (length <= STEP_NUMBERS) return values;
+  let [from, to]: Float64Array[] = [values, new Float64Array(length)];
+  for (let run = STEP_NUMBERS; run < length; run *= 2, [from, to] = [to, from]) {
+    for (let start = 0; start < length; start += 2 * run) {
+      yield* mergeRuns(from!.subarray(start, start + 2 * run), run, to!.subarray(start));
+    }
+  }
+  if (from !== values) values.set(from!);
+  return values;
+}
+
+/** Merges the sorted runs before and after `middle` into `out`. NaN comes last. */
+function mergeRuns(runs: Float64Array, middle: number, out: Float64Array): Steps {
+  let [left, right] = [0, middle];
+  return forEachRange(runs.length, 1, (first, last) => {
+    for (let i = first; i < last; i++) {
+      const takesLeft =
+        right >= runs.length ||
+        (left < middle && (runs[left]! <= runs[right]! || Number.isNaN(runs[right])));
+      out[i] = runs[takesLeft ? left++ : right++]!;
+    }
+  });
+}

@@ -1,5 +1,6 @@
 // Held-out evaluation: the training is repeated on some of the rows and tested on the rest. The saved model is trained
 // on all rows.
+import { runToCompletion } from '../base/steps.ts';
 import { SystemError } from '../base/errors.ts';
 import { limits } from '../base/limits.ts';
 import { type Dataset, type Samples } from '../engine/dataset/dataset.ts';
@@ -224,7 +225,7 @@ function evaluateFolds(
       evaluator.add(point === undefined ? batch : applyOperatingPoint(batch, point), first);
       first += countRows(batch);
     }
-    return evaluator.end()?.report;
+    return runToCompletion(evaluator.end())?.report;
   };
   const report = createReport(folds);
   if (report === undefined) return undefined;

@@ -1,4 +1,5 @@
 // The report on predictions that are all there at once.
+import { runToCompletion } from '../../src/base/steps.ts';
 import { createClassEvaluator, type PredictedRows } from '../../src/models/metrics/classes.ts';
 import type { ClassReport } from '../../src/models/metrics/report.ts';
 
@@ -8,5 +9,5 @@ export function evaluateAllClasses(judged: PredictedRows): ClassReport | undefin
   if (truth.length === 0 || classes.length === 0) return undefined;
   const judge = createClassEvaluator(judged, truth);
   judge.add(judged, 0);
-  return judge.end().report;
+  return runToCompletion(judge.end()).report;
 }

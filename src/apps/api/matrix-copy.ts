@@ -1,5 +1,5 @@
 // Checks the numbers of a caller's matrix, and copies them into the arena in steps.
-import type { Steps } from '../../base/steps.ts';
+import { forEachRange, type Steps } from '../../base/steps.ts';
 import { configError } from '../../base/errors.ts';
 import type { ColumnOffset, SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
@@ -14,7 +14,6 @@ import {
   type Numbers,
   type SparseMatrix,
 } from './matrix.ts';
-import { forEachRange } from './slices.ts';
 
 export type CopyPlan = {
   /** The rows to copy, ascending; undefined for all. The others are only checked. */

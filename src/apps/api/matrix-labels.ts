@@ -1,5 +1,5 @@
 // Converts the labels of a matrix to targets, in steps. The rules of labels.ts see only the distinct labels.
-import type { Steps } from '../../base/steps.ts';
+import { forEachRange, type Steps } from '../../base/steps.ts';
 import { configError } from '../../base/errors.ts';
 import { toCell, toNumber } from '../../data/cells/values.ts';
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
@@ -13,7 +13,6 @@ import {
   type ClassLabel,
   type Labels,
 } from './labels.ts';
-import { forEachRange } from './slices.ts';
 import { openList } from './tables/sources.ts';
 
 /** `values`: for each row its number, or the index of its label in `distinct`; NaN if it is missing. */

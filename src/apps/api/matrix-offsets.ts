@@ -1,5 +1,5 @@
 // Fits the column offsets (src/data/offsets) of the matrices that callers pass.
-import type { Steps } from '../../base/steps.ts';
+import { forEachRange, type Steps } from '../../base/steps.ts';
 import {
   describeLostDigits,
   fitOffset,
@@ -11,7 +11,6 @@ import type { SamplesOptions } from '../../data/load/sample-options.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 import { type ColumnOffset } from '../../engine/dataset/dataset.ts';
 import { createCellReader, countMatrixRows, type Numbers } from './matrix.ts';
-import { forEachRange } from './slices.ts';
 
 /** The range of a column, or of its values that are not outliers, if it needs an offset. */
 function* findFarRange(

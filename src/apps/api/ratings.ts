@@ -1,6 +1,6 @@
 // Copies the caller's ratings (rating-rows.ts) into the memory of a host. Small integer ids are used
 // directly as row indices. String ids, and integers with large gaps, are numbered in order of appearance.
-import type { Steps } from '../../base/steps.ts';
+import { forEachRange, type Steps } from '../../base/steps.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Ratings } from '../../engine/dataset/dataset.ts';
@@ -13,7 +13,6 @@ import type { Id, IdMap, IdMaps } from '../../models/factors/mf/ids.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import type { Session } from '../../models/core/model.ts';
 import { convertRating, type RatingArrays } from './rating-rows.ts';
-import { forEachRange } from './slices.ts';
 
 /** Integer ids below this limit are used directly as row indices in `tensor`. Existing programs rely on it. */
 const directIdsMax = 4_194_304;

@@ -36,22 +36,6 @@ export async function runSteps<T>(
   return atOnce ? runToCompletion(steps) : runCooperatively(steps, signal);
 }
 
-/** Numbers that a step handles: well below a millisecond of work. */
-const STEP_NUMBERS = 1 << 15;
-
-/** Calls `step` with consecutive ranges of 0 … count − 1, and yields after each. `width`: numbers per index. */
-export function* forEachRange(
-  count: number,
-  width: number,
-  step: (first: number, last: number) => void,
-): Steps {
-  const size = Math.ceil(STEP_NUMBERS / Math.max(1, width));
-  for (let first = 0; first < count; first += size) {
-    step(first, Math.min(count, first + size));
-    yield;
-  }
-}
-
 /** The result of a step that is usually synchronous: a promise only if the caller must wait. */
 export type Pending = Promise<void> | undefined;
 

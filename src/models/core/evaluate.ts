@@ -1,6 +1,8 @@
 // Evaluates a trained model on labelled rows. All classifiers and regressors share this report, which is computed from
 // their predictions alone.
 import { assert } from '../../base/assert.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { broadcast } from '../../base/collective.ts';
 import type { Corpus, Dataset, Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import { predictsDates } from '../../engine/dataset/schema.ts';
@@ -61,9 +63,10 @@ type Evaluator = {
   /** Adds the predictions for a batch that starts at row `first`. The caller may reuse the arrays afterwards. */
   add(predictions: Predictions, first: number): void;
   /** Undefined if the predictions are neither classes nor numbers, or if no row has a label. */
-  end():
+  end(): Steps<
     | { readonly report: Report; readonly isUnranked: boolean; withCurves(): ReportWithCurves }
-    | undefined;
+    | undefined
+  >;
 };
 
 type EvaluatorOptions = {
@@ -96,13 +99,13 @@ export function createEvaluator(
         classes.add(predictions, first);
       }
     },
-    end() {
+    *end() {
       if (classes !== undefined) {
-        const { report, scored } = classes.end();
+        const { report, scored } = yield* classes.end();
         const withCurves = () => ({ report, curves: computeClassCurves(scored, report) });
         return { report, isUnranked: classes.isUnranked, withCurves };
       }
-      const report = numbers?.end();
+      const report = numbers && (yield* numbers.end());
       if (numbers === undefined || report === undefined) return undefined;
       const { values } = numbers;
       const withCurves = () => ({ report, curves: computeNumberCurves(truth, values, report) });
@@ -118,7 +121,7 @@ export function evaluatePredictions(
 ): Report | undefined {
   const evaluator = createEvaluator(truth);
   evaluator.add(predictions, 0);
-  return evaluator.end()?.report;
+  return runToCompletion(evaluator.end())?.report;
 }
 
 /** True if predictions of a model can be compared with the labels of these rows. */
@@ -221,11 +224,11 @@ async function computeReport(
     const parts = data.kind === 'samples' ? iterateParts(host, data) : [[0, data] as const];
     for (const [first, part] of parts) add(await predict(session, part), first);
   }
-  const { report } = await broadcast(world, () => {
-    const result = evaluator?.end();
+  const { report } = await broadcast(world, async () => {
+    const result = evaluator && (await runCooperatively(evaluator.end(), undefined));
     if (result?.isUnranked === true) session.say?.(unrankedNotice);
     if (result !== undefined) onCurves?.(result.withCurves());
-    return Promise.resolve({ report: result?.report });
+    return { report: result?.report };
   });
   return report;
 }

@@ -1,6 +1,7 @@
 // Statistics of the training data's columns. They are saved with models that can be explained by their parameters:
 // weights alone do not show which values occur, or how large a typical change is.
 import { concatArrays } from '../../base/concat.ts';
+import { runToCompletion } from '../../base/steps.ts';
 import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
@@ -117,7 +118,7 @@ export function computeLocalFeatureStats(arena: Arena, data: Samples): FeatureSt
   if (data.columns > columnsMax) return undefined;
   const sums = createSums(data);
   const adder = createAdder(arena, data, sums);
-  visitSampleInMemory(arena, data, samplingStep(data), adder.add);
+  runToCompletion(visitSampleInMemory(arena, data, samplingStep(data), adder.add));
   return summarizeSums(data, adder.rows, sums);
 }
 

@@ -1,4 +1,6 @@
 // Samples every n-th row of the data, on all hosts, whether it is in memory or in a file.
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { createRowReader, visitRows } from '../../engine/dataset/rows/blocks.ts';
 import { leasedRows } from '../../engine/dataset/rows/file-blocks.ts';
@@ -23,21 +25,21 @@ export type SampledRow = {
 type Visit = (row: SampledRow) => void;
 
 /** Visits every `step`-th row in memory, and returns the number of visited rows. */
-export function visitSampleInMemory(
+export function* visitSampleInMemory(
   { u8, f32, i32 }: Arena,
   { columns, storage, stride, scale, blocks, first }: Samples,
   step: number,
   visit: Visit,
-): number {
+): Steps<number> {
   const dense = storage === 'u8' ? u8 : f32;
   let [row, rows] = [first, 0];
   for (const block of blocks) {
     const { x, rowStart } = block;
     const [values, indices] = [f32.subarray(block.value / 4), i32.subarray(block.index / 4)];
-    for (let i = 0; i < block.rows; i++, row++) {
-      if (row % step !== 0) continue;
-      rows += 1;
-      const [localIndex, target] = [row - first, block.target / 4 + i];
+    for (let i = (step - (row % step)) % step; i < block.rows; i += step) {
+      if (++rows % 1024 === 0) yield;
+      const localIndex = row + i - first;
+      const target = block.target / 4 + i;
       if (storage === 'csr') {
         const from = i32[rowStart / 4 + i]!;
         const count = i32[rowStart / 4 + i + 1]! - from;
@@ -47,6 +49,7 @@ export function visitSampleInMemory(
       const from = (storage === 'u8' ? x : x / 4) + i * stride;
       visit({ localIndex, target, cells: dense, from, count: columns, scale });
     }
+    row += block.rows;
   }
   return rows;
 }
@@ -100,12 +103,12 @@ async function visitSampleOnDisk(
 }
 
 /** Visits every `step`-th row, wherever the rows are. */
-export const visitSample = async (
+export const visitSample = (
   session: Session,
   data: Samples,
   step: number,
   visit: Visit,
 ): Promise<number> =>
   data.spill === undefined
-    ? visitSampleInMemory(session.host.arena, data, step, visit)
+    ? runCooperatively(visitSampleInMemory(session.host.arena, data, step, visit), undefined)
     : visitSampleOnDisk(session, data, step, visit);

@@ -5,9 +5,10 @@
 //
 // The definitions are scikit-learn's. A class that the training data lacks counts like any other: the model never
 // predicts it, and gives it probability 0. The report lists such classes after the model's.
+import { forEachRange, runToCompletion, type Steps } from '../../base/steps.ts';
 import { unknownClassIndex } from '../../base/unknown-classes.ts';
 import { proportionMargin } from './margins.ts';
-import { evaluateRanking } from './ranking.ts';
+import { rankInSteps } from './ranking.ts';
 import type { ClassReport, Mistake, ClassMetrics } from './report.ts';
 import { choosePositiveClass } from './positive-class.ts';
 
@@ -53,25 +54,34 @@ function rowLogOdds(
 }
 
 /** The scores for class `classIndex`, split into its own rows and all other rows. */
-export function splitScoresByClass(
+export const splitScoresByClass = (rows: ScoredRows, one: number) =>
+  runToCompletion(splitScores(rows, one));
+
+function* splitScores(
   { classes: { length: K }, truth, probabilities, scores }: ScoredRows,
   one: number,
-): readonly [positives: Float64Array, negatives: Float64Array] | undefined {
+): Steps<readonly [positives: Float64Array, negatives: Float64Array] | undefined> {
   const values = probabilities ?? scores;
   if (values === undefined) return undefined;
   let [positives, others] = [0, 0];
-  for (const label of truth) {
-    if (label === one) positives += 1;
-    else if (label !== -1) others += 1;
-  }
+  yield* forEachRange(truth.length, 1, (first, last) => {
+    for (let row = first; row < last; row++) {
+      if (truth[row] === one) positives += 1;
+      else if (truth[row] !== -1) others += 1;
+    }
+  });
   const sides = [new Float64Array(positives), new Float64Array(others)] as const;
   const counts = [0, 0];
-  truth.forEach((label, row) => {
-    if (label === -1) return;
-    const side = label === one ? 0 : 1;
-    const score =
-      probabilities === undefined ? values[row * K + one]! : rowLogOdds(probabilities, row, K, one);
-    sides[side][counts[side]!++] = score;
+  yield* forEachRange(truth.length, K, (first, last) => {
+    for (let row = first; row < last; row++) {
+      if (truth[row] === -1) continue;
+      const side = truth[row] === one ? 0 : 1;
+      const score =
+        probabilities === undefined
+          ? values[row * K + one]!
+          : rowLogOdds(probabilities, row, K, one);
+      sides[side][counts[side]!++] = score;
+    }
   });
   return sides;
 }
@@ -136,17 +146,17 @@ const meanOfDefined = (values: readonly (number | null)[]) => {
 type Cells = readonly Mistake[];
 
 /** AUC and average precision of a class against all others. `rows`, `total`: its rows, and all labelled rows. */
-function rankClass(ranked: ScoredRows, index: number, rows: number, total: number) {
+function* rankClass(ranked: ScoredRows, index: number, rows: number, total: number) {
   if (index < ranked.classes.length) {
-    const sides = splitScoresByClass(ranked, index);
-    return sides && evaluateRanking(...sides);
+    const sides = yield* splitScores(ranked, index);
+    return sides && (yield* rankInSteps(...sides));
   }
   // All rows have the same score for an unknown class.
   return rows > 0 && rows < total ? { auc: 0.5, averagePrecision: rows / total } : undefined;
 }
 
 /** Precision, recall and ranking of each class. `ranked`: the rows with their scores, unless they are too many. */
-function computeClassMetrics(
+function* computeClassMetrics(
   labels: readonly string[],
   cells: Cells,
   ranked: ScoredRows | undefined,
@@ -160,8 +170,11 @@ function computeClassMetrics(
     if (from === to) right[from]! += count;
   }
   const total = actual.reduce((sum, count) => sum + count, 0);
+  const rankings: ({ readonly auc: number; readonly averagePrecision: number } | undefined)[] = [];
+  for (const k of labels.keys())
+    rankings.push(ranked && (yield* rankClass(ranked, k, actual[k]!, total)));
   return labels.map((label, k): ClassMetrics => {
-    const ranking = ranked && rankClass(ranked, k, actual[k]!, total);
+    const ranking = rankings[k];
     return {
       label,
       rows: actual[k]!,
@@ -176,7 +189,7 @@ function computeClassMetrics(
   });
 }
 
-function buildClassReport(
+function* buildClassReport(
   {
     classes: labels,
     unknownClasses = [],
@@ -185,7 +198,7 @@ function buildClassReport(
   }: Pick<ScoredRows, 'classes' | 'unknownClasses' | 'wanted' | 'truth'>,
   { counts, known, withProbabilities, logLossSum, brierSum }: Sums,
   scored: ScoredRows | undefined,
-): ClassReport {
+): Steps<ClassReport> {
   const cells = [...counts].map(([cell, count]): Mistake => {
     return { from: Math.floor(cell / labels.length), to: cell % labels.length, rows: count };
   });
@@ -194,7 +207,7 @@ function buildClassReport(
     { length },
     (_, k) => labels[k] ?? unknownClasses[k - labels.length] ?? unnamedClass,
   );
-  const classes = computeClassMetrics(names, cells, scored);
+  const classes = yield* computeClassMetrics(names, cells, scored);
   const present = classes.filter((entry) => entry.rows > 0);
   const majority = classes
     .slice(0, labels.length)
@@ -234,7 +247,7 @@ export type ClassEvaluator = {
   /** Adds a batch of predictions that starts at row `first`. */
   add(batch: PredictionBatch, first: number): void;
   /** The report, and the scores that curves are drawn from. With too many rows to rank there are no scores. */
-  end(): { readonly report: ClassReport; readonly scored: ScoredRows };
+  end(): Steps<{ readonly report: ClassReport; readonly scored: ScoredRows }>;
 };
 
 /** Evaluates predictions batch by batch, and keeps scores only for ranking. `maxBytes`: memory limit for that, in bytes. */
@@ -264,10 +277,10 @@ export function createClassEvaluator(
       scores[name] ??= new Float32Array(cells);
       scores[name].set(values, first * classes.length);
     },
-    end() {
+    *end() {
       const scored = { ...base, ...scores };
       const isScored = Object.keys(scores).length > 0;
-      return { report: buildClassReport(base, sums, isScored ? scored : undefined), scored };
+      return { report: yield* buildClassReport(base, sums, isScored ? scored : undefined), scored };
     },
   };
 }

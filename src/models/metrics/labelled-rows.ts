@@ -5,17 +5,18 @@
 //
 //   count the first digits ─▶ find the bucket of the wanted rank ─▶ sort that bucket or, if it is large, repeat
 //                                                                   with the next digit
+import { forEachRange, sortInSteps, type Steps } from '../../base/steps.ts';
 
 /** Returns a value for a row. */
 export type RowValue = (row: number) => number;
 
 export type LabelledRows = {
   readonly count: number;
-  each(call: (row: number) => void): void;
+  each(call: (row: number) => void): Steps;
   /** Σ getValue(row), in the order of the rows. */
-  sum(getValue: RowValue): number;
+  sum(getValue: RowValue): Steps<number>;
   /** The values at these indices of the sorted order. `ranks` must be ascending. */
-  sortedAt(getValue: RowValue, ranks: readonly number[]): readonly number[];
+  sortedAt(getValue: RowValue, ranks: readonly number[]): Steps<readonly number[]>;
 };
 
 /** Maximum size of a bucket that is sorted directly. */
@@ -44,30 +45,30 @@ const beginsWith = (value: number, prefix: readonly number[]): boolean => {
 type Rows = Pick<LabelledRows, 'each'>;
 
 /** The numbers that begin with the given digits, sorted. */
-function sortBucket(
+function* sortBucket(
   { each }: Rows,
   getValue: RowValue,
   prefix: readonly number[],
   count: number,
-): Float64Array {
+): Steps<Float64Array> {
   const selected = new Float64Array(count);
   let at = 0;
-  each((row) => {
+  yield* each((row) => {
     const value = getValue(row);
     if (at < count && beginsWith(value, prefix)) selected[at++] = value;
   });
-  return selected.sort();
+  return yield* sortInSteps(selected);
 }
 
 /** Among the numbers whose digits begin with `prefix`, selects the ones at sorted indices `ranks`. */
-function select(
+function* select(
   rows: Rows,
   getValue: RowValue,
   ranks: readonly number[],
   prefix: readonly number[] = [],
-): readonly number[] {
+): Steps<readonly number[]> {
   const counts = new Uint32Array(2 ** 16);
-  rows.each((row) => {
+  yield* rows.each((row) => {
     const value = getValue(row);
     if (beginsWith(value, prefix)) counts[sortKeyDigit(value, prefix.length)]! += 1;
   });
@@ -79,11 +80,11 @@ function select(
     const within = inBucket.map((rank) => rank - first);
     const longer = [...prefix, digit];
     if (count > sortedMax && longer.length < digits) {
-      selected.push(...select(rows, getValue, within, longer));
+      selected.push(...(yield* select(rows, getValue, within, longer)));
     } else {
       // Once the prefix has all digits, the numbers in the bucket are equal, so only one is read.
       const areEqual = longer.length === digits;
-      const values = sortBucket(rows, getValue, longer, areEqual ? 1 : count);
+      const values = yield* sortBucket(rows, getValue, longer, areEqual ? 1 : count);
       selected.push(...within.map((rank) => values[areEqual ? 0 : rank]!));
     }
   }
@@ -91,17 +92,18 @@ function select(
 }
 
 /** `numbers`: the true value of each row, or NaN. */
-export function createLabelledRows(numbers: ArrayLike<number>): LabelledRows {
-  const each = (call: (row: number) => void) => {
-    for (let row = 0; row < numbers.length; row++) if (!Number.isNaN(numbers[row]!)) call(row);
-  };
-  const sum = (getValue: RowValue) => {
+export function* createLabelledRows(numbers: ArrayLike<number>): Steps<LabelledRows> {
+  const each = (call: (row: number) => void) =>
+    forEachRange(numbers.length, 2, (first, last) => {
+      for (let row = first; row < last; row++) if (!Number.isNaN(numbers[row]!)) call(row);
+    });
+  function* sum(getValue: RowValue) {
     let all = 0;
-    each((row) => (all += getValue(row)));
+    yield* each((row) => (all += getValue(row)));
     return all;
-  };
+  }
   return {
-    count: sum(() => 1),
+    count: yield* sum(() => 1),
     each,
     sum,
     sortedAt: (getValue, ranks) => select({ each }, getValue, ranks),

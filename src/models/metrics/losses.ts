@@ -6,6 +6,7 @@
 //   huber                     ½ r² for errors r up to δ, beyond that δ (|r| − δ/2)
 //   quantile                  α r if the number is above the prediction, (1−α) |r| if below
 
+import type { Steps } from '../../base/steps.ts';
 import { createLabelledRows, type LabelledRows, type RowValue } from './labelled-rows.ts';
 import { meanMargin } from './margins.ts';
 import type { LossReport } from './loss-report.ts';
@@ -57,41 +58,45 @@ export function computeRowLoss(loss: RegressionLoss, y: number, predicted: numbe
 }
 
 /** The constant that the baseline predicts, per unit of exposure. */
-function fitBaseline(
+function* fitBaseline(
   loss: RegressionLoss,
   rows: LabelledRows,
   truth: RowValue,
   exposure: RowValue,
-): number {
+): Steps<number> {
   if (!isLogarithmic(loss)) {
     const level = loss.kind === 'quantile' ? loss.quantile : 0.5;
     const rank = Math.min(rows.count - 1, Math.floor(level * rows.count));
-    return rows.sortedAt(truth, [rank])[0]!;
+    return (yield* rows.sortedAt(truth, [rank]))[0]!;
   }
-  return rows.sum(truth) / rows.sum(exposure);
+  return (yield* rows.sum(truth)) / (yield* rows.sum(exposure));
 }
 
 /** Skips rows without a true value. `exposures`: the time or size that each value was counted over; default 1. */
-export function evaluateLoss(
+export function* evaluateLoss(
   loss: RegressionLoss,
   numbers: ArrayLike<number>,
   {
     predicted,
     exposures,
   }: { readonly predicted: ArrayLike<number>; readonly exposures?: ArrayLike<number> | undefined },
-): LossReport {
-  const rows = createLabelledRows(numbers);
+): Steps<LossReport> {
+  const rows = yield* createLabelledRows(numbers);
   const truth = (row: number) => numbers[row]!;
   const exposure = exposures === undefined ? () => 1 : (row: number) => exposures[row]!;
-  const baseline = fitBaseline(loss, rows, truth, exposure);
-  const mean = (predict: RowValue, power = 1) =>
-    rows.sum((row) => computeRowLoss(loss, truth(row), predict(row)) ** power) / rows.count;
+  const baseline = yield* fitBaseline(loss, rows, truth, exposure);
+  function* mean(predict: RowValue, power = 1) {
+    return (
+      (yield* rows.sum((row) => computeRowLoss(loss, truth(row), predict(row)) ** power)) /
+      rows.count
+    );
+  }
   const prediction = (row: number) => predicted[row]!;
-  const value = mean(prediction);
+  const value = yield* mean(prediction);
   return {
     name: lossNames[loss.kind],
     value,
-    margin: meanMargin(value, mean(prediction, 2), rows.count),
-    guess: mean((row) => baseline * exposure(row)),
+    margin: meanMargin(value, yield* mean(prediction, 2), rows.count),
+    guess: yield* mean((row) => baseline * exposure(row)),
   };
 }

@@ -1,6 +1,7 @@
 // Evaluates predicted numbers.
 //
 //   rmse   √(mean of the squared errors)      r2   1 − Σ squared errors / Σ squared distances from the mean
+import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { createLabelledRows, type LabelledRows, type RowValue } from './labelled-rows.ts';
 import { evaluateLoss, type RegressionLoss } from './losses.ts';
 import { meanMargin } from './margins.ts';
@@ -10,9 +11,9 @@ const parts = 10;
 
 const square = (value: number) => value * value;
 
-function computeMedian({ count, sortedAt }: LabelledRows, getValue: RowValue): number {
+function* computeMedian({ count, sortedAt }: LabelledRows, getValue: RowValue): Steps<number> {
   const middle = count >> 1;
-  const [low = 0, high = low] = sortedAt(
+  const [low = 0, high = low] = yield* sortedAt(
     getValue,
     count % 2 === 1 ? [middle] : [middle - 1, middle],
   );
@@ -20,21 +21,21 @@ function computeMedian({ count, sortedAt }: LabelledRows, getValue: RowValue): n
 }
 
 /** Divides the rows into deciles of their true values. Equal values stay together. */
-function computeDeciles(
+function* computeDeciles(
   { count, each, sortedAt }: LabelledRows,
   truth: RowValue,
   error: RowValue,
-): Decile[] {
+): Steps<Decile[]> {
   const ranks = Array.from({ length: parts }, (_, i) => {
     return Math.round(((i + 1) * count) / parts) - 1;
   });
-  const last = sortedAt(
+  const last = yield* sortedAt(
     truth,
     ranks.filter((rank) => rank >= 0),
   );
   const ends = Float64Array.from(new Set(last));
   const deciles = Array.from(ends, (to) => ({ from: to, to, rows: 0, sum: 0, absolute: 0 }));
-  each((row) => {
+  yield* each((row) => {
     const [number, residual] = [truth(row), error(row)];
     let part = 0;
     while (number > ends[part]!) part += 1;
@@ -66,7 +67,7 @@ type Intervals = {
 };
 
 /** Counts the rows whose number lies in their interval. */
-function evaluateIntervals(
+function* evaluateIntervals(
   { count, sum }: LabelledRows,
   { percent, low, high }: Intervals,
   truth: RowValue,
@@ -74,46 +75,50 @@ function evaluateIntervals(
   const isInside = (row: number) => truth(row) >= low[row]! && truth(row) <= high[row]!;
   return {
     percent,
-    inside: sum((row) => (isInside(row) ? 1 : 0)),
-    meanWidth: sum((row) => high[row]! - low[row]!) / count,
+    inside: yield* sum((row) => (isInside(row) ? 1 : 0)),
+    meanWidth: (yield* sum((row) => high[row]! - low[row]!)) / count,
   } satisfies IntervalReport;
 }
 
-/** Skips rows without a true value; undefined if no row has one. */
-export function evaluateNumbers(
+function* buildNumberReport(
   numbers: ArrayLike<number>,
   predicted: ArrayLike<number>,
   { loss, exposures, ends, dated }: EvaluationExtras = {},
-): NumberReport | undefined {
-  const labelled = createLabelledRows(numbers);
+): Steps<NumberReport | undefined> {
+  const labelled = yield* createLabelledRows(numbers);
   const { count: rows, sum } = labelled;
   if (rows === 0) return undefined;
   const truth = (row: number) => numbers[row]!;
   const error = (row: number) => predicted[row]! - truth(row);
   const size = (row: number) => Math.abs(error(row));
-  const mean = sum(truth) / rows;
-  const totalSquares = sum((row) => square(truth(row) - mean));
-  const squares = sum((row) => square(error(row)));
-  const meanAbsoluteError = sum(size) / rows;
+  const mean = (yield* sum(truth)) / rows;
+  const totalSquares = yield* sum((row) => square(truth(row) - mean));
+  const squares = yield* sum((row) => square(error(row)));
+  const meanAbsoluteError = (yield* sum(size)) / rows;
   return {
     kind: 'numbers',
     rows,
     rmse: Math.sqrt(squares / rows),
     meanAbsoluteError,
     margin: meanMargin(meanAbsoluteError, squares / rows, rows),
-    medianAbsoluteError: computeMedian(labelled, size),
+    medianAbsoluteError: yield* computeMedian(labelled, size),
     r2: totalSquares > 0 ? 1 - squares / totalSquares : null,
     guess: {
       value: mean,
       rmse: Math.sqrt(totalSquares / rows),
-      meanAbsoluteError: sum((row) => Math.abs(truth(row) - mean)) / rows,
+      meanAbsoluteError: (yield* sum((row) => Math.abs(truth(row) - mean))) / rows,
     },
-    ...(loss && { loss: evaluateLoss(loss, numbers, { predicted, exposures }) }),
-    ...(ends && { interval: evaluateIntervals(labelled, ends, truth) }),
+    ...(loss && { loss: yield* evaluateLoss(loss, numbers, { predicted, exposures }) }),
+    ...(ends && { interval: yield* evaluateIntervals(labelled, ends, truth) }),
     ...(dated && { dated }),
-    deciles: computeDeciles(labelled, truth, error),
+    deciles: yield* computeDeciles(labelled, truth, error),
   };
 }
+
+/** Skips rows without a true value; undefined if no row has one. */
+export const evaluateNumbers = (
+  ...args: Parameters<typeof buildNumberReport>
+): NumberReport | undefined => runToCompletion(buildNumberReport(...args));
 
 type PredictionBatch = Omit<EvaluationExtras, 'loss'> & { readonly values: ArrayLike<number> };
 
@@ -121,7 +126,7 @@ export type NumberEvaluator = {
   /** Adds a batch of predictions that starts at row `first`. */
   add(batch: PredictionBatch, first: number): void;
   /** Undefined if no row has a true value. */
-  end(): NumberReport | undefined;
+  end(): Steps<NumberReport | undefined>;
   /** The predictions for all rows. */
   readonly values: Float32Array | Float64Array;
 };
@@ -153,6 +158,6 @@ export function createNumberEvaluator(
       all.ends?.low.set(batch.ends?.low ?? [], first);
       all.ends?.high.set(batch.ends?.high ?? [], first);
     },
-    end: () => evaluateNumbers(truth, values, all),
+    end: () => buildNumberReport(truth, values, all),
   };
 }

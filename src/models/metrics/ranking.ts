@@ -3,6 +3,7 @@
 //   auc                the area under the ROC curve: the share of pairs of a positive and a negative row that are
 //                      in the right order; ties count half
 //   averagePrecision   Σ (recall − recall before) · precision, over the distinct scores from the largest down
+import { runToCompletion, sortInSteps, type Steps } from '../../base/steps.ts';
 
 type Ranking = { readonly auc: number; readonly averagePrecision: number };
 
@@ -14,12 +15,10 @@ export type ThresholdStep = {
 };
 
 /** Yields a step for each distinct score, the largest first. Sorts both arrays in place, and stops at NaN. */
-export function* sweepThresholds(
-  positives: Float64Array,
-  negatives: Float64Array,
-): Generator<ThresholdStep> {
-  positives.sort();
-  negatives.sort();
+export const sweepThresholds = (positives: Float64Array, negatives: Float64Array) =>
+  sweepSorted(positives.sort(), negatives.sort());
+
+function* sweepSorted(positives: Float64Array, negatives: Float64Array): Generator<ThresholdStep> {
   let [p, n] = [positives.length, negatives.length];
   while (p + n > 0) {
     const score = Math.max(positives[p - 1] ?? -Infinity, negatives[n - 1] ?? -Infinity);
@@ -31,13 +30,18 @@ export function* sweepThresholds(
 }
 
 /** Undefined if one side has no rows, or if scores are NaN. */
-export function evaluateRanking(
+export const evaluateRanking = (positives: Float64Array, negatives: Float64Array) =>
+  runToCompletion(rankInSteps(positives, negatives));
+
+export function* rankInSteps(
   positives: Float64Array,
   negatives: Float64Array,
-): Ranking | undefined {
+): Steps<Ranking | undefined> {
   if (positives.length === 0 || negatives.length === 0) return undefined;
   let [truePositives, falsePositives, ordered, precisions] = [0, 0, 0, 0];
-  for (const step of sweepThresholds(positives, negatives)) {
+  let count = 0;
+  for (const step of sweepSorted(yield* sortInSteps(positives), yield* sortInSteps(negatives))) {
+    if (++count % 8192 === 0) yield;
     const added = step.positives - truePositives;
     ordered += added * (negatives.length - (falsePositives + step.negatives) / 2);
     precisions += added * (step.positives / (step.positives + step.negatives));

@@ -1,6 +1,7 @@
 // Reports of predictions hold the numbers of scikit-learn 1.2.1, computed once on the same predictions.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { runToCompletion } from '../../../src/base/steps.ts';
 import { createLabelledRows } from '../../../src/models/metrics/labelled-rows.ts';
 import { evaluateNumbers } from '../../../src/models/metrics/numbers.ts';
 import { evaluateRanking } from '../../../src/models/metrics/ranking.ts';
@@ -154,8 +155,8 @@ test('report: classes and numbers that come in parts are evaluated as one', () =
     own.add({ kind: 'classes', classes: ['a', 'b', 'c'], ...some }, from);
     others.add({ kind: 'numbers', values: values.slice(from, to) }, from);
   }
-  assert.equal(own.end()!.withCurves(), all.end()!.withCurves());
-  assert.equal(others.end()!.report, evaluateNumbers(numbers, values));
+  assert.equal(runToCompletion(own.end())!.withCurves(), runToCompletion(all.end())!.withCurves());
+  assert.equal(runToCompletion(others.end())!.report, evaluateNumbers(numbers, values));
 });
 
 test('report: median and tenths are those of sorted numbers, with equal and negative ones', () => {
@@ -193,7 +194,9 @@ test('report: places among a million and more numbers, many of which are equal o
     const values = Float64Array.from({ length: rows }, draw);
     const wanted = values.toSorted();
     const places = [0, 1, 149_999, 750_000, 750_001, rows - 1];
-    const found = createLabelledRows(values).sortedAt((row) => values[row]!, places);
+    const found = runToCompletion(
+      runToCompletion(createLabelledRows(values)).sortedAt((row) => values[row]!, places),
+    );
     assert.equal(
       found,
       places.map((place) => wanted[place]),

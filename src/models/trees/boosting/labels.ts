@@ -25,7 +25,13 @@ export async function resampleLabels(
     const { rows, first, count } = await resampleShards(world, counts, () => limitResample(data));
     return { labels: Float32Array.from(rows, (row) => all[row]!), first, count };
   }
-  const labels = all.filter((_, row) => arena.f32[weights / 4 + row]! > 0);
+  // `filter` would collect the labels as boxed numbers first, and stall the event loop.
+  const { f32 } = arena;
+  const kept = new Float32Array(all.length);
+  let length = 0;
+  for (let row = 0; row < all.length; row++)
+    if (f32[weights / 4 + row]! > 0) kept[length++] = all[row]!;
+  const labels = kept.subarray(0, length);
   const { before, total } = await scanHosts(world, 1, (sums) => (sums[0]! += labels.length));
   return { labels, first: before[0]!, count: total[0]! };
 }
@@ -42,15 +48,16 @@ export function gatherLabelSample(world: World, { labels, first, count }: LabelS
 /** The mean of the labels, their kurtosis, and whether any is negative. */
 export async function computeMoments(world: World, { labels, count }: LabelShard) {
   const { total: first } = await scanHosts(world, 2, (sums) => {
-    for (const y of labels) {
+    for (let i = 0; i < labels.length; i++) {
+      const y = labels[i]!;
       sums[0]! += y;
       if (y < 0) sums[1] = 1;
     }
   });
   const mean = first[0]! / count;
   const { total: central } = await scanHosts(world, 2, (sums) => {
-    for (const y of labels) {
-      const square = (y - mean) ** 2;
+    for (let i = 0; i < labels.length; i++) {
+      const square = (labels[i]! - mean) ** 2;
       sums[0]! += square;
       sums[1]! += square * square;
     }
