@@ -51,7 +51,7 @@ export function selectFields(
   // Such a model finds its columns by position, or under other spellings.
   if (!schema.named || schema.rewritten) return allFields;
   const hasLabels = compared || isForTraining(options);
-  const features = schema.features.filter(({ aside }) => hasLabels || aside !== true);
+  const { features } = schema;
   const labels = hasLabels ? [schema.label ?? [], schema.targets ?? []].flat() : [];
   const needed = [
     ...new Set([...features.map(sourceColumnName), ...labels.map(({ name }) => name)]),
