@@ -61,15 +61,16 @@ export function computeCovarianceVectors(
   { means, deviations, scales }: ColumnStats,
 ) {
   const isExact = hasExactProducts(data);
-  const origin = means.map((mean) => (isExact ? Math.round : Math.fround)(mean / data.scale));
+  const scale = Math.fround(data.scale);
+  const origin = means.map((mean) => (isExact ? Math.round : Math.fround)(mean / scale));
   // Columns of variance 1 cannot overflow f32. Constant columns become 0.
-  const factors = deviations.map((x) => (x === 0 ? 0 : isExact ? 1 : Math.fround(data.scale / x)));
-  const unit = data.scale / Math.sqrt(data.rows - 1);
+  const factors = deviations.map((x) => (x === 0 ? 0 : isExact ? 1 : Math.fround(scale / x)));
+  const unit = scale / Math.sqrt(data.rows - 1);
   return {
     origin,
     factors,
     scales: factors.map((factor, j) => (factor === 0 ? 0 : (unit * scales[j]!) / factor)),
-    means: factors.map((factor, j) => factor * (means[j]! / data.scale - origin[j]!)),
+    means: factors.map((factor, j) => factor * (means[j]! / scale - origin[j]!)),
   };
 }
 
