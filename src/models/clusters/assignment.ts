@@ -1,6 +1,6 @@
 // The assignment step of k-means: finds the nearest centre of each row. Dense rows are searched by
-// assembly/models/kmeans-dense.ts, and rows that are mostly 0 by assembly/models/kmeans.ts. Both keep lower bounds for
-// each row between passes. The bounds skip distances, and never change an assignment.
+// assembly/models/kmeans-dense.ts, and rows with few nonzero values by assembly/models/kmeans.ts. Both keep lower
+// bounds for each row between passes. The bounds skip distances, and never change an assignment.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
 import type { Context } from '../../engine/program/program.ts';
@@ -39,6 +39,8 @@ type AssignmentContext = Pick<Context<AssignmentOptions>, 'kernels' | 'options' 
 
 /** A loop over the nonzero bytes of a row is faster while density · (clusters + `overhead`) is below `limit`. */
 const sparseBytes = { overhead: 24, limit: 16 } as const;
+/** Up to these sizes, quantizing a row costs more than the distances that it saves. */
+const tiny = { columns: 4, clusters: 64 } as const;
 /** Most bytes of the bounds of all rows. They also take at most half as much memory as the rows. */
 const maxBoundBytes = 2 ** 28;
 
@@ -47,7 +49,8 @@ export function planAssignment(data: Samples, options: AssignmentOptions): Assig
   const { clusters, density, passes, batchSize } = options;
   const isBlank =
     storage === 'u8' && density * (clusters + sparseBytes.overhead) < sparseBytes.limit;
-  const isDense = storage !== 'csr' && !isBlank;
+  const isTiny = columns <= tiny.columns && clusters <= tiny.clusters;
+  const isDense = storage !== 'csr' && !isBlank && !isTiny;
   if (!isDense || spill !== undefined || passes === 1 || batchSize > 0) {
     return { columns, isDense, groups: 1 };
   }
