@@ -21,7 +21,7 @@ import {
   type AssignmentOptions,
   type AssignmentShape,
 } from './assignment.ts';
-import { drawSeeds } from './seeds.ts';
+import { countDraws, drawSeeds } from './seeds.ts';
 
 export type LloydOptions = AssignmentOptions & {
   readonly seeding: 'parallel' | 'kmeans++';
@@ -30,13 +30,13 @@ export type LloydOptions = AssignmentOptions & {
 };
 
 /**
- * `drawsPerRound`: rows drawn per seeding round. `drawn`: rows drawn in total. `cells`: length of the sums of a pass, which hold
+ * `isSequential`, `drawn`: see seeds.ts. `cells`: length of the sums of a pass, which hold
  * the inertia, then each centre's sum and row count.
  */
 type Shape = AssignmentShape & {
   readonly rows: number;
   readonly clusters: number;
-  readonly drawsPerRound: number;
+  readonly isSequential: boolean;
   readonly drawn: number;
   readonly cells: number;
 };
@@ -51,14 +51,13 @@ export const kmeansProgram = mapRows({
   shape({ data, options }: Setup<LloydOptions>): Shape {
     const { clusters, seeding, places } = options;
     const { columns, rows } = data as Samples;
-    const [rounds, drawsPerRound] =
-      seeding === 'kmeans++' ? [2 * clusters, 1] : [5, Math.ceil(clusters / 2)];
-    const drawn = places[2] > 0 ? 0 : rounds * drawsPerRound;
+    const isSequential = seeding === 'kmeans++';
+    const drawn = places[2] > 0 ? 0 : countDraws(clusters, isSequential);
     const cells = 1 + clusters * (columns + 1);
     return {
       rows,
       clusters,
-      drawsPerRound,
+      isSequential,
       drawn,
       cells,
       ...planAssignment(data as Samples, options),

@@ -121,6 +121,22 @@ test('bounds for groups of centres change nothing: the centres are those of sing
   assert.is(several.hash, one.hash, 'the same on threads and hosts');
 });
 
+test('k-means++ sees every earlier seed, although it draws several in a pass', async () => {
+  // Rows that are drawn by the same distances nearly all come from the farthest group without a seed.
+  const X = Array.from({ length: 200 }, (_, i) => [2.2 ** (i % 20), 0, 0, 0, 0]);
+  const options = { clusters: 20, seeding: 'kmeans++', passes: 1, threads: 2 } as const;
+  const model = await new Kmeans(options).fit(X);
+  assert.is(new Set(await model.predict(X)).size, 20);
+  const { clocks } = (await new Kmeans(options).fit(drawRows(400, 1, 0))).summary;
+  assert.ok(clocks < 40, `${clocks} clocks; one seed at a time takes two for each of 40 rows`);
+});
+
+test('dense rows of many columns, far from 0, end at a fixed point', async () => {
+  const parts = [drawRows(400, 30, 9, 500), drawRows(400, 6, 9)] as const;
+  const X = parts[0].map((row, i) => [...row, ...parts[1][i]!]);
+  await checkFixedPoint(X, { clusters: 30 });
+});
+
 test('groups that lie apart are found by the first seeds; restarts never lose', async () => {
   const X = drawRows(1200, 12, 200);
   const one = await new Kmeans({ clusters: 12, threads: 2 }).fit(X);
