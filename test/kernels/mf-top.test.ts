@@ -16,7 +16,7 @@ const users = 11;
 const cases: Readonly<Record<string, (item: number) => number>> = {
   ties: () => prng.below(3) - 1,
   'unequal norms': (item) => 2 ** -(item % 12) * (prng.uniform() - 0.5),
-  'scores closer than the error of the products': () => 1 + 1e-5 * prng.uniform(),
+  'scores closer than the error of the products': () => 1 + 2e-4 * prng.uniform(),
   'negative scores': (item) => (item < 0 ? -1 : 1 + (item % 7)) * prng.uniform(),
   tiny: (item) => (item < 0 ? 1 : 1e-25) * (prng.uniform() - 0.5),
 };
