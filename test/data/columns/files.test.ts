@@ -106,6 +106,18 @@ test('parquet: hosts share the row groups', async () => {
   assertShares(values(await loadShares([1, 1], () => paths)), whole, [1, 1], 'parquet');
 });
 
+test('parquet: a host that lacks the file fetches the footer and its own row group', async () => {
+  const path = put(getTestHost(), readParquet('dictionary'));
+  const starts = new Set<number>();
+  const onRead = (_: string, from: number) => void starts.add(from);
+  const paths = (rank: number) => [rank === 0 ? path : join(getTestHost().folder, 'absent')];
+  const shares = values(await loadShares([2, 1], paths, { partitions: 3 }, { onRead }));
+  const { data } = await loadPlainSamples(getTestHost(), [path]);
+  assert.equal(shares[1]!.data, data.slice(40));
+  // The first row group begins at byte 4.
+  assert.equal([starts.size, starts.has(4)], [2, false]);
+});
+
 test('parquet: an error names the row and the column', async () => {
   const refused = () =>
     load([readParquet('plain')], { table: { missing: 'error', drop: ['price'] } });

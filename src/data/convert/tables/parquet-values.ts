@@ -35,7 +35,7 @@ function unpackBits(
     const word = byte <= lastWord ? view.getInt32(byte, true) : readTail(view, byte);
     const value = (word >> (bit & 7)) & mask;
     to[i] = value;
-    largest = Math.max(largest, value);
+    if (value > largest) largest = value;
   }
   return largest;
 }
