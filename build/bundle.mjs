@@ -101,7 +101,7 @@ const eagerLibraryPlugin = {
   },
 };
 
-/** Stubs out the Parquet page decoders that Node has built in: see src/data/convert/tables/parquet.ts. */
+/** Stubs out the Parquet page decoders that Node has built in: see src/data/convert/tables/parquet-pages.ts. */
 const nativeDecodersPlugin = {
   name: 'decoders-of-node',
   setup({ onLoad }) {

@@ -4,6 +4,7 @@
 //   main                                      loader thread
 //   probe    path                  ------>    what the file is, where its data begins
 //   typed    a typed table         ------>    its columns, and its chunks of rows
+//   excerpt  a typed table         ------>    its first rows as CSV
 //   open     a wrapped file        ------>    what was in it, in a temporary file, which is probed next
 //   parse    chunk k of a file     ------>    blocks in the arena, or the first violation in it
 //   images   rows of an idx file   ------>    a block in the arena
@@ -20,7 +21,7 @@
 //   rows     entries of each row   ------>    blocks of rows
 //
 // All tasks and their results are listed first. Their types follow in the same order.
-import type { IdxArrays, RowChunk, TypedSource } from './columns/source.ts';
+import type { IdxArrays, RowChunk, TypedSource, TypedTable } from './columns/source.ts';
 import type { ColumnTable } from './columns/store.ts';
 import type { ColumnSource } from './convert/match-parts.ts';
 import type { Range } from '../base/ranges.ts';
@@ -44,6 +45,7 @@ import { readerArguments } from '../engine/memory/reader-arguments.ts';
 export type LoaderTask =
   | ProbeTask
   | TypedProbeTask
+  | ExcerptTask
   | OpenTask
   | ParseTask
   | ImagesTask
@@ -67,6 +69,7 @@ type Results = {
     | ({ readonly kind: 'wrapped' } & Wrapped);
   /** Null for a file that must be converted to text. */
   readonly typed: Probe | null;
+  readonly excerpt: Uint8Array;
   readonly open: ConversionResult;
   readonly parse: ParseResult;
   /** Offset of the rows; 0 if the file ends before them. */
@@ -149,6 +152,13 @@ export type TypedProbeTask = Omit<ProbeTask, 'kind'> &
     readonly typedFormat: TypedSource['format'];
     readonly table?: ColumnTable | undefined;
   };
+
+/** Formats the first rows of a typed table, until they have `bytes`. */
+export type ExcerptTask = Pick<ProbeTask, 'path' | 'place' | 'text'> & {
+  readonly kind: 'excerpt';
+  readonly table: TypedTable;
+  readonly bytes: number;
+};
 
 /** The format that a file must be unwrapped from before parsing. Detected by its first bytes, never by its name. */
 export type Wrapping =

@@ -8,7 +8,7 @@ import { countTextBytes, type Probe } from '../probe/shapes.ts';
 import type { Session } from '../load/session.ts';
 import { countDocuments, type RawBlock } from './blocks.ts';
 import { isBigram, isHtmlWord, MIN_WORD_LENGTH, WORD_PATTERN } from '../parse/word.ts';
-import { rereadChunks } from './reread.ts';
+import { rereadStart, type TextFile } from './reread.ts';
 import { isLanguage, detectLanguage, listStopWords, type Language } from './stop-words.ts';
 import { readVocabulary } from './vocabulary.ts';
 import type { TextOptions } from './options.ts';
@@ -23,16 +23,13 @@ export const MAX_SHARE = 1;
 const [sampleBytes, sampleFiles] = [1 << 16, 16];
 
 /** Detects the language from a sample of the files. Rank 0 reads them, so all hosts agree. */
-function detectFileLanguage(session: Session, paths: readonly string[]): Promise<Language> {
+function detectFileLanguage(session: Session, files: readonly TextFile[]): Promise<Language> {
   return session.broadcast(async () => {
     const words: string[] = [];
-    const sampledPaths = paths.slice(0, sampleFiles);
-    for (const path of sampledPaths) {
-      for await (const chunk of rereadChunks(session, path)) {
-        const text = new TextDecoder().decode(chunk.subarray(0, sampleBytes / sampledPaths.length));
-        words.push(...(text.toLowerCase().match(WORD_PATTERN) ?? []));
-        break;
-      }
+    const sampled = files.slice(0, sampleFiles);
+    for (const file of sampled) {
+      const start = await rereadStart(session, file, Math.floor(sampleBytes / sampled.length));
+      words.push(...(new TextDecoder().decode(start).toLowerCase().match(WORD_PATTERN) ?? []));
     }
     return detectLanguage(words);
   });
@@ -42,10 +39,10 @@ function detectFileLanguage(session: Session, paths: readonly string[]): Promise
 export async function resolveStopWords(
   session: Session,
   requested: string | undefined,
-  paths: readonly string[],
+  files: readonly TextFile[],
 ): Promise<readonly string[]> {
   if (requested === 'none') return [];
-  const language = requested ?? (await detectFileLanguage(session, paths));
+  const language = requested ?? (await detectFileLanguage(session, files));
   return isLanguage(language) ? listStopWords(language) : readVocabulary(session, language);
 }
 
@@ -54,7 +51,7 @@ const estimateWordCount = (bytes: number) => Math.min(limits.wordsMax, Math.ceil
 /** Creates the word table. Returns `known`, the given vocabulary, and `stops`, the first index after the stop words. */
 export async function createLexicon(
   session: Session,
-  probes: readonly Pick<Probe, 'path' | 'bytes'>[],
+  probes: readonly Pick<Probe, 'path' | 'bytes' | 'typed'>[],
   options: TextOptions & {
     readonly known: readonly string[];
     /** Also count pairs of adjacent words (bigrams). */
@@ -66,8 +63,7 @@ export async function createLexicon(
   const { stopWords, minLength = MIN_WORD_LENGTH, known } = options;
   const pairs = options.pairs ?? known.some(isBigram);
   const keep = new Set(known);
-  const paths = probes.map(({ path }) => path);
-  const stop = (await resolveStopWords(session, stopWords, paths)).filter(
+  const stop = (await resolveStopWords(session, stopWords, probes)).filter(
     (word) => !keep.has(word),
   );
   const bytes = sumBy(probes, countTextBytes);

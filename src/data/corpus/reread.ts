@@ -1,14 +1,31 @@
 // Re-reads the text of a file: to detect phrases and the language from its start, and for excerpts on pages.
 import type { Session } from '../load/session.ts';
 import { readFileChunks } from '../parse/stream.ts';
+import type { Probe } from '../probe/shapes.ts';
 import { CONTROL_BYTES } from '../tasks.ts';
 
-export async function* rereadChunks(session: Session, path: string): AsyncGenerator<Uint8Array> {
+async function* rereadChunks(session: Session, path: string): AsyncGenerator<Uint8Array> {
   const inMemory = session.given.get(path);
   // A separate control block, so that re-read bytes do not count as load progress.
   const control = new SharedArrayBuffer(CONTROL_BYTES);
   if (inMemory !== undefined) yield Buffer.from(new Uint8Array(inMemory));
   else yield* readFileChunks({ path: await session.files.fetchFile(path), control });
+}
+
+export type TextFile = Pick<Probe, 'path' | 'typed'>;
+
+/** The first bytes of a file's text; for a typed table, of its CSV file. */
+export async function rereadStart(
+  session: Session,
+  { path, typed }: TextFile,
+  bytes: number,
+): Promise<Uint8Array> {
+  if (typed !== undefined) {
+    const source = { path, place: session.files.resolvePath(path), text: session.given.get(path) };
+    return session.ask({ kind: 'excerpt', ...source, table: typed, bytes });
+  }
+  for await (const chunk of rereadChunks(session, path)) return chunk.subarray(0, bytes);
+  return new Uint8Array(0);
 }
 
 /** Yields the lines of a file in batches, one batch per chunk read. */

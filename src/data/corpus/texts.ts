@@ -161,7 +161,7 @@ async function resolvePhrases(
   const pairs = known.filter((word) => /^[^-]+-[^-]+$/.test(word));
   if (known.length > 0) return pairs.map((word) => word.replace('-', ' '));
   const paths = probes.map(({ path }) => path);
-  return findPhrases(session, paths, await resolveStopWords(session, stopWords, paths));
+  return findPhrases(session, paths, await resolveStopWords(session, stopWords, probes));
 }
 
 export async function loadTexts(

@@ -17,7 +17,7 @@ import { createEncodingPass, createKnownTable, createWordsPass } from './table.t
 import { feedLines, type TablePass } from './feed.ts';
 import { feedTyped } from './stage.ts';
 import type { ProfileRules, TableRules, WordsRules } from './rules.ts';
-import { probeTyped } from '../probe/typed.ts';
+import { formatExcerpt, probeTyped } from '../probe/typed.ts';
 import { parseErrorCode } from './codes.ts';
 import { probeFile } from '../probe/probe.ts';
 import { insertIds } from './ids.ts';
@@ -132,6 +132,7 @@ type TaskHandler<Task extends LoaderTask> = (
 const handlers: { readonly [Task in LoaderTask as Task['kind']]: TaskHandler<Task> } = {
   probe: (_, task) => probeFile(task),
   typed: (_, task) => probeTyped(task),
+  excerpt: (_, task) => formatExcerpt(task),
   open: async (_, task) => (await import('../convert/convert.ts')).runConversion(task),
   parse,
   images: readIdxRows,

@@ -8,7 +8,7 @@ import { readColumnCell } from '../columns/cells.ts';
 import { readFields, withColumnReader } from '../columns/read.ts';
 import type { ColumnReader, RowChunk, TypedTable } from '../columns/source.ts';
 import { formatCsvRow } from '../convert/tables/cells.ts';
-import type { TypedProbeTask } from '../tasks.ts';
+import type { ExcerptTask, TypedProbeTask } from '../tasks.ts';
 import { probeCsv } from './csv.ts';
 import type { FileHead } from './head.ts';
 import type { Probe } from './shapes.ts';
@@ -36,6 +36,32 @@ async function* formatRows(reader: ColumnReader, { chunks, sources }: TypedTable
       }
     }
   }
+}
+
+function formatHeader(reader: ColumnReader, { sources }: TypedTable): Buffer[] {
+  const headings = sources?.map(({ name }) => name) ?? reader.headings;
+  return headings === undefined ? [] : [Buffer.from(`${formatCsvRow(headings)}\n`)];
+}
+
+/** The beginning of the table's CSV file. */
+export function formatExcerpt({
+  path,
+  place,
+  text,
+  table,
+  bytes,
+}: ExcerptTask): Promise<Uint8Array> {
+  return withColumnReader({ path, place: text ?? place ?? path }, table, async (reader) => {
+    const lines = formatHeader(reader, table);
+    let size = 0;
+    // A row has at least a byte for each field.
+    const range = { first: 0, last: Math.ceil(bytes / reader.width) };
+    for await (const { line } of formatRows(reader, table, range)) {
+      lines.push(line);
+      if ((size += line.length) >= bytes) break;
+    }
+    return Uint8Array.from(Buffer.concat(lines).subarray(0, bytes));
+  });
 }
 
 async function sampleLines(reader: ColumnReader, table: TypedTable, header: readonly Buffer[]) {
@@ -105,10 +131,9 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
         sources,
         keepsWrappers,
       };
-      const headings = sources?.map(({ name }) => name) ?? reader.headings;
-      const header = headings === undefined ? [] : [Buffer.from(`${formatCsvRow(headings)}\n`)];
+      const header = formatHeader(reader, table);
       const sample = await sampleLines(reader, table, header);
-      const form = { kind: 'probe', delimiter: ',', header: headings !== undefined } as const;
+      const form = { kind: 'probe', delimiter: ',', header: header.length > 0 } as const;
       const { shape, dataLine, endsAt, layout } = probeCsv(toFileHead(sample, path), {
         ...task,
         ...form,

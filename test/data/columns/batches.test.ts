@@ -69,15 +69,43 @@ test('batches: those beyond the memory limit are read from a file', async () => 
 test('batches: one whose texts exceed a chunk is encoded in parts', async () => {
   const dictionary = ['red ', 'blue '].map((word) => word.repeat(20_000));
   const codes = Int32Array.from(upTo(30), (row) => row % 2);
-  const columns: Column[] = [{ type: 'strings', codes, dictionary }, { type: 'numbers', values: codes }];
+  const columns: Column[] = [
+    { type: 'strings', codes, dictionary },
+    { type: 'numbers', values: codes },
+  ];
   const store = createBatchStore();
   await store.add({ rows: 30, names: ['review', 'y'], columns });
   const options = { table: { text: ['review'] } };
   const loaded = await loadColumns('rows', store.toTable(['review', 'y']), options, host());
   const { data, blockRows, columnNames } = plainSamples(host(), loaded);
-  const words = data.map(({ values: [column, count] }) => `${columnNames[column!]!.slice(-3)} ${count}`);
-  assert.equal(words, upTo(30).map((row) => `${row % 2 === 0 ? 'red' : 'lue'} 20000`));
+  const words = data.map(
+    ({ values: [column, count] }) => `${columnNames[column!]!.slice(-3)} ${count}`,
+  );
+  assert.equal(
+    words,
+    upTo(30).map((row) => `${row % 2 === 0 ? 'red' : 'lue'} 20000`),
+  );
   assert.equal(blockRows, [8, 8, 8, 6]);
+});
+
+test('batches: the language of the texts decides their stop words', async () => {
+  const dictionary = ['der Hund und die Katze', 'das Haus und der Garten'];
+  const codes = Int32Array.from(upTo(30), (row) => row % 2);
+  const store = createBatchStore();
+  await store.add({
+    rows: 30,
+    names: ['review'],
+    columns: [{ type: 'strings', codes, dictionary }],
+  });
+  const options = { labels: 'none', table: { text: ['review'] } } as const;
+  const { schema } = await loadColumns('rows', store.toTable(['review']), options, host());
+  const [feature] = schema!.features;
+  assert.equal(feature?.kind === 'words' && feature.words.toSorted(), [
+    'garten',
+    'haus',
+    'hund',
+    'katze',
+  ]);
 });
 
 test.after(closeHosts);
