@@ -34,3 +34,9 @@ export function readColumnCell(column: Column, row: number): Cell {
     }
   }
 }
+
+/** Like `readColumnCell`, but an instant is a text with its zone, which the text of a Date lacks. */
+export function readZonedCell(column: Column, row: number): Cell {
+  const cell = readColumnCell(column, row);
+  return column.type === 'dates' && column.isInstant ? (cell as Date).toJSON() : cell;
+}

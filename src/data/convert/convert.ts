@@ -1,7 +1,7 @@
 // Converts a file that the parsers cannot read directly. The code for each format is imported on first use.
 import { isCompressed } from '../../base/packed-formats.ts';
 import { openBytes, type ByteReader } from '../../base/files/bytes.ts';
-import { readColumnCell } from '../columns/cells.ts';
+import { readColumnCell, readZonedCell } from '../columns/cells.ts';
 import type { ColumnFile, ColumnReader } from '../columns/source.ts';
 import { toDamagedFileError } from './errors.ts';
 import { withOutput } from './output.ts';
@@ -35,12 +35,13 @@ export async function openColumnFile(
 /** Writes a Parquet file as CSV, for the readers of ratings and documents, and for special layouts. */
 async function convertParquet(task: OpenTask, file: ByteReader): Promise<ConversionResult> {
   const reader = await openColumnFile('parquet', { ...task, file });
+  const readCell = task.purpose === 'samples' ? readZonedCell : readColumnCell;
   await withOutput(task, async (output) => {
     output.row(reader.headings!);
     for (const chunk of reader.describe().chunks) {
       for await (const { rows, columns } of reader.read(chunk, () => true)) {
         for (let row = 0; row < rows; row++)
-          output.row(columns.map((column) => readColumnCell(column!, row)));
+          output.row(columns.map((column) => readCell(column!, row)));
       }
     }
   });
