@@ -186,11 +186,9 @@ export class BatchBuilder {
       if (!field.isRead) continue;
       const value = record[key];
       const { column } = field;
-      if (
-        column !== undefined &&
-        (typeof value === 'number' || (typeof value === 'string' && field.isVector === false))
-      )
-        column.put(row, value);
+      if (column === undefined) this.putValue(field, value);
+      else if (typeof value === 'number') column.putNumber(row, value);
+      else if (typeof value === 'string' && field.isVector === false) column.put(row, value);
       else this.putValue(field, value);
     }
   }

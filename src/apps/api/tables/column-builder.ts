@@ -64,6 +64,12 @@ export class ColumnBuilder {
     this.#convert(row, cell);
   }
 
+  /** `put` for the most frequent cells, small enough to be inlined. */
+  putNumber(row: number, value: number): void {
+    if (this.#distinct === undefined) this.#store(row, NUMBER, value);
+    else this.put(row, value);
+  }
+
   #noteLabel(distinct: Set<Cell>, cell: Cell): void {
     // The readers refuse that many classes, whatever their spellings.
     if (distinct.size < 4 * limits.classesMax && !(cell instanceof Date)) distinct.add(cell);
@@ -77,6 +83,13 @@ export class ColumnBuilder {
       // As in a file, an integer that float64 would round keeps its digits.
       this.#convert(row, Number.isSafeInteger(Number(cell)) ? Number(cell) : String(cell));
     } else if (cell !== null && cell !== undefined) this.#store(row, DATE, cell.getTime());
+  }
+
+  /** The values of a column of one kind, without a copy. */
+  #viewFloats(rows: number): Float64Array {
+    const [kinds, values] = [this.#kinds.subarray(0, rows), this.#values.subarray(0, rows)];
+    for (let row = kinds.indexOf(0); row >= 0; row = kinds.indexOf(0, row + 1)) values[row] = NaN;
+    return values;
   }
 
   /** The values of the cells of one kind, and `missing` for the others. */
@@ -117,12 +130,11 @@ export class ColumnBuilder {
   }
 
   #createColumn(rows: number): Column {
-    const selectFloats = (kind: number) => this.#select(kind, new Float64Array(rows), NaN);
     const used = this.#usedKinds;
-    if (used === NUMBER) return { type: 'numbers', values: selectFloats(NUMBER) };
+    if (used === NUMBER) return { type: 'numbers', values: this.#viewFloats(rows) };
     if ((used & DATE) !== 0) this.#resolveDays(rows);
     const isInstant = this.#dateRule === 'instants';
-    if (used === DATE) return { type: 'dates', values: selectFloats(DATE), isInstant };
+    if (used === DATE) return { type: 'dates', values: this.#viewFloats(rows), isInstant };
     if (used === BOOLEAN) {
       return { type: 'booleans', values: this.#select(BOOLEAN, new Int8Array(rows), -1) };
     }
@@ -131,11 +143,11 @@ export class ColumnBuilder {
       type: 'strings',
       codes: this.#select(STRING, new Int32Array(rows), -1),
       dictionary: [...this.#codes.keys()],
-      ...((used & NUMBER) !== 0 && { numbers: selectFloats(NUMBER) }),
+      ...((used & NUMBER) !== 0 && { numbers: this.#select(NUMBER, new Float64Array(rows), NaN) }),
     };
   }
 
-  /** Ends a batch of this many rows. Undefined if all its cells are missing. */
+  /** Ends a batch of this many rows. Undefined if all its cells are missing. The column is valid until the next `put`. */
   take(rows: number): Column | undefined {
     if (this.#usedKinds === 0) {
       // Rows with ever new keys would otherwise keep the arrays of all their columns.
