@@ -54,5 +54,8 @@ export function mergeTerms(
   return foldTree(leaves, range, { find, add });
 }
 
+/** The names are spelled out, because the browser build keeps only the kernels whose names occur in its code. */
+const addKernels = { f32: 'f32_add', f64: 'f64_add', i32: 'i32_add', i64: 'i64_add' } as const;
+
 /** The kernel for y ← y + x. */
-export const selectAddKernel = (kernels: Kernels, type: ElementType) => kernels[`${type}_add`];
+export const selectAddKernel = (kernels: Kernels, type: ElementType) => kernels[addKernels[type]];

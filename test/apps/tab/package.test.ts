@@ -46,6 +46,16 @@ const rows = Array.from({ length: 400 }, (_, i) => {
   return { age, city, income, joined, left: left ? 'yes' : 'no' };
 });
 
+test('tab: a pipeline with Pca is searched as in Node', async () => {
+  const space = { 'step.components': [1, 3] };
+  const steps = 'tab.pipeline(new tab.Pca(), new tab.Logistic())';
+  const data = `${JSON.stringify(space)}, ${JSON.stringify(rows)}, 'left', { folds: 2 }`;
+  const params = await evaluate<object>(`(await tab.gridSearch(${steps}, ${data})).params`);
+  const own = library.pipeline(new library.Pca(), new library.Logistic());
+  const expected = await library.gridSearch(own, space, rows, 'left', { folds: 2 });
+  assert.equal({ ...params }, expected.params);
+});
+
 type Name = 'Boosting' | 'Logistic' | 'RandomForest';
 for (const name of ['Logistic', 'RandomForest', 'Boosting'] satisfies Name[]) {
   test(`tab: ${name} is the model of Node, and Node opens its files`, async () => {
