@@ -1,4 +1,6 @@
 // Options, metrics and λ paths of models as data, for the command line, the library and jobs.
+
+/** The hyperparameters of a model, by name. */
 export type ModelOptions = Readonly<Record<string, number | string | boolean>>;
 
 /** An option of a model: how the command line reads, checks and explains it. */
@@ -93,9 +95,9 @@ export function flag(help: string, defaultValue: boolean): Option<boolean> {
   return { type: 'boolean', help, default: defaultValue };
 }
 
-/** A flag for scaling columns to the same spread. Its command-line default is set in src/jobs/standardize.ts. */
+/** A flag for scaling columns to the same spread. Its default for tables is set in src/jobs/standardize.ts. */
 export function standardizeFlag(help: string): Option<boolean> {
-  return { ...flag(help, false), defaultText: 'no; on the command line yes for tables' };
+  return { ...flag(help, false), defaultText: 'yes for tables' };
 }
 
 /** The first choice is the default. */
