@@ -1,4 +1,5 @@
 // Everything that the package has: kernels, bundles and type declarations.
+import { writeApiReference } from './api-reference.mjs';
 import { bundleProgram } from './bundle.mjs';
 import { declareGlobals, declarePackage, describeOptions } from './declarations.mjs';
 import { buildKernels } from './kernels.mjs';
@@ -13,6 +14,7 @@ export async function buildPackage(isSelected) {
   process.exitCode = runTool('node_modules/typescript/bin/tsc', ['-p', '.', '--noCheck']);
   await describeOptions();
   writeReference();
+  await writeApiReference();
   declareGlobals();
   declarePackage([
     'index',

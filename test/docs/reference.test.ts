@@ -1,19 +1,38 @@
-// The pages for look-up say of options, errors and limits what the code says.
+// The generated parts of the reference match the code: options, errors, limits and the API.
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import * as library from '../../src/index.ts';
 import { packageFolder } from '../helpers/command.ts';
 
-test('reference: pages have the options, errors and limits of the code', () => {
+/** Runs a generator of pages without writing; it prints what is wrong. */
+function assertUpToDate(script: string): void {
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
-    [join(packageFolder, 'build/reference.mjs'), '--check'],
+    [join(packageFolder, script), '--check'],
     { encoding: 'utf8' },
   );
   assert.is(stderr, '');
-  assert.is(stdout, '', 'node build/reference.mjs writes these pages anew');
+  assert.is(stdout, '', `run node ${script} to update the pages`);
   assert.is(status, 0);
+}
+
+test('reference: pages have the options, errors and limits of the code', () =>
+  assertUpToDate('build/reference.mjs'));
+
+test('reference: the API page matches the declarations, and every export has a doc comment', () =>
+  assertUpToDate('build/api-reference.mjs'));
+
+test('reference: the API page has a section or an alias for every value that the package exports', () => {
+  const page = readFileSync(join(packageFolder, 'docs/reference/api.md'), 'utf8');
+  const isListed = (name: string) =>
+    page.includes(`\n### ${name}\n`) || page.includes(`Alias: \`${name}\``);
+  assert.equal(
+    Object.keys(library).filter((name) => !isListed(name)),
+    [],
+  );
 });
 
 test.run();

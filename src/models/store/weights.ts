@@ -77,6 +77,7 @@ export const hashModel = (arena: Arena, trained: TrainedModel, world?: World): P
     return (await writeWeights(group, trained, nullDestination)).modelHash;
   });
 
+/** The contents of the two files of a saved model, by file name. */
 export type ModelFiles = {
   readonly [cardName]: string;
   readonly [weightsName]: Uint8Array<ArrayBuffer>;

@@ -1,0 +1,238 @@
+// Reads the package's exports with the TypeScript compiler, as plain data for build/api-reference.mjs.
+//
+//   Export   { name, aliases, entries, path, kind, doc, tags, signatures, bases, members }
+//   Member   { signatures, doc, tags }
+//
+// `entries` is empty for an options type that exports refer to, but that is not exported itself.
+import { readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { SyntaxKind } from 'typescript/ast';
+import { API, SignatureKind, SymbolFlags, TypeFormatFlags } from 'typescript/sync';
+import { readCatalogue } from './catalogue.mjs';
+import { root } from './setup.mjs';
+
+const formatFlags =
+  TypeFormatFlags.NoTruncation |
+  TypeFormatFlags.UseAliasDefinedOutsideCurrentScope |
+  TypeFormatFlags.UseSingleQuotesForStringLiteralType;
+
+const toCamelCase = (name) => name.replace(/-(.)/g, (_, letter) => letter.toUpperCase());
+const getPath = (node) => relative(root, node.getSourceFile().fileName).replaceAll('\\', '/');
+const getNode = (symbol) => symbol.declarations[0]?.resolve();
+
+/** Source text without comments and `readonly` modifiers of properties. */
+const cleanSource = (text) =>
+  text
+    .replaceAll(/^ *(\/\*[^]*?\*\/|\/\/.*)\n/gm, '')
+    .replaceAll(/\/\*[^]*?\*\/ ?| \/\/.*/g, '')
+    .replaceAll(/readonly (?=\w+\??:)/g, '')
+    .replace(/^export /, '');
+
+/** Source text of a node on one line. */
+const formatNode = (node) =>
+  cleanSource(node.getText())
+    .replaceAll(/\s+/g, ' ')
+    .replaceAll(/(?<=[(<]) |,? (?=[)>](?!=))|;(?= \})/g, '')
+    .replace(/^\| /, '');
+
+const formatTypeParameters = ({ typeParameters }) =>
+  typeParameters ? `<${Array.from(typeParameters, formatNode).join(', ')}>` : '';
+
+/** The entry points in package.json, as pairs of an import specifier and a source file. */
+function listEntryPoints() {
+  const { name, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  return Object.entries(exports)
+    .filter(([, { types }]) => types !== undefined)
+    .map(([path, { types }]) => [
+      name + path.slice(1),
+      join(root, types.replace('build/types/package', 'src').replace('.d.mts', '.ts')),
+    ]);
+}
+
+/** The exported symbols, each once, with all of its names and entry points. */
+function collectExports(checker) {
+  const found = new Map();
+  for (const [entry, file] of listEntryPoints()) {
+    for (const exported of checker.getExportsOfModule(checker.getSymbolOfSourceFile(file))) {
+      const isAlias = exported.flags & SymbolFlags.Alias;
+      const symbol = isAlias ? checker.getAliasedSymbol(exported) : exported;
+      const item = found.get(symbol.id) ?? { symbol, names: new Set(), entries: new Set() };
+      item.names.add(exported.name);
+      item.entries.add(entry);
+      found.set(symbol.id, item);
+    }
+  }
+  return [...found.values()];
+}
+
+const readComment = (checker, symbol) => ({
+  doc: symbol.getDocumentationComment(checker),
+  tags: symbol.getJsDocTags(checker).map(({ name, text = '' }) => ({ name, text })),
+});
+
+/** Destructured parameters are shown as `options`. */
+function formatParameter({ name, type, questionToken, initializer, dotDotDotToken }) {
+  const text = name.kind === SyntaxKind.Identifier ? name.text : 'options';
+  const mark = (questionToken ?? initializer) ? '?' : '';
+  return `${dotDotDotToken ? '...' : ''}${text}${mark}: ${formatNode(type)}`;
+}
+
+/** A signature without its name. Source text is preferred, because the checker expands type aliases. */
+function formatSignature(checker, signature) {
+  const node = signature.declaration?.resolve();
+  const parameters = Array.from(node?.parameters ?? []);
+  const isAnnotated = node?.name && node.type && parameters.every(({ type }) => type);
+  if (isAnnotated) {
+    const list = parameters.map(formatParameter).join(', ');
+    return `${formatTypeParameters(node)}(${list}): ${formatNode(node.type)}`;
+  }
+  return cleanSource(checker.signatureToString(signature, undefined, formatFlags))
+    .replace(/^new /, '')
+    .replaceAll(/(?<=\(|, )\{ [^{}]* \}(?=\??:)/g, 'options')
+    .replaceAll(/ \| undefined(?=[,)])/g, '');
+}
+
+const formatSignatures = (checker, type, kind) =>
+  checker.getSignaturesOfType(type, kind).map((each) => formatSignature(checker, each));
+
+/** A hyperparameter, described by the help of its command-line option. */
+function describeOption(option, name, typeText) {
+  const type = option.choices?.map((choice) => `'${choice}'`).join(' | ') ?? typeText;
+  const defaultValue = option.defaultText ?? option.default;
+  const doc = `${option.help}.${defaultValue === undefined ? '' : ` Default: ${defaultValue}.`}`;
+  const spell = (_, flag) => `\`${toCamelCase(flag)}\``;
+  return {
+    signatures: [`${name}: ${type}`],
+    doc: doc.replaceAll(/--([a-z][\w-]*)/g, spell),
+    tags: [],
+  };
+}
+
+/** `model`: the model whose option table may define the member; its help is then the comment. */
+function readMember(checker, symbol, model) {
+  const node = getNode(symbol);
+  const isOptional = symbol.flags & SymbolFlags.Optional;
+  const name = symbol.name + (isOptional ? '?' : '');
+  const declaredType = checker.getTypeOfSymbol(symbol);
+  const type = isOptional ? checker.getNonNullableType(declaredType) : declaredType;
+  const isMethod = [SyntaxKind.MethodDeclaration, SyntaxKind.MethodSignature].includes(node?.kind);
+  const typeText = node?.type
+    ? formatNode(node.type)
+    : checker.typeToString(type, undefined, formatFlags);
+  const option = model?.options.find((each) => toCamelCase(each.name) === symbol.name);
+  if (option !== undefined) return describeOption(option, name, typeText);
+  const signatures = isMethod
+    ? formatSignatures(checker, type, SignatureKind.Call).map((text) => name + text)
+    : [`${name}: ${isOptional ? typeText.replace(/ \| undefined$/, '') : typeText}`];
+  return { signatures, ...readComment(checker, symbol) };
+}
+
+const getNodeKey = (node) => `${getPath(node)}:${node.pos}:${node.kind}`;
+
+/** The export whose declaration contains `node`, if there is one. */
+const findOwner = (node, owners) =>
+  node && (owners.get(getNodeKey(node)) ?? findOwner(node.parent, owners));
+
+/** Public members of a type. Those that another exported type declares are replaced by its name, in `bases`. */
+function readMembers({ checker, owners, models }, symbol, name) {
+  const [, modelName] = /\btypeof (\w+)/.exec(getNode(symbol).getText()) ?? [];
+  const model = models.find((each) => toCamelCase(each.name) === modelName);
+  const [bases, members] = [new Set(), []];
+  for (const member of checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))) {
+    const node = getNode(member);
+    const isPublic = /^[a-z]/i.test(member.name) && !/^private /.test(node?.getText() ?? '');
+    if (!isPublic) continue;
+    const owner = findOwner(node, owners);
+    const isInherited = owner && owner.name !== name && isWholeBase(checker, symbol, owner.symbol);
+    if (isInherited) bases.add(owner.name);
+    else members.push(readMember(checker, member, model));
+  }
+  if (model) members.sort((a, b) => a.signatures[0].localeCompare(b.signatures[0], 'en'));
+  return { bases: [...bases], members };
+}
+
+/** True if the type has all members of `base`, unlike one that picks or omits some. */
+function isWholeBase(checker, symbol, base) {
+  const listNames = (each) =>
+    checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(each)).map(({ name }) => name);
+  const names = listNames(symbol);
+  return listNames(base).every((name) => names.includes(name));
+}
+
+/** True for records, whose members are listed. Unions, lists and functions are shown as source text. */
+function isRecordType(checker, symbol) {
+  const type = checker.getDeclaredTypeOfSymbol(symbol);
+  if (!(type.isObjectType() || type.isIntersectionType())) return false;
+  const properties = checker.getPropertiesOfType(type);
+  const isBuiltIn = (each) => getNode(each) && !getPath(getNode(each)).startsWith('src/');
+  return properties.length > 0 && !properties.some(isBuiltIn);
+}
+
+function readDeclaration(context, symbol, name) {
+  const { checker } = context;
+  const node = getNode(symbol);
+  const empty = { signatures: [], bases: [], members: [] };
+  if (symbol.flags & SymbolFlags.Class) {
+    const { bases, members } = readMembers(context, symbol, name);
+    return { ...empty, kind: 'class', bases, members };
+  }
+  if (symbol.flags & SymbolFlags.Value) {
+    const type = checker.getTypeOfSymbol(symbol);
+    const constructors = formatSignatures(checker, type, SignatureKind.Construct);
+    const calls = formatSignatures(checker, type, SignatureKind.Call);
+    const signatures = [
+      ...constructors.map((text) => `new ${name}${text}`),
+      ...calls.map((text) => `function ${name}${text}`),
+    ];
+    return { ...empty, kind: constructors.length > 0 ? 'class' : 'function', signatures };
+  }
+  if (!isRecordType(checker, symbol)) {
+    return { ...empty, kind: 'type', signatures: [cleanSource(node.getText())] };
+  }
+  const signatures = node.typeParameters ? [`type ${name}${formatTypeParameters(node)}`] : [];
+  return { kind: 'type', signatures, ...readMembers(context, symbol, name) };
+}
+
+/** Types named `…Options` that the members of exports refer to, but that are not exported. */
+function collectUnexportedOptions(checker, exported) {
+  const known = new Set(exported.flatMap(({ names }) => [...names]));
+  return exported.flatMap(({ symbol }) => {
+    const node = getNode(symbol);
+    const names = cleanSource(node.getText()).match(/(?<=\w\?: )[A-Z]\w+Options\b/g) ?? [];
+    return names.flatMap((name) => {
+      const found = known.has(name) ? undefined : checker.resolveName(name, SymbolFlags.Type, node);
+      if (found === undefined) return [];
+      known.add(name);
+      const target = found.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(found) : found;
+      if (!getPath(getNode(target)).startsWith('src/')) return [];
+      return [{ symbol: target, names: new Set([name]), entries: new Set() }];
+    });
+  });
+}
+
+/** Returns all exports of all entry points. */
+export async function readExports() {
+  const models = await readCatalogue();
+  const api = new API({ cwd: root });
+  try {
+    const snapshot = api.createSnapshot({ openProjects: [join(root, 'tsconfig.json')] });
+    const [{ checker }] = snapshot.getProjects();
+    const exported = collectExports(checker);
+    const items = [...exported, ...collectUnexportedOptions(checker, exported)].map((item) => {
+      const name = item.names.has(item.symbol.name) ? item.symbol.name : [...item.names][0];
+      const aliases = [...item.names].filter((each) => each !== name);
+      return { ...item, name, aliases, node: getNode(item.symbol) };
+    });
+    const owners = new Map(items.map((item) => [getNodeKey(item.node), item]));
+    return items.map(({ symbol, name, aliases, entries, node }) => ({
+      name,
+      aliases,
+      entries: [...entries],
+      path: getPath(node),
+      ...readComment(checker, symbol),
+      ...readDeclaration({ checker, owners, models }, symbol, name),
+    }));
+  } finally {
+    api.close();
+  }
+}
