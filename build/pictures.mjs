@@ -63,7 +63,7 @@ async function leaving() {
   draw('classification', 272, ({ ink, soft, line, hues }) => [
     [0, 0.5, 1].map((share) => [
       lines([[left, y(share), width - 12, y(share)]], { fill: line }),
-      text(left - 8, y(share) + 4, `${100 * share} %`, { fill: soft, anchor: 'end', size: 12 }),
+      text(left - 8, y(share) + 4, `${100 * share}%`, { fill: soft, anchor: 'end', size: 12 }),
     ]),
     groups.map(({ predicted, observed }, i) => {
       const x = left + step * (i + 0.5);
@@ -72,10 +72,10 @@ async function leaving() {
         lines([[x - 24, y(predicted), x + 24, y(predicted)]], { fill: hues[1], size: 3 }),
       ];
     }),
-    text(left, 18, 'Share of customers who left', { fill: hues[0] }),
-    text(left + 190, 18, 'and what the model had expected', { fill: hues[1] }),
-    text(left, 248, '50 customers least likely to leave', { fill: ink, size: 12 }),
-    text(width - 12, 248, '50 most likely to', { fill: ink, anchor: 'end', size: 12 }),
+    text(left, 18, 'Observed churn rate', { fill: hues[0] }),
+    text(left + 160, 18, 'Mean predicted probability', { fill: hues[1] }),
+    text(left, 248, 'Lowest decile of predicted probability', { fill: ink, size: 12 }),
+    text(width - 12, 248, 'Highest decile', { fill: ink, anchor: 'end', size: 12 }),
   ]);
 }
 
@@ -115,12 +115,12 @@ async function prices() {
       points((one) => !inside(one)),
       { fill: hues[4], size: 9, opacity: 1 },
     ),
-    text(left, 18, 'Predicted range', { fill: hues[0] }),
-    text(left + 118, 18, 'and true price', { fill: hues[1] }),
+    text(left, 18, '90% prediction interval', { fill: hues[0] }),
+    text(left + 180, 18, 'Actual price', { fill: hues[1] }),
     text(
-      left + 220,
+      left + 285,
       18,
-      `of ${intervals.length} new diamonds; ${intervals.filter((one) => !inside(one)).length} lie outside`,
+      `${intervals.length} test rows, ${intervals.filter((one) => !inside(one)).length} outside their interval`,
       { fill: soft },
     ),
   ]);
@@ -239,12 +239,12 @@ async function clusters() {
         { fill: hues[cluster] },
       ),
     ),
-    text(width - 12, top + high + 20, 'months as a customer', {
+    text(width - 12, top + high + 20, 'Tenure (months)', {
       fill: soft,
       anchor: 'end',
       size: 12,
     }),
-    text(left, top - 12, 'days since the last login', { fill: soft, size: 12 }),
+    text(left, top - 12, 'Days since last login', { fill: soft, size: 12 }),
   ]);
 }
 
@@ -368,7 +368,7 @@ function stalenessMap(file) {
         bands,
         `<rect x="${x}" y="${top}" width="${side}" height="${side}" fill="none" stroke="${line}"/>`,
         text(x, 16, kind, { fill: ink, size: 13 }),
-        text(x, 34, stalls ? `${data}, hosts stall` : data, { fill: soft, size: 12 }),
+        text(x, 34, stalls ? `${data}, stragglers` : data, { fill: soft, size: 12 }),
         named.map((name, at) =>
           [
             at % 4 > 0 &&
@@ -390,13 +390,13 @@ function stalenessMap(file) {
     text(
       left,
       top + side + 36,
-      'across: computing of a clock, ms; upwards: a message between two hosts, ms',
+      'x: compute time per clock (ms); y: network latency (ms)',
       {
         fill: soft,
         size: 12,
       },
     ),
-    text(left, top + side + 56, 'time with stale reads as a share of that with bsp', {
+    text(left, top + side + 56, 'Training time with stale reads, relative to BSP', {
       fill: hues[0],
       size: 12,
     }),

@@ -6,7 +6,7 @@
     save(model, 'churn', X)
 
 Linear models, trees, forests, gradient boosting and k-means, of columns of numbers; linear models and k-means also in a
-pipeline behind a StandardScaler. docs/getting-started/from-scikit-learn.md says more.
+pipeline behind a StandardScaler. See docs/guide/import-and-export.md.
 """
 import hashlib
 import json

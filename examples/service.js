@@ -1,15 +1,15 @@
-// A service that predicts, in Fastify. In a project that has perpetuum, `npm install fastify`, and this file:
+// A prediction service in Fastify. In a project that has perpetuum, `npm install fastify`, and this file:
 //
 //     npx perpetuum train auto examples/data/customers.csv --label churned --out churn
 //     node service.js churn
 //     curl localhost:3000/predict --json '{"plan":"free","months":2,"tickets":3,"last_login_days":40}'
 //
-//   POST /predict       a row as JSON; 400 with the reason if it is none. The answer has the chance of each class, and
-//                       the cells that speak most for the predicted one
+//   POST /predict       a row as JSON; an invalid row gets 400 and the reason. The response has the class
+//                       probabilities, and the features that most support the predicted class
 //   GET  /health        for load balancers
-//   GET  /metrics       for Prometheus: predictions, refused rows, cells that the training data did not have
-//   GET  /openapi.json  what a row has
-//   SIGHUP              opens the folder again, after a new training; no request is lost
+//   GET  /metrics       for Prometheus: predictions, rejected rows, values outside the training data
+//   GET  /openapi.json  the schema of a row
+//   SIGHUP              reloads the model after retraining; no request is lost
 import { pathToFileURL } from 'node:url';
 import Fastify from 'fastify';
 import { jsonSchemaOf, load, unusualCells } from 'perpetuum';
@@ -18,7 +18,7 @@ const line = (name, value, labels = '') => `perpetuum_${name}${labels} ${value}\
 
 const rounded = (share) => Number(share.toFixed(3));
 
-/** The chance of each class; undefined for models of numbers, and for support vector machines without calibration. */
+/** The class probabilities; undefined for regressors and uncalibrated SVMs. */
 function chancesFor(model, row) {
   try {
     return model.probabilitiesOf?.(row);
@@ -28,7 +28,7 @@ function chancesFor(model, row) {
   }
 }
 
-/** The prediction for a row. `reasons`: how much the chance of the predicted class falls if a cell is missing. */
+/** The prediction for a row. `reasons`: how far the probability of the predicted class drops if a feature is missing. */
 function answerFor(model, row) {
   const prediction = model.predictOne(row);
   const chances = chancesFor(model, row);

@@ -3,9 +3,17 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, relative } from 'node:path/posix';
 
-/** The pages of the manual, in the order of its table of contents. */
-const contents = readFileSync('docs/README.md', 'utf8').matchAll(/\]\((\w[\w/-]*\.md)/g);
-const manual = [...new Set(Array.from(contents, ([, path]) => `docs/${path}`))];
+/** The sections of the table of contents, each with its list of pages. */
+const sections = readFileSync('docs/README.md', 'utf8')
+  .split(/^## /m)
+  .slice(1)
+  .map((section) => ({
+    title: section.slice(0, section.indexOf('\n')),
+    pages: Array.from(section.matchAll(/^- \[(.+?)\]\((.+?)\.md\)/gm), ([, title, path]) => ({
+      title,
+      url: `docs/${path}.html`,
+    })),
+  }));
 
 /** The page that learns from a table of its reader. `npm run build` writes it. */
 const demo = 'build/page/index.html';
@@ -73,6 +81,7 @@ export default function configure(site) {
   });
 
   site.addGlobalData('layout', 'page.njk');
+  site.addGlobalData('sections', sections);
   site.addGlobalData('demo', existsSync(demo) ? demo : '');
   site.addGlobalData(
     'permalink',
@@ -83,7 +92,6 @@ export default function configure(site) {
   site.addGlobalData('eleventyComputed', {
     title: ({ page }) => titleOf(page.inputPath),
     root: ({ page }) => relative(dirname(page.filePathStem), '/') || '.',
-    manual: manual.map((path) => ({ title: titleOf(path), url: path.replace('.md', '.html') })),
   });
   site.amendLibrary('md', (library) => library.set({ html: true }));
   site.addFilter('finished', finished);

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { packageFolder } from '../helpers/command.ts';
+import { readPages } from '../helpers/manual.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-site-'));
 test.after(() => rmSync(folder, { recursive: true, force: true }));
@@ -43,6 +44,18 @@ test('site: links lead to existing pages and headings', () => {
   assert.equal(wrong, []);
 });
 
+test('site: the navigation has the sections of the table of contents, and every page', () => {
+  const [nav = ''] = /<nav[^]*<\/nav>/.exec(pages.get(join(folder, 'index.html')) ?? '') ?? [];
+  const listMatches = (text: string, pattern: RegExp) =>
+    Array.from(text.matchAll(pattern), ([, match]) => match);
+  const manual = readPages().filter(({ path }) => path.startsWith('docs/'));
+  const contents = manual.find(({ path }) => path === 'docs/README.md')!;
+  assert.equal(listMatches(nav, /<p id=.*?>(.*?)</g), listMatches(contents.text, /^## (.*)$/gm));
+  const isListed = (path: string) => nav.includes(`"./${path.replace(/md$/, 'html')}"`);
+  const unlisted = manual.map(({ path }) => path).filter((path) => !isListed(path));
+  assert.equal(unlisted, [contents.path]);
+});
+
 test('site: the search knows each part of a page', () => {
   const data = readFileSync(join(folder, 'docs/site/search-data.js'), 'utf8');
   const parts = JSON.parse(data.slice(data.indexOf('['), data.lastIndexOf(']') + 1)) as {
@@ -50,9 +63,9 @@ test('site: the search knows each part of a page', () => {
     readonly text: string;
   }[];
   const about = parts.find(
-    ({ id }) => id === 'docs/guide/evaluation-and-cross-validation.html#worse-on-new-rows',
+    ({ id }) => id === 'docs/guide/evaluation-and-cross-validation.html#overfitting-leakage-and-drift',
   );
-  assert.match(about?.text ?? '', 'overfitting');
+  assert.match(about?.text ?? '', 'regularization');
 });
 
 test.run();

@@ -1,4 +1,4 @@
-// The first page of the manual, as its reader follows it: the package is installed in an empty folder, from an archive
+// The installation page and the quickstart, as a reader follows them: the package is installed in an empty folder, from an archive
 // and, in the long suite, from a git URL.
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -10,10 +10,12 @@ import { packageFolder, withFolder } from '../helpers/command.ts';
 import { longTest } from '../helpers/long.ts';
 import { findCommands, findPrograms, readPages } from '../helpers/manual.ts';
 
-const page = readPages().find(({ path }) => path === 'docs/getting-started/quickstart.md')!;
-const [, block = ''] = /^```sh\n([^]*?)\n```$/m.exec(page.text) ?? [];
+const findPage = (name: string) =>
+  readPages().find(({ path }) => path === `docs/getting-started/${name}.md`)!;
+const [installation, page] = [findPage('installation'), findPage('quickstart')];
+const [, block = ''] = /^```sh\n([^]*?)\n```$/m.exec(installation.text) ?? [];
 const [pack = '', install = '', copy] = block.split('\n');
-const [, fromGit = ''] = /`(npm install .*)git\+https:\/\/…`/.exec(page.text) ?? [];
+const [, fromGit = ''] = /`(npm install .*)git\+https:\/\/…`/.exec(installation.text) ?? [];
 
 /** Runs a command to its end, and returns what it prints. */
 type Run = (program: string, ...words: readonly string[]) => string;

@@ -1,4 +1,4 @@
-// ONNX Runtime, by the oldest version that docs/guide/browsers-and-edge.md promises and by the newest.
+// ONNX Runtime, by the oldest version that docs/guide/import-and-export.md promises and by the newest.
 import * as assert from 'uvu/assert';
 import { requirePackage } from './packages.ts';
 

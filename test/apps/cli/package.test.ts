@@ -94,12 +94,12 @@ longTest(
     );
     for (const path of needed) assert.ok(paths.includes(path), path);
     const foreign = paths.filter((path) =>
-      /^(test|bench|src\/(?!toolchain\/perpetuum))/.test(path),
+      /^(test|bench\/(?!results\/.*\.md$)|src\/(?!toolchain\/perpetuum))/.test(path),
     );
     assert.equal(foreign, []);
     // Functions in the cloud are deployed with it.
     const mebibytes = (packed?.unpackedSize ?? Infinity) / 2 ** 20;
-    assert.ok(mebibytes <= 11, `${mebibytes.toFixed(1)} MiB`);
+    assert.ok(mebibytes <= 11.5, `${mebibytes.toFixed(1)} MiB`);
   },
 );
 
