@@ -130,6 +130,7 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
   'examples/data/customers-later.csv': plainExample('customers-later.csv'),
   'examples/data/digits.csv.gz': gzipSync(digits),
   'examples/data/sotu.tsv.gz': gzipSync(example('sotu.tsv.gz')),
+  'examples/svm.kernel.ts': readFileSync(join(packageFolder, 'examples/svm.kernel.ts')),
   'svm.kernel.wasm': readFileSync(join(packageFolder, 'build/wasm/svm.kernel.wasm')),
   'slope.kernel.wasm': readFileSync(join(packageFolder, 'build/wasm/slope.kernel.wasm')),
   'data.csv': lines(60, (i) => `${i % 7},${number()},${number()},${number()}`),
@@ -182,6 +183,11 @@ export function createPageFolder(folder: string, page: Page, use: string): strin
     });
   }
   symlinkSync(packageFolder, join(own, 'node_modules/perpetuum'), 'junction');
+  // The README is followed in a clone, which has the compiler.
+  if (path === 'README.md') {
+    const compiler = 'node_modules/assemblyscript';
+    symlinkSync(join(packageFolder, compiler), join(own, compiler), 'junction');
+  }
   return own;
 }
 
