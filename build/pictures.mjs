@@ -387,15 +387,10 @@ function stalenessMap(file) {
         ),
       ];
     }),
-    text(
-      left,
-      top + side + 36,
-      'x: compute time per clock (ms); y: network latency (ms)',
-      {
-        fill: soft,
-        size: 12,
-      },
-    ),
+    text(left, top + side + 36, 'x: compute time per clock (ms); y: network latency (ms)', {
+      fill: soft,
+      size: 12,
+    }),
     text(left, top + side + 56, 'Training time with stale reads, relative to BSP', {
       fill: hues[0],
       size: 12,

@@ -63,7 +63,8 @@ test('site: the search knows each part of a page', () => {
     readonly text: string;
   }[];
   const about = parts.find(
-    ({ id }) => id === 'docs/guide/evaluation-and-cross-validation.html#overfitting-leakage-and-drift',
+    ({ id }) =>
+      id === 'docs/guide/evaluation-and-cross-validation.html#overfitting-leakage-and-drift',
   );
   assert.match(about?.text ?? '', 'regularization');
 });

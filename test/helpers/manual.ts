@@ -74,7 +74,8 @@ function parseCommands(block: string): Command[] {
 }
 
 /** Guides whose examples use stand-in files, as the reference does. */
-const guidesWithoutData = /\/(typescript-api|browsers-and-edge|training-in-a-browser|import-and-export)\.md$/;
+const guidesWithoutData =
+  /\/(typescript-api|browsers-and-edge|training-in-a-browser|import-and-export)\.md$/;
 
 /** Pages whose commands are run as typed on the example data, and must print what the page shows. */
 export const isManual = ({ path }: Page) =>
