@@ -132,5 +132,9 @@ export function resolveModelOptions(
 /** Predicted numbers, copied out of the host. */
 export function copyNumbers(predictions: Predictions): number[] {
   assert(predictions.kind === 'numbers', 'the model predicts numbers');
-  return Array.from(predictions.values);
+  const { values } = predictions;
+  // `Array.from` goes through an iterator, and takes several times as long.
+  const numbers = Array<number>(values.length);
+  for (let i = 0; i < values.length; i++) numbers[i] = values[i]!;
+  return numbers;
 }
