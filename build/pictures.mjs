@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { Boosting, BoostingRegressor, Cnn, Kmeans, Lda, Mf, Pca, close } from 'perpetuum';
 import { dashboard } from './dashboard-picture.mjs';
+import { benchmarks } from './benchmarks-picture.mjs';
 import { scaleOut } from './scale-out-picture.mjs';
 import { root } from './setup.mjs';
 import { dots, draw, lines, round, text, width } from './svg.mjs';
@@ -400,7 +401,7 @@ function stalenessMap(file) {
 
 try {
   const numbers = process.argv.find((word) => word.endsWith('.csv'));
-  const all = [leaving, prices, books, topics, clusters, digits, dashboard, scaleOut];
+  const all = [leaving, prices, books, topics, clusters, digits, dashboard, scaleOut, benchmarks];
   const requested = all.filter(({ name }) => process.argv.includes(name));
   if (numbers !== undefined) stalenessMap(numbers);
   else

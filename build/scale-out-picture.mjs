@@ -1,7 +1,5 @@
 // Draws speed-up against hosts from bench/results/scale-out.md: one panel per job, on logarithmic axes.
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { root } from './setup.mjs';
+import { readResultRows } from './bench-results.mjs';
 import { dots, draw, lines, round, text, width } from './svg.mjs';
 
 const columns = 4;
@@ -9,11 +7,9 @@ const panel = { width: width / columns, height: 160, left: 34, top: 26, side: 10
 const hostCounts = [1, 2, 4, 8, 16, 32, 64];
 
 /** The rows of the table whose heading starts with `title`, by their first cell. */
-function readRows(report, title) {
-  const section = report.split('\n## ').find((part) => part.startsWith(title));
-  const rows = section.split('\n').filter((line) => line.startsWith('| '));
-  const cells = rows.slice(2).map((row) => row.slice(2, -2).split(' | '));
-  return new Map(cells.map(([job, ...values]) => [job, values.map(Number)]));
+function readRows(title) {
+  const rows = readResultRows('scale-out', title);
+  return new Map(rows.map(([job, ...values]) => [job, values.map(Number)]));
 }
 
 const ring = ([x, y], stroke) =>
@@ -73,11 +69,8 @@ function drawLegend({ soft, hues }, index) {
   ];
 }
 
-export async function scaleOut() {
-  const report = await readFile(join(root, 'bench/results/scale-out.md'), 'utf8');
-  const [two, eight, predicted] = ['Two hosts', 'Eight hosts', 'Predicted'].map((title) =>
-    readRows(report, title),
-  );
+export function scaleOut() {
+  const [two, eight, predicted] = ['Two hosts', 'Eight hosts', 'Predicted'].map(readRows);
   const jobs = [...two].map(([job, values]) => ({
     job,
     two: values[2],
