@@ -4,11 +4,13 @@
 //   eight hosts   share the cores, so their figure is the processor time of the busiest: a bound for separate machines
 //   predicted     what `perpetuum simulate` says, on one core
 //
-// PERPETUUM_BENCH_JOBS selects large jobs by name, such as `mf,lda`. PERPETUUM_BENCH_REPEATS: runs of each, default 3.
+// PERPETUUM_BENCH_REPEATS: runs of each command, default 3. PERPETUUM_BENCH_ROWS selects what is measured
+// (peers/result-cache.ts): `hosts JOB`, `predicted JOB`, `distributed PEER`, `small JOB` or `stalls`.
 import type { SimulateDone, TrainDone } from '../src/jobs/job.ts';
 import { whyNoNamespaces, whyNoRates, withNet } from '../test/helpers/namespaces.ts';
 import { digits, smoke, table } from './bench.ts';
 import { built } from './large/hosts.ts';
+import { loadOrMeasure } from './peers/result-cache.ts';
 import { parseDone, runPinned, trainPinned, warmFiles, type HostsRun } from './scale-out/hosts.ts';
 import {
   boostingTrees,
@@ -21,7 +23,6 @@ import { listBoostingPeers, trainPeer } from './scale-out/peers.ts';
 import { measureStalls } from './scale-out/stalls.ts';
 
 const repeats = smoke ? 1 : Number(process.env['PERPETUUM_BENCH_REPEATS'] ?? 3);
-const selected = smoke ? ['boosting'] : process.env['PERPETUUM_BENCH_JOBS']?.split(',');
 
 /** Runs the variants in turns, and returns the fastest run of each. */
 async function runInTurns<Run extends { readonly wall: number }>(
@@ -65,19 +66,22 @@ async function measureLargeJobs(): Promise<readonly Measured[]> {
   const whyNoLink = smoke ? 'a smoke run' : (whyNoNamespaces() ?? whyNoRates());
   if (whyNoLink !== undefined) console.log(`LEFT OUT: the 1 Gbit/s link (${whyNoLink})\n`);
   const results: Measured[] = [];
-  for (const job of largeJobs.filter(({ name }) => selected?.includes(name) ?? true)) {
+  for (const job of largeJobs.filter(({ name }) => !smoke || name === 'boosting')) {
     const args = listArguments(job);
     if (args === undefined) {
       console.log(`LEFT OUT: ${job.name} (${job.data} is not in PERPETUUM_BENCH_DATA)\n`);
       continue;
     }
     await reportFailure(job.name, async () => {
-      const [one, two, linked] = await runInTurns([
-        () => trainPinned(1, args),
-        () => trainPinned(2, args),
-        ...(whyNoLink === undefined ? [() => trainOverLink(args)] : []),
-      ]);
-      results.push({ job, args, one: one!, two: two!, linked, eight: await trainPinned(8, args) });
+      const runs = await loadOrMeasure(`hosts ${job.name}`, async () => {
+        const [one, two, linked] = await runInTurns([
+          () => trainPinned(1, args),
+          () => trainPinned(2, args),
+          ...(whyNoLink === undefined ? [() => trainOverLink(args)] : []),
+        ]);
+        return { one: one!, two: two!, linked, eight: await trainPinned(8, args) };
+      });
+      if (runs !== undefined) results.push({ job, args, ...runs });
     });
   }
   return results;
@@ -137,11 +141,11 @@ async function printPeers({ args, one, two }: Measured): Promise<void> {
   ];
   const rows = [row('Perpetuum', [one, two], two.done.objective)];
   for (const peer of listBoostingPeers()) {
-    const runs = await runInTurns(
-      ([1, 2] as const).map(
-        (workers) => () => trainPeer(peer, args[1]!, { trees: boostingTrees, workers }),
-      ),
+    const variants = ([1, 2] as const).map(
+      (workers) => () => trainPeer(peer, args[1]!, { trees: boostingTrees, workers }),
     );
+    const runs = await loadOrMeasure(`distributed ${peer}`, () => runInTurns(variants));
+    if (runs === undefined) continue;
     rows.push(row(`${peer} ${runs[0]!.version}`, runs, runs[0]!.loss));
   }
   table(
@@ -149,6 +153,13 @@ async function printPeers({ args, one, two }: Measured): Promise<void> {
     ['program', '1 host', '2 hosts', 'speed-up', 'training log loss'],
     rows,
   );
+}
+
+async function predictTimes(core: number, args: readonly string[]) {
+  warmFiles(args);
+  const command = ['simulate', '--predict', '--json', '--', 'train', ...args];
+  const output = await runPinned(core, [process.execPath, built('cli.js'), ...command]);
+  return parseDone<SimulateDone>(output).prediction!.times;
 }
 
 /** Two simulations run at once, one on each of two cores, as two hosts do. */
@@ -159,19 +170,8 @@ async function printPredictions(results: readonly Measured[]): Promise<void> {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       const [i, { job, args, two }] = next;
       await reportFailure(job.name, async () => {
-        process.stderr.write(`simulating ${job.name} …\n`);
-        warmFiles(args);
-        const command = [
-          process.execPath,
-          built('cli.js'),
-          'simulate',
-          '--predict',
-          '--json',
-          '--',
-          'train',
-          ...args,
-        ];
-        const { times } = parseDone<SimulateDone>(await runPinned(core, command)).prediction!;
+        const times = await loadOrMeasure(`predicted ${job.name}`, () => predictTimes(core, args));
+        if (times === undefined) return;
         const { seconds } = times[1]!;
         const speedUps = times.slice(1).map(({ speedUp }) => speedUp.toFixed(1));
         rows[i] = [
@@ -198,15 +198,20 @@ async function printSmallJobs(): Promise<void> {
   for (const job of smoke ? smallJobs.slice(0, 1) : smallJobs) {
     const args = listArguments(job)!;
     await reportFailure(job.name, async () => {
-      const [one, two] = await runInTurns([1, 2].map((hosts) => () => trainPinned(hosts, args)));
+      const variants = [1, 2].map((hosts) => () => trainPinned(hosts, args));
+      const runs = await loadOrMeasure(`small ${job.name}`, () => runInTurns(variants));
+      if (runs === undefined) return;
+      const [one, two] = runs;
       rows.push([job.name, job.data, ...[one!.wall, two!.wall, 1.1 * one!.wall + 1].map(digits)]);
     });
   }
   table('Small jobs: seconds', ['job', 'data', '1 host', '2 hosts', 'allowed: + 10 % + 1 s'], rows);
 }
 
-function printStalls(): void {
-  const { bsp, essp } = measureStalls();
+async function printStalls(): Promise<void> {
+  const measured = await loadOrMeasure('stalls', measureStalls);
+  if (measured === undefined) return;
+  const { bsp, essp } = measured;
   const rows = Object.entries({ bsp, essp }).map(([policy, runs]) => {
     const times = runs.map(({ seconds }) => seconds).sort((a, b) => a - b);
     const spread = [times[0]!, times[times.length >> 1]!, Math.max(...times)];
@@ -224,7 +229,7 @@ if (process.platform === 'linux') {
   if (boosting !== undefined) await reportFailure('peers', () => printPeers(boosting));
   await printSmallJobs();
   await printPredictions(results);
-  printStalls();
+  await printStalls();
 } else {
   table('Scale-out', ['LEFT OUT'], [['pinning hosts to cores needs Linux']]);
 }

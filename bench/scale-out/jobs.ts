@@ -19,7 +19,7 @@ const synthetic = (name: DataName, rows: number) => ({
   findFiles: () => [makeData(name, rows)],
 });
 
-const particles = synthetic('particles.csv', 1_500_000);
+const particles = synthetic('particles.csv', 2_200_000);
 const ratings = synthetic('ratings.txt', 110_000);
 
 /** The folder mnist of PERPETUUM_BENCH_DATA, with the four original files. */
@@ -44,14 +44,14 @@ const job = (
 ) => ({ name, model, options, ...data }) satisfies ScaleOutJob;
 
 export const largeJobs: readonly ScaleOutJob[] = [
-  job('kmeans', particles, '--drop label --clusters 100 --passes 30'),
+  job('kmeans', particles, '--drop label --clusters 250 --passes 30'),
   job('boosting', particles, `--trees ${boostingTrees}`),
-  job('forest', particles, '--trees 16 --depth 16', 'random-forest'),
+  job('forest', particles, '--trees 12 --depth 16', 'random-forest'),
   job('mf', ratings, '--rank 64 --passes 30'),
   job('als', ratings, '--solver als --rank 32 --passes 5', 'mf'),
   job('lda', synthetic('corpus.svm', 50_000), '--topics 100 --passes 25'),
   job('logistic', synthetic('clicks.svm', 4_000_000), '--lambda 2e-5'),
-  job('svm', synthetic('clicks.svm', 5_500_000), '--lambda 5e-5'),
+  job('svm', synthetic('clicks.svm', 5_500_000), '--lambda 1e-5'),
   job('mlr', synthetic('news.svm', 1_000_000), '--lambda 1e-5'),
   job('lasso', synthetic('prices.svm', 2_000_000), ''),
   job('dnn', mnist, '--layers 512,256 --passes 9'),

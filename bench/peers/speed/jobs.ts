@@ -60,7 +60,6 @@ const treeJobs: readonly Job[] = [
         boost('dense.csv', 100),
         boost('dense.csv', 100, 1),
         peer('LightGBM, quantized', words('lightgbm dense 100 use_quantized_grad=true')),
-        peer('XGBoost', words('xgboost dense 100')),
       ];
     },
   },
@@ -87,15 +86,6 @@ const treeJobs: readonly Job[] = [
         boost('sections.svm', 20),
         peer('LightGBM', words(`lightgbm sections 20 ${settings}`)),
       ];
-    },
-  },
-  {
-    name: 'random forest, 100,000 × 64, 10 trees',
-    quality: 'test accuracy',
-    prepare() {
-      generate('embeddings');
-      const line = 'random-forest neighbours.csv --test neighbours.test.csv --trees 10';
-      return [train(words(line), { quality: 'accuracy' }), peer('scikit-learn', ['forest'])];
     },
   },
   {
@@ -230,10 +220,10 @@ const gradientJobs: readonly Job[] = [
     ],
   },
   {
-    name: 'logistic with defaults, 1,000,000 clicks',
+    name: 'logistic with defaults, 500,000 clicks',
     quality: 'objective',
     prepare() {
-      generate('clicks', makeData('clicks.svm', 1_020_000));
+      generate('clicks', makeData('clicks.svm', 520_000));
       return [
         train(words('logistic clicks.svm --test clicks.test.svm'), { quality: 'objective' }),
         peer('liblinear in scikit-learn, dual', words('logistic liblinear-dual 1')),

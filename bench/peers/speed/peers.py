@@ -66,17 +66,6 @@ def lightgbm(data, trees, *settings):
     result['quality'] = log_loss(model.predict(test_X), test_y)
 
 
-def xgboost(data, trees):
-    sys.modules['sklearn'] = None
-    import xgboost as xgb
-
-    (X, y, test_X, test_y), _ = read_tables(data)
-    options = dict(objective='binary:logistic', max_depth=6, eta=0.1, nthread=2)
-    with work(xgb):
-        model = xgb.train(options, xgb.QuantileDMatrix(X, y, nthread=2), int(trees))
-    result['quality'] = log_loss(model.inplace_predict(test_X), test_y)
-
-
 def catboost(data):
     import catboost as cb
     import pandas as pd
@@ -89,15 +78,6 @@ def catboost(data):
     with work(cb):
         model.fit(train, y, cat_features=categorical)
     result['quality'] = log_loss(model.predict_proba(test)[:, 1], test_y)
-
-
-def forest():
-    import sklearn.ensemble
-
-    (X, y, test_X, test_y), _ = read_tables('neighbours')
-    with work(sklearn):
-        model = sklearn.ensemble.RandomForestClassifier(10, n_jobs=2, random_state=1).fit(X, y)
-    result['quality'] = model.score(test_X, test_y)
 
 
 def predict(path):
