@@ -9,7 +9,10 @@ const ticks = [0.125, 0.25, 0.5, 1, 2, 4];
 function readJobs() {
   const jobs = new Map();
   let job;
-  for (const [name, program, , , workRatio, , wallRatio] of readResultRows('peers/speed', 'Median')) {
+  for (const [name, program, , , workRatio, , wallRatio] of readResultRows(
+    'peers/speed',
+    'Median',
+  )) {
     job = name || job;
     const isPeer = program.endsWith(')');
     const ratio = Number(job.startsWith('reading') ? wallRatio : workRatio);
@@ -26,12 +29,16 @@ export function benchmarks() {
   const jobs = readJobs();
   const bottom = top + jobs.length * rowHeight;
   draw('benchmarks', bottom + 24, ({ ink, soft, line, hues }) => [
-    text(0, 16, "Time relative to the fastest peer, on two cores", { fill: ink, size: 14 }),
+    text(0, 16, 'Time relative to the fastest peer, on two cores', { fill: ink, size: 14 }),
     text(parity - 8, 30, '← faster', { fill: hues[0], anchor: 'end', size: 12 }),
     text(parity + 8, 30, 'slower →', { fill: hues[1], size: 12 }),
     ticks.map((tick) => [
       lines([[locate(tick), top - 4, locate(tick), bottom]], { fill: tick === 1 ? soft : line }),
-      text(locate(tick), bottom + 16, tick < 1 ? `1/${1 / tick}` : tick, { fill: soft, anchor: 'middle', size: 11 }),
+      text(locate(tick), bottom + 16, tick < 1 ? `1/${1 / tick}` : tick, {
+        fill: soft,
+        anchor: 'middle',
+        size: 11,
+      }),
     ]),
     jobs.map(({ job, peer, ratio }, row) => {
       const [y, isFaster] = [top + (row + 0.5) * rowHeight, ratio <= 1];

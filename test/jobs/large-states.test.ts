@@ -41,7 +41,7 @@ for (const [asked, isSame] of some(lines, 3)) {
         const said: string[] = [];
         const hear = (event: JobEvent) => void ('text' in event && said.push(event.text));
         const done = await trainWithCheckpoints(from, line, threads, hear);
-        assert.match(said.join('\n'), /goes on after pass \d+/);
+        assert.match(said.join('\n'), /resuming after pass \d+/);
         if (isSame) assert.is(done.modelHash, whole.modelHash, `on ${threads.join('+')} threads`);
         else assert.ok(Math.abs(done.objective / whole.objective - 1) < 0.3, `${done.objective}`);
       }

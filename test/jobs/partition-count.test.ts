@@ -86,7 +86,7 @@ for (const isAlone of [true, false]) {
       const { done, copies } = await (isAlone ? first() : onAllHosts(first));
       cpSync(copies[0]!, join(folder, 'state'), { recursive: true });
       const again = await train(folder, line, [1, 1, 1]);
-      assert.match(again.said, /goes on/);
+      assert.match(again.said, /resuming/);
       assert.is(singleHostNote.test(again.said), isAlone);
       assert.is(again.modelHash, done.modelHash);
     }));

@@ -86,7 +86,7 @@ async function killAndRepeat(given: string, folder: string): Promise<void> {
   const { code, out, err } = await perpetuum(words, folder);
   assert.is(code, 0, err);
   assert.is(findHash(out), await trainReference(), err);
-  assert.is(err.includes('goes on'), resumes, err);
+  assert.is(err.includes('resuming'), resumes, err);
   const log = /--log (\S+)/.exec(line)?.[1];
   if (log !== undefined) assert.ok(existsSync(join(folder, log, 'events.attempt-1.jsonl')));
 }

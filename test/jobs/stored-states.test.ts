@@ -218,7 +218,7 @@ for (const [name, training] of Object.entries(trainings)) {
     );
     for (const place of threads.length > 1 ? [threads, [2]] : [[2]]) {
       const { done, said } = await goOn(name, { threads: place });
-      assert.match(said, /goes on (?:after pass \d+|where it was)/);
+      assert.match(said, /resuming (?:after pass \d+|from where it stopped)/);
       if (near === undefined) assert.is(done.modelHash, whole.modelHash);
       else assert.ok(Math.abs(done.objective / whole.objective - 1) < near, `${done.objective}`);
     }
@@ -229,16 +229,16 @@ test('stored states: one of a machine with other kernels is resumed, with a note
   const change = (text: string) => text.replace('"kernels":"release"', '"kernels":"relaxed"');
   const { said } = await goOn('mlr', { change });
   assert.match(said, /computed with relaxed kernels, but this machine has release ones/);
-  assert.match(said, /goes on after pass \d+/);
+  assert.match(said, /resuming after pass \d+/);
 });
 
 test('stored states: options that nobody gave keep the values of their release; the library gives all', async () => {
   const change = (text: string) => text.replace('"continuation":true', '"continuation":false');
   const { said } = await goOn('mf', { change });
-  assert.match(said, /goes on after pass/);
+  assert.match(said, /resuming after pass/);
   const { typed: _, ...job } = parseTrainJob(trainings['mf']!.line);
   const refused = await goOn('mf', { change, job }).then(() => 'trained', String);
-  assert.match(refused, /--continuation was false and is true/);
+  assert.match(refused, /--continuation was false and is now true/);
 });
 
 test('stored states: a program, which gives all options, keeps the loss that boosting had by default', async () => {
@@ -248,9 +248,9 @@ test('stored states: a program, which gives all options, keeps the loss that boo
       text.replace(/"given":.*?\],/, '').replace('"loss":"squared"', `"loss":"${loss}"`);
     return goOn('boosting', { change, job });
   };
-  assert.match((await goOnFrom('squared')).said, /goes on after pass/);
+  assert.match((await goOnFrom('squared')).said, /resuming after pass/);
   const refused = await goOnFrom('huber').then(() => 'trained', String);
-  assert.match(refused, '--loss was "huber" and is not given');
+  assert.match(refused, '--loss was "huber" and is now not given');
 });
 
 test.run();

@@ -145,8 +145,9 @@ longTest(
     const flat = { data: Float64Array.from(X.flat()), shape: [X.length, 2] as const };
     const model = new Mlr(options);
     const [a, b, c] = [X, sparse, flat].map((data) => crossValidate(model, data, y, { folds: 2 }));
-    const accuracies = async (scores: Promise<readonly Readonly<Record<string, number>>[]> | undefined) =>
-      (await scores)!.map(({ accuracy }) => accuracy);
+    const accuracies = async (
+      scores: Promise<readonly Readonly<Record<string, number>>[]> | undefined,
+    ) => (await scores)!.map(({ accuracy }) => accuracy);
     assert.equal(await accuracies(b), await accuracies(a));
     assert.equal(await accuracies(c), await accuracies(a));
     const refused = async (body: () => Promise<unknown>) => body().then(() => 'nothing', String);

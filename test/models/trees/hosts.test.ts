@@ -153,7 +153,7 @@ longTest('boosting: each host writes its scores to the files of a large checkpoi
     const resumed = await trainWithCheckpoints(copies[0]!, line, [1, 1, 1], (event) => {
       if (event.kind === 'facts') said.push(event.text);
     });
-    assert.match(said.join('\n'), 'goes on after pass');
+    assert.match(said.join('\n'), 'resuming after pass');
     assert.is(resumed.modelHash, done.modelHash);
   }),
 );

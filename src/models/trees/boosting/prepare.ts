@@ -67,16 +67,25 @@ function createFacts<Task extends string>(
   } as const;
 }
 
+/** Returns the options with the task resolved. @throws ERR_CONFIG or ERR_DATA if they do not suit the labels */
+function checkOptions({
+  data,
+  options: requested,
+}: TrainRequest<Samples, OptionValues<typeof options>>) {
+  const given = { ...requested, task: resolveTask(data, requested.task) };
+  checkLoss(given);
+  checkInterval(given);
+  if (given.task === 'classification') requireClasses('boosting', data);
+  return given;
+}
+
 /** Checks the request and bins its rows. Returns the model's metadata, and the options for growing its trees. */
 export async function prepareBoosting(
   session: Session,
   request: TrainRequest<Samples, OptionValues<typeof options>>,
 ) {
   const { from, passes = Infinity, partitions = defaultPartitionCount(session.world) } = request;
-  const given = { ...request.options, task: resolveTask(request.data, request.options.task) };
-  checkLoss(given);
-  checkInterval(given);
-  if (given.task === 'classification') requireClasses('boosting', request.data);
+  const given = checkOptions(request);
   const { task, sample, patience } = given;
   const { data, holdout, groups, bounds } = await arrangeRows(session, request.data, {
     partitions,
