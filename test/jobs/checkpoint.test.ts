@@ -56,7 +56,7 @@ test('checkpoint: killed twice, on other threads each time', () =>
     const other = await perpetuum([...line, ...often, ...others], folder);
     assert.is(other.code, 2);
     assert.match(other.err, /is from a different training run: .*--seed was 1 and is now 7/);
-    assert.match(other.err, /--seeding was "parallel" and is "kmeans\+\+"/);
+    assert.match(other.err, /--seeding was "parallel" and is now "kmeans\+\+"/);
 
     cpSync(join(folder, 'state'), join(folder, 'damaged'), { recursive: true });
     listStates(folder).forEach((name) => damage(join(folder, 'damaged', name)));

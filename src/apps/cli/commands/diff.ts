@@ -10,6 +10,15 @@ import { Run } from '../../../tools/dashboard/reading/run.ts';
 import { lockName, readCard } from '../../../tools/dashboard/run-card.ts';
 import type { Environment } from '../environment.ts';
 
+/** Programs read `--json`, so it keeps the names and the format that released versions have. */
+const toJsonRow = ({ name, values }: ComparisonRow): ComparisonRow => ({
+  name: name
+    .replace('data loading', 'of it loading')
+    .replace('time to training ', 'time to train ')
+    .replace('time to validation ', 'time to held out '),
+  values: values.map((value) => value?.replace(/%$/, ' %')),
+});
+
 /** @throws ERR_DATA if there is no log of a run */
 async function load(directory: string): Promise<LoggedRun> {
   const run = Run.of(await readLog(directory));
@@ -46,7 +55,7 @@ export async function runDiff(
 ): Promise<number> {
   const runs = (await Promise.all(directories.map(load))) as [LoggedRun, LoggedRun];
   const text = json
-    ? `${printable(JSON.stringify({ event: 'diff', asked: diffSettings(runs), found: compareResults(runs) }))}\n`
+    ? `${printable(JSON.stringify({ event: 'diff', asked: diffSettings(runs), found: compareResults(runs).map(toJsonRow) }))}\n`
     : formatDiff(directories, runs);
   streams.out.write(text);
   return 0;
