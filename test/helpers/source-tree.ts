@@ -25,9 +25,9 @@ const generated = ['bench', 'dist', 'examples', 'site', 'test', 'types', 'wasm']
   join(root, 'build', name),
 );
 const skipped = new Set(
-  ['node_modules', 'test/node_modules', 'test/drivers/node_modules', '.git']
-    .map((name) => join(root, name))
-    .concat(generated),
+  ['.', 'test', 'test/drivers']
+    .map((folder) => join(root, folder, 'node_modules'))
+    .concat(join(root, '.git'), generated),
 );
 const textual = /\.(ts|mts|mjs|js|json|md|txt)$|^[A-Z]+$/;
 const noise = /\/\*[\s\S]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/g;

@@ -28,7 +28,7 @@ function chooseTypicalChange(
   { mean, deviation }: ColumnMoments,
 ) {
   const kind = feature?.kind;
-  if (kind === 'truth') return ['yes vs. no', 1] as const;
+  if (kind === 'truth') return ['yes, not no', 1] as const;
   if (kind === 'date') {
     const [size, words] = dateSteps.find(([length]) => deviation >= length / 2) ?? dateSteps[2];
     return [words, size] as const;
