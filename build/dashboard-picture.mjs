@@ -99,7 +99,7 @@ export async function dashboard() {
     ].map(async ([colorScheme, name]) => {
       const page = await browser.newPage({ colorScheme, viewport: { width: 1200, height: 760 } });
       await page.goto(await address);
-      await page.getByText('holds the others back').waitFor();
+      await page.getByText('is a straggler').waitFor();
       // Enough passes for a curve.
       await page.waitForTimeout(15_000);
       writeFileSync(join(root, 'docs/images', name), quantizePng(await page.screenshot()));

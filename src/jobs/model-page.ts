@@ -38,21 +38,22 @@ function describeContents(card: Card): string {
   const summary = containsTrainingRows(card)
     ? 'This file contains rows of the training set'
     : 'This file contains the model, but no rows of the training set';
-  const words = texts.length === 0 ? '' : `, and strings from it: ${examples.join(', ')}${more}`;
-  return `${summary}; the names of its columns${words}.`;
+  const words =
+    texts.length === 0 ? '' : `, and strings from the data: ${examples.join(', ')}${more}`;
+  return `${summary}. It also contains the column names${words}.`;
 }
 
 function renderBody(title: string, columns: readonly string[], contents: string): string {
   return `<header><h1>${escapeHtml(title)}</h1>
-<p class="about">Give it a table with ${columns.map((name) => `<b>${escapeHtml(name)}</b>`).join(', ')}, and it
-predicts each row. It works without a network: what you give it stays on this computer.</p></header>
+<p class="about">Choose a table with the columns ${columns.map((name) => `<b>${escapeHtml(name)}</b>`).join(', ')} to get a prediction for each row.
+The page works offline, and your data never leaves this computer.</p></header>
 <main>
 <div class="drop"><input type="file" id="file" accept=".csv,.tsv,.txt,.xlsx,.json,.jsonl,.ndjson,.gz" aria-label="A table: CSV, TSV, Excel or JSON">
 <p>CSV, TSV, Excel or JSON. You can also drop the file here, or paste cells from a spreadsheet.</p></div>
 <p id="said" role="status"></p>
 <div id="result"></div>
 <details class="holds"><summary>What is in this file?</summary><p>${escapeHtml(contents)}</p>
-<p>“What decided” shows how the prediction would change if a cell was missing.</p></details>
+<p>“Top features” shows each value's effect: the prediction minus the prediction with that value missing.</p></details>
 </main>`;
 }
 

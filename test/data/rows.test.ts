@@ -66,8 +66,8 @@ test('rows: a row that is used after its turn, or a wrong list of weights, is re
     );
     assert.throws(() => first?.dot(weights), /during its own iteration/);
     for (const row of own) {
-      assert.throws(() => row.dot([1]), /dot takes a list of 37 numbers, one a column, got 1/);
-      assert.throws(() => row.addTo([]), /addTo takes a list of 37 numbers/);
+      assert.throws(() => row.dot([1]), /dot takes an array of 37 numbers, one per column, got 1/);
+      assert.throws(() => row.addTo([]), /addTo takes an array of 37 numbers/);
     }
     return Promise.resolve();
   }));

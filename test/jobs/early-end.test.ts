@@ -125,7 +125,7 @@ test('a run that cannot end early says so, and saves nothing', () =>
     run.child.kill('SIGTERM');
     const ended = await run.ended;
     assert.is(ended.code, 143, ended.err);
-    assert.match(ended.err, /endless cannot end early/);
+    assert.match(ended.err, /endless does not support stopping between passes/);
     assert.match(ended.err, /the model was not saved/);
     assert.not(existsSync(out));
   }));

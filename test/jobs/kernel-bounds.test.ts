@@ -82,7 +82,7 @@ for (const [body, words] of some(breaches, 3)) {
 test('bounds: a write to constants, where static variables lie, is reported', async () => {
   const body = 'kernels.f32_axpy(1, 1, scratch.at, 40_000)';
   const { message } = await captureFailure(train({ model: writeProgram(body), options: {} }));
-  assert.match(message, 'a kernel wrote to address 40002, where constants and static variables');
+  assert.match(message, "a kernel wrote to address 40002, which holds the kernels' constants");
   assert.match(message, '(worker 1 at clock 2)');
 });
 

@@ -103,7 +103,7 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
     'an inc in a callback',
     push("\nvoid Promise.resolve().then(() => ctx.table('w').inc(0, [1, 2, 3]))"),
     'ERR_PROGRAM',
-    'table "w": an inc after its push has returned',
+    'table "w": inc was called from a callback after push had returned',
     /\nat .*program-\d+\.mjs:7:50/,
   ],
   [
@@ -112,7 +112,7 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
       push: "(ctx) => { const w = ctx.table('w'); w.inc(0, [1]); void Promise.resolve().then(() => w.inc(0, [1])); }",
     }),
     'ERR_PROGRAM',
-    'an inc after its push has returned',
+    'inc was called from a callback after push had returned',
     /\nat .*program-\d+\.mjs:5:/,
   ],
   [
@@ -226,7 +226,7 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
     'a schedule without a list',
     scheduled({ schedule: '() => 5' }),
     'ERR_PROGRAM',
-    'returns a list',
+    'must return an array',
   ],
   [
     'NaN clocks',
@@ -352,7 +352,7 @@ for (const [what, text, ...words] of [
     "the program's predict has no effect",
     'defineProgram',
   ],
-  ['pull without schedule', source({ pull: '() => {}' }), 'nothing calls pull'],
+  ['pull without schedule', source({ pull: '() => {}' }), 'pull is never called'],
   ['a misspelt function', source({ pasClocks: '() => 1' }), 'did you mean passClocks?'],
 ] as const) {
   test(`mistakes: ${what}: a warning`, async () => {
@@ -411,7 +411,7 @@ for (const [kind, text, lacks] of [
     const { events } = await run(text, {}, undefined, data, { checkpoint });
     const told = events.flatMap((event) => (event.kind === 'log' ? [event.line] : []));
     assert.is(told.length, lacks === undefined ? 0 : 1, told.join('\n'));
-    if (lacks !== undefined) assert.match(told[0]!, `saves nothing of this program: ${lacks}`);
+    if (lacks !== undefined) assert.match(told[0]!, `is not supported by this program: ${lacks}`);
   });
 }
 

@@ -72,7 +72,7 @@ const jobs: Readonly<Record<string, (job: Job, hooks: JobHooks) => Promise<JobDo
   async endless(_job, hooks) {
     events(hooks, 3);
     await new Promise((resolve) => hooks.signal.addEventListener('abort', resolve));
-    throw new SystemError('ERR_ABORTED', 'the run was stopped before its end');
+    throw new SystemError('ERR_ABORTED', 'the run was stopped before it finished');
   },
   /** Loading that never ends. */
   async loading(_job, hooks) {

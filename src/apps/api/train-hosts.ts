@@ -61,7 +61,7 @@ export async function trainOnHosts(
   { ssh = 'ssh', secret, insecure = false, maxRestarts, joinTimeout }: TrainFilesOptions,
   { plan, job, hooks: { signal, onEvent }, watcher }: Launch,
 ): Promise<TrainDone> {
-  const aborted = new SystemError('ERR_ABORTED', 'the run was stopped before its end');
+  const aborted = new SystemError('ERR_ABORTED', 'the run was stopped before it finished');
   if (signal.aborted) throw aborted;
   const hostEntry = requirePackageFile('./host-actor.cjs');
   const secretFile = secret === undefined ? undefined : readSecret(secret);

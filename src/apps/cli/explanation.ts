@@ -10,7 +10,7 @@ import type {
 } from '../../models/explain/explanation.ts';
 import {
   formatContribution,
-  importanceNote,
+  describeImportance,
   formatImportance,
   isMultiplicative,
   formatQuality,
@@ -144,7 +144,7 @@ function formatNotes(explanation: Explanation, { width, all }: Layout): string {
     !all && names.length > 0 && `Negligible effect: ${names.join(', ')}.`,
     intercept !== undefined &&
       `Intercept ${formatSignificant(intercept, resolution)}; mean prediction ${formatScore(unit, mean, resolution)}.`,
-    quality !== undefined && `${quality} ${importanceNote}`,
+    quality !== undefined && `${quality} ${describeImportance(explanation)}`,
   ].filter((note) => note !== false);
   return notes.length === 0 ? '' : `\n${wrapText(notes.join('\n'), width)}\n`;
 }

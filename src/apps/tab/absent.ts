@@ -5,6 +5,6 @@ import { SystemError } from '../../base/errors.ts';
 export function createNodeOnlyStub(name: string): () => never {
   return () => {
     const rule = `perpetuum/tab has no files and no threads (${name} is only in Node)`;
-    throw new SystemError('ERR_CONFIG', `${rule}; filesOf has the files of a model`);
+    throw new SystemError('ERR_CONFIG', `${rule}; use filesOf to get a model's files`);
   };
 }

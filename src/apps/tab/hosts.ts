@@ -15,7 +15,7 @@ function createMemory(): WebAssembly.Memory {
   try {
     return new WebAssembly.Memory({ initial: pages, maximum: pages });
   } catch (cause) {
-    const rule = `this browser does not reserve ${memoryBytes / 2 ** 30} GiB of memory`;
+    const rule = `this browser cannot reserve ${memoryBytes / 2 ** 30} GiB of memory`;
     throw new SystemError('ERR_LIMIT', `${rule}; close other pages, or use another one`, { cause });
   }
 }

@@ -33,7 +33,7 @@ export function checkReduction(
 ): void {
   if (!Object.hasOwn(elementBytes, type)) refuse(scope, '"type" is f32, f64, i32 or i64', type);
   if (!isCount(length)) refuse(scope, '"length" is a number of elements', length);
-  if (!isCount(leaves) || leaves === 0) refuse(scope, '"leaves" is a number from 1 on', leaves);
+  if (!isCount(leaves) || leaves === 0) refuse(scope, '"leaves" must be an integer >= 1', leaves);
   if (scatter) checkShards(scope, scatter.shards, length);
   const size = elementBytes[type];
   const vectors = Array.isArray(terms) ? terms.map(({ at }: { at: number }) => at) : [terms ?? 0];

@@ -13,7 +13,7 @@ export function checkPatternSpec(
   for (const [name, value] of Object.entries({ length, vectors, spare })) {
     if (!isCount(value) || value >= 2 ** 31) refuse(scope, `"${name}" is 0 to 2^31 − 1`, value);
   }
-  if (!isCount(width) || width === 0) refuse(scope, '"width" is a number from 1 on', width);
+  if (!isCount(width) || width === 0) refuse(scope, '"width" must be an integer >= 1', width);
   if (typeof indices?.length !== 'number')
     refuse(scope, '"indices" is a list of { at, count }', indices);
   for (const { at, count } of indices) checkRange(scope, 'indices', { at, bytes: count * 4 });

@@ -68,7 +68,7 @@ function openSlots(arena: Arena, { at: directory, count }: PiecesPlan) {
   const add = (piece: number, at: number, capacity: number): number => {
     const slot = Atomics.add(u32, head, 1);
     if (slot >= maxSlots(count)) {
-      const rule = `${count} pieces of spread state have at most ${maxSlots(count)} rooms`;
+      const rule = `${count} pieces of sharded state have at most ${maxSlots(count)} slots`;
       throw new SystemError('ERR_LIMIT', `${rule}: name the largest piece when you make one`);
     }
     u32[word(slot, 0)] = at;

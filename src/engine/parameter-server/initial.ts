@@ -25,7 +25,7 @@ export function* fillTables(
     for (let row = first; row < last; row++) {
       const values = initial(row, createPrng(seed + id, row));
       if (values.length !== columns) {
-        const rule = `table "${name}": initial must return ${columns} numbers, one a column`;
+        const rule = `table "${name}": initial must return ${columns} numbers, one per column`;
         throw new SystemError('ERR_PROGRAM', `${rule}, got ${values.length} for row ${row}`);
       }
       words.set(values, (at + row * rowBytes) / 4);

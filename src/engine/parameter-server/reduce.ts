@@ -11,15 +11,15 @@ import type { TablePlan, TableSpec, FoldContext, RowRange, ReducerPlan } from '.
 export function findReducerProblem(spec: TableSpec): string | undefined {
   const { reducer, type = 'f32', layout = 'dense', access, columns } = spec;
   if (reducer === undefined) return undefined;
-  if (layout !== 'dense' || access === 'owned') return 'a reducer is for dense rows with deltas';
+  if (layout !== 'dense' || access === 'owned') return 'a reducer requires dense rows with deltas';
   if (reducer === 'replace') {
-    return spec.cacheRows === undefined ? undefined : 'replace is for tables without cacheRows';
+    return spec.cacheRows === undefined ? undefined : 'replace cannot be combined with cacheRows';
   }
   if (columns > limits.reducedColumnsMax) {
     return `a table with a reducer has at most ${limits.reducedColumnsMax} columns`;
   }
   if (typeof reducer === 'object' && 'kernel' in reducer) return undefined;
-  if (type !== 'f32') return 'this reducer is for f32 values';
+  if (type !== 'f32') return 'this reducer requires f32 values';
   if (reducer === 'nonnegative') return undefined;
   const [step, field] =
     'softThreshold' in reducer

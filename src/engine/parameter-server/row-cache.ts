@@ -21,9 +21,9 @@ export function findCacheProblem(
   if (cacheRows === undefined) return undefined;
   if (!Number.isInteger(cacheRows) || cacheRows < 1) return 'cacheRows must be an integer >= 1';
   if (layout !== 'dense' || access !== 'rows') {
-    return 'cacheRows is for dense tables with access "rows"';
+    return 'cacheRows requires a dense table with access "rows"';
   }
-  return columns <= columnsMax ? undefined : `cacheRows is for at most ${columnsMax} columns`;
+  return columns <= columnsMax ? undefined : `cacheRows supports at most ${columnsMax} columns`;
 }
 
 /** Allocates own rows and slots. */
@@ -120,8 +120,8 @@ export function createRowCache(
     claim(row: number): number {
       const slot = this.tryClaim(row);
       if (slot !== undefined) return slot;
-      const rule = `table "${table.name}" keeps ${slots} rows of other hosts at a time (cacheRows)`;
-      const actual = 'pushes read and write more of them than that';
+      const rule = `table "${table.name}" keeps ${slots} remote rows at a time (cacheRows)`;
+      const actual = 'pushes read and write more rows than that';
       throw new SystemError('ERR_LIMIT', `${rule}, ${actual}: raise cacheRows`);
     },
     pin(row: number): void {

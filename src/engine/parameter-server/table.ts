@@ -92,7 +92,7 @@ export function checkReplaced(tables: readonly TablePlan[], isBulkSynchronous: b
   const table = tables.find(({ replaces }) => replaces);
   if (table === undefined || isBulkSynchronous) return;
   const rule = `table "${table.name}": reducer replace needs a bulk-synchronous run without schedule`;
-  const remedy = 'give every table staleness 0, and leave out --consistency async and --audit';
+  const remedy = 'give every table staleness 0, and omit --consistency async and --audit';
   throw new SystemError('ERR_CONFIG', `${rule}\n${remedy}`);
 }
 

@@ -97,7 +97,7 @@ function checkFinite({ name }: TablePlan, row: number, values: ArrayLike<number>
   for (let i = 0; i < values.length; i++) {
     if (Number.isFinite(values[i])) continue;
     const what = `table "${name}", row ${row}: the update is not finite, ${values[i]} at ${i}`;
-    const remedy = 'training diverged, or a division by 0: take smaller steps';
+    const remedy = 'training diverged, or divided by 0: reduce the step size';
     throw new SystemError('ERR_NOT_FINITE', `${what}; ${remedy}`);
   }
 }
@@ -107,7 +107,7 @@ function checkValues({ name, type }: TablePlan, values: ArrayLike<number>): void
   if (type === 'f32') return;
   const fraction = Array.from(values).find((value) => !Number.isInteger(value));
   if (fraction === undefined) return;
-  const rule = `table "${name}" is i32 and adds whole numbers`;
+  const rule = `table "${name}" is i32 and accepts only integers`;
   throw new SystemError('ERR_PROGRAM', `${rule}, got ${fraction}; use type f32`);
 }
 
@@ -206,9 +206,10 @@ function withFiniteChecks(table: TablePlan, writes: Writes): Writes {
 }
 
 function misplacedIncError({ name }: TablePlan, isLate: boolean): SystemError {
-  if (!isLate) return new SystemError('ERR_PROGRAM', `table "${name}": inc is for push and pull`);
-  const rule = `table "${name}": an inc after its push has returned, in a callback`;
-  const remedy = 'nothing waits for it: load files at the top of the module, with await';
+  if (!isLate)
+    return new SystemError('ERR_PROGRAM', `table "${name}": inc is allowed only in push and pull`);
+  const rule = `table "${name}": inc was called from a callback after push had returned`;
+  const remedy = 'callbacks are not awaited: load files at the top of the module, with await';
   return new SystemError('ERR_PROGRAM', `${rule}\n${remedy}`);
 }
 

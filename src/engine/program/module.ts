@@ -89,7 +89,7 @@ function functionProblem(program: Exports, name: string): string | undefined {
     kind === 'async'
       ? "a program's functions are synchronous: load files at the top of the module, with await"
       : 'write it without the *';
-  return `${name} must return its result at once, and it is ${kind}\n${remedy}`;
+  return `${name} must be synchronous, but it is ${kind}\n${remedy}`;
 }
 
 /** If the program has a property that looks like a typo of `expected`, a hint that names it; else ''. */
@@ -141,9 +141,7 @@ function collectWarnings(program: Exports): string[] {
     return [`the program has \`${name}\`, which nothing calls: did you mean ${suggestion}?`];
   });
   if (program['pull'] !== undefined && program['schedule'] === undefined) {
-    warnings.push(
-      'nothing calls pull: it is for programs with schedule, a push changes tables itself',
-    );
+    warnings.push('pull is never called without a schedule: update the tables in push');
   }
   const unusedKey = program['model'] === undefined && modelKeys.find((name) => name in program);
   if (unusedKey) {
@@ -187,7 +185,7 @@ export function parseProgramModule(loaded: object, path: string): CheckedModule 
  */
 export function requireSync<T>(value: T, name: string): T {
   if (!isPromise(value)) return value;
-  const rule = `${name} must return its result at once, and it returned a promise`;
+  const rule = `${name} must be synchronous, but it returned a promise`;
   const remedy =
     "a program's functions are synchronous: load files at the top of the module, with await";
   throw new SystemError('ERR_PROGRAM', `${rule}\n${remedy}`);

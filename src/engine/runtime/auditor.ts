@@ -43,6 +43,6 @@ export function formatViolation(violation: StalenessViolation): string {
   const { worker, clock, required, writer, seen } = violation;
   return (
     `worker ${worker} at clock ${clock} read a table with ${seen} clocks of worker ${writer}, ` +
-    `its bound promises ${required}: this is a bug of Perpetuum, please report it with the command`
+    `its bound promises ${required}: this is a bug in Perpetuum, please report it with the command`
   );
 }

@@ -58,7 +58,7 @@ function overrunError(
 ) {
   const qualifier = overrun.bytes === guardBytes ? 'at least ' : '';
   const what = `a kernel wrote ${qualifier}${overrun.bytes} bytes ${overrun.side} ${name}`;
-  const remedy = 'look at the sizes and places that the kernel was called with';
+  const remedy = 'check the sizes and addresses passed to the kernel';
   return new SystemError('ERR_PROGRAM', `${what}, which has ${bytes} bytes\n${remedy}`);
 }
 
@@ -78,7 +78,7 @@ function overwriteError({ table, content }: Copy, current: Uint8Array): SystemEr
   const kind = table.access === 'rows' ? 'declared row' : 'row';
   const where = table.layout === 'dense' ? `${kind} ${row}, column ${column} of ` : '';
   const what = `a kernel wrote into ${where}table "${table.name}", which a push reads`;
-  const remedy = 'changes go to the place that incRange or incRows returns';
+  const remedy = 'write updates to the address that incRange or incRows returns';
   return new SystemError('ERR_PROGRAM', `${what}\n${remedy}`);
 }
 
@@ -107,8 +107,8 @@ function checkConstants({ u8 }: Arena, before: Uint8Array): void {
   const at = before.findIndex((byte, i) => byte !== current[i]);
   // Restores the constants: else every thread would find the same write.
   current.set(before);
-  const what = `a kernel wrote to address ${at}, where constants and static variables of kernels lie`;
-  const remedy = 'pass a place of ctx.array or ctx.scratch as an argument';
+  const what = `a kernel wrote to address ${at}, which holds the kernels' constants and static variables`;
+  const remedy = 'pass an address from ctx.array or ctx.scratch as an argument';
   throw new SystemError('ERR_PROGRAM', `${what}\n${remedy}`);
 }
 
@@ -117,12 +117,13 @@ function listPersistentRegions(actor: ProgramActorContext): NamedRegion[] {
   const { buffers, bufferBytes, tables, ownBuffers, pieces } = actor.plan;
   const declared = tables.filter(({ name, cache }) => name !== ledgerTable && !cache);
   return [
-    { ...programScratch(actor), name: 'the scratch of its thread' },
+    { ...programScratch(actor), name: "the thread's scratch memory" },
     ...declared.map(({ name, at, rows, rowBytes }) => {
       return { name: `table "${name}"`, at, bytes: rows * rowBytes };
     }),
     ...ownBuffers.map((name) => {
-      const label = name === partitionStateBuffer ? 'what its partitions keep' : `buffer "${name}"`;
+      const label =
+        name === partitionStateBuffer ? 'the state of its partitions' : `buffer "${name}"`;
       return { name: label, at: buffers[name] ?? 0, bytes: bufferBytes[name] ?? 0 };
     }),
     ...Object.entries(pieces).flatMap(([name, plan]) =>

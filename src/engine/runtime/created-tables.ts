@@ -129,7 +129,7 @@ export function openTableDirectory(actor: ActorContext) {
     /** ctx.createTable of this worker. */
     create(spec: TableSpec, clock: number): void {
       if (plan.scheduled) {
-        const rule = 'createTable is for data-parallel programs';
+        const rule = 'createTable requires a data-parallel program';
         throw new SystemError('ERR_PROGRAM', `${rule}: declare "${spec.name}" in tables()`);
       }
       if (plan.tables.slice(0, plan.planned).some(({ name }) => name === spec.name)) {

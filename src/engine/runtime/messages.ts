@@ -136,7 +136,7 @@ export function createSender<M>(ring: RingWriter): Sender<M> {
 /** @throws ERR_LIMIT */
 function checkLength(bytes: number, maxBytes: number): void {
   if (bytes <= maxBytes) return;
-  const remedy = 'put arrays into a shared buffer and send their place';
+  const remedy = 'put arrays into a shared buffer and send their address';
   throw new SystemError(
     'ERR_LIMIT',
     `a message is at most ${maxBytes} bytes, got ${bytes}: ${remedy}`,

@@ -286,7 +286,7 @@ function checkShareable(program: AnyProgram, tables: readonly TablePlan[]): void
 function checkPipeline(program: AnyProgram, pipeline: number): number {
   if (Number.isInteger(pipeline) && pipeline >= 0 && pipeline <= limits.pipelineMax)
     return pipeline;
-  const rule = `pipeline is a whole number from 0 to ${limits.pipelineMax}`;
+  const rule = `pipeline must be an integer from 0 to ${limits.pipelineMax}`;
   throw new SystemError('ERR_PROGRAM', `${program.name}: ${rule}, got ${pipeline}`);
 }
 

@@ -39,11 +39,12 @@ const wait = (isReady: () => boolean): Step => ({
 /** Checks that `schedule` returned a list with at most one work item per worker. */
 function checkWorks(works: readonly unknown[], workers: number): void {
   if (!Number.isInteger(works.length)) {
-    const rule = 'schedule returns a list with a work for each worker, or undefined at the end';
+    const rule =
+      'schedule must return an array with one work item per worker, or undefined to finish';
     throw new SystemError('ERR_PROGRAM', `${rule}, got ${typeof works}`);
   }
   if (works.length > workers) {
-    const rule = `schedule gives one work a worker, at most ${workers}`;
+    const rule = `schedule must return one work item per worker, at most ${workers}`;
     throw new SystemError('ERR_PROGRAM', `${rule}, got ${works.length}`);
   }
 }
@@ -52,7 +53,7 @@ function checkWorks(works: readonly unknown[], workers: number): void {
 function countIdleClocks(before: number, works: readonly unknown[]): number {
   if (works.length > 0) return 0;
   if (before < idleMax) return before + 1;
-  const rule = `schedule has handed out no work for ${idleMax} clocks`;
+  const rule = `schedule has assigned no work for ${idleMax} clocks`;
   throw new SystemError('ERR_PROGRAM', `${rule}\nto end the run, return undefined`);
 }
 

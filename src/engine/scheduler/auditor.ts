@@ -17,7 +17,7 @@ export type ScheduleAuditor = {
 
 const remedy =
   'filter such pairs out of what your schedule dispatches, or lower its threshold or depth; ' +
-  "if the schedule is Perpetuum's, this is a bug of it: please report it with the command";
+  'with a built-in schedule, this is a bug in Perpetuum: please report it with the command';
 
 export function createScheduleAuditor(rule: ConflictRule): ScheduleAuditor {
   const inFlight = new Map<number, readonly number[]>();

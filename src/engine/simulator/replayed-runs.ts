@@ -55,7 +55,10 @@ async function runToEnd(hosts: readonly ReplayedHost[], signal: AbortSignal): Pr
     const moved = hosts.map((host) => !host.done && host.advance());
     if (!moved.includes(true)) {
       const waiting = hosts.find(({ done }) => !done);
-      throw divergedError(waiting?.describe() ?? 'the end', 'what it waits for never comes');
+      throw divergedError(
+        waiting?.describe() ?? 'the end',
+        'it waits for an event that never arrives',
+      );
     }
     await new Promise((resolve) => setImmediate(resolve));
     if (signal.aborted) throw new SystemError('ERR_ABORTED', 'the replay was stopped');

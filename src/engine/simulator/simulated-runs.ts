@@ -147,7 +147,7 @@ async function runToEnd(
     if (fault !== undefined) throw fromFault(fault);
     if (done === 0 && !isOver()) {
       const where = hosts.map((host, rank) => `rank ${rank}: ${host.describe()}`).join('\n');
-      throw new SystemError('ERR_INTERNAL', `the simulated hosts wait for each other\n${where}`);
+      throw new SystemError('ERR_INTERNAL', `the simulated hosts are deadlocked\n${where}`);
     }
     await new Promise((resolve) => setImmediate(resolve));
     if (signal.aborted) throw new SystemError('ERR_ABORTED', 'the simulation was stopped');

@@ -44,7 +44,7 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
       this.#end(toThreadFault(error, this.name, clock()));
     });
     this.#thread.on('exit', (code) => {
-      const end = `ended itself with exit code ${code} at clock ${clock()}`;
+      const end = `exited with code ${code} at clock ${clock()}`;
       const message = `${this.name} ${end}; a program must return`;
       this.#end({ code: 'ERR_PROGRAM', message });
     });

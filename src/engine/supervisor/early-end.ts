@@ -55,7 +55,7 @@ export class EarlyEndTracker {
     if (this.#running && canEnd) this.#control.askEnd(earlyEndCodes[by]);
     else if (!this.#hasResult) {
       // Runs that measure the data before there is a model cannot give a result.
-      return this.#running && trains ? `${name} cannot end early, in the middle of its passes` : '';
+      return this.#running && trains ? `${name} does not support stopping between passes` : '';
     }
     return undefined;
   }

@@ -129,7 +129,7 @@ function createTimeoutCheck(
     isStuck = true;
     const { name, threadId } = actors[stuck.thread]!;
     const clock = control.clock(stuck.thread);
-    const what = `${name} is ${stuck.now} at clock ${clock} since ${Math.round(stuck.durationMs)} ms`;
+    const what = `${name} has been ${stuck.now} at clock ${clock} for ${Math.round(stuck.durationMs)} ms`;
     const remedy = 'a push must return within the push timeout: split its work into more clocks';
     void locateStuckThread(threadId, plan.program).then((location) =>
       fail({ code: 'ERR_TIMEOUT', message: `${what}; ${remedy}${location}` }),
@@ -166,7 +166,8 @@ export async function supervise(
     else if (handle === run.mailbox) stop(outcome.fault);
     else fail(outcome.fault);
   });
-  const abort = () => fail({ code: 'ERR_ABORTED', message: 'the run was stopped before its end' });
+  const abort = () =>
+    fail({ code: 'ERR_ABORTED', message: 'the run was stopped before it finished' });
   if (hooks.signal?.aborted) abort();
   hooks.signal?.addEventListener('abort', abort, { once: true });
 

@@ -240,7 +240,7 @@ export class FrameParser {
 
   #describeBadMagic(): string {
     const [first = 0] = this.#head;
-    if (first === 0x15 || first === 0x16) return 'the other end speaks TLS, this one does not';
+    if (first === 0x15 || first === 0x16) return 'the peer uses TLS, but this host does not';
     return `no frame of this version starts with ${hex(this.#head.readUInt32LE(0))}`;
   }
 

@@ -78,7 +78,7 @@ export function findJoinMismatch(self: Join, join: Join): string | undefined {
   const { version, runId, size } = self;
   if (join.version !== version) return `version ${join.version} joins a run of version ${version}`;
   if (join.runId !== runId) return `run ${join.runId} joins run ${runId}`;
-  if (join.size !== size) return `it counts ${join.size} hosts, this run has ${size}`;
+  if (join.size !== size) return `it expects ${join.size} hosts, this run has ${size}`;
   if (join.rank >= size) return `rank ${join.rank} is out of range: this run has ${size} hosts`;
   return undefined;
 }

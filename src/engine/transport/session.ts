@@ -56,7 +56,7 @@ export class Session {
   #failures = 0;
   #connectAtMs: number;
   #connecting = false;
-  #downReason = 'none was made yet';
+  #downReason = 'no connection was established';
   #stale = 0;
   /** Time since which the peer's port has been closed. */
   #refusedAtMs: number | undefined;
@@ -161,7 +161,7 @@ export class Session {
     const after = this.#queue.bytes + frameBytes(bytes.length, payload.length);
     if (after > this.#config.hardLimitBytes) {
       const rule = `at most ${this.#config.hardLimitBytes} bytes may wait for rank ${this.#config.peer}`;
-      throw new SystemError('ERR_LIMIT', `${rule}, got ${after}: ask hasRoom, and wait for room`);
+      throw new SystemError('ERR_LIMIT', `${rule}, got ${after}: check hasRoom before sending`);
     }
     // On an idle link, the resend timer starts with this packet rather than with the last acknowledgement.
     if (this.#queue.inFlight === 0) this.#resentAtMs = this.#nowMs;
@@ -212,7 +212,7 @@ export class Session {
 
   #onFrame(frame: Frame): void {
     if (frame.kind === 'resume' && frame.fromIncarnation > this.#config.peerIncarnation)
-      return this.#markLost('it has started again, and knows nothing of this run');
+      return this.#markLost('it has restarted and lost the state of this run');
     if (!this.#isOurs(frame)) {
       this.#stale += 1;
       return;
@@ -355,7 +355,7 @@ export class Session {
       this.#outputs.push({ kind: 'connect' });
       return;
     }
-    if (silentMs >= silenceMs) return this.#drop(`nothing came for ${Math.round(silentMs)} ms`);
+    if (silentMs >= silenceMs) return this.#drop(`no data received for ${Math.round(silentMs)} ms`);
     if (this.#phase === 'greeting') {
       const due = resendMs !== undefined && this.#nowMs - this.#wroteAtMs >= resendMs;
       if (due) this.#write('resume', 1);
@@ -381,13 +381,13 @@ export class Session {
     const { ackedSeq, sentSeq, isEmpty } = this.#queue;
     const waiting = {
       down: `for a connection (${this.#downReason})`,
-      greeting: 'for the answer to our greeting',
+      greeting: 'for the handshake response',
       up: isEmpty
-        ? 'for a sign of life'
+        ? 'for a heartbeat'
         : `for the acknowledgement of packets ${ackedSeq + 1} to ${sentSeq}`,
     };
     const what = waiting[this.#phase as keyof typeof waiting];
-    return `nothing was heard of it for ${(silentMs / 1000).toFixed(1)} s, while waiting ${what}`;
+    return `no response for ${(silentMs / 1000).toFixed(1)} s, while waiting ${what}`;
   }
 
   #markLost(reason: string): void {

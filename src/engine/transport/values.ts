@@ -73,7 +73,7 @@ codec.register({
     const type = Object.getPrototypeOf(value) as { constructor?: { name?: string } } | null;
     if (type === null || type === Object.prototype || ArrayBuffer.isView(value)) return null;
     if (Object.keys(value).length > 0) return null;
-    const rule = 'what push returns and schedule hands out must be plain data';
+    const rule = 'the return values of push and schedule must be plain data';
     const actual = type.constructor?.name ?? 'an object';
     throw new SystemError(
       'ERR_PROGRAM',

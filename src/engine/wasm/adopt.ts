@@ -107,7 +107,7 @@ function findRefusal(module: Module, read: SectionReader, constants: Range): Ref
   const outside = dataRanges.find(({ from, to }) => from < constants.from || to > constants.to);
   if (outside === undefined) return undefined;
   const freeRange = `${constants.from} to ${constants.to}`;
-  const problem = `constants of the kernel module lie at ${outside.from}, and only ${freeRange} is free`;
+  const problem = `constants of the kernel module are at ${outside.from}, and only ${freeRange} is free`;
   const { from } = constants;
   const others = `clang takes -Wl,--global-base=${from}, rustc -C link-arg=-zstack-size=${from}`;
   const next = `compile AssemblyScript with perpetuum kernel build; ${others}`;
@@ -155,8 +155,11 @@ export function adoptModule(bytes: Uint8Array, constants: Range): Uint8Array {
   const imports = read(ids.imports, (reader) => reader.list(() => readImport(reader))) ?? [];
   const foreign = imports.find(({ kind }) => kind !== 'memory');
   if (foreign !== undefined) {
-    const rule = `it may import env.memory alone, imports ${foreign.from}`;
-    throw refuse(rule, 'write what it calls into the kernel, and compile it without a library');
+    const rule = `it may import only env.memory, but imports ${foreign.from}`;
+    throw refuse(
+      rule,
+      'define those functions in the module, and compile it without a standard library',
+    );
   }
   if (sections.some(({ id }) => id === ids.start)) {
     const next = 'remove constructors; with clang, do not pass --shared-memory';

@@ -12,7 +12,7 @@ export class Reader {
   /** @throws RangeError past the end, so that a damaged number cannot cause an endless loop */
   byte(): number {
     const value = this.bytes[this.at++];
-    if (value === undefined) throw new RangeError('the bytes end within a value');
+    if (value === undefined) throw new RangeError('unexpected end of the module');
     return value;
   }
 

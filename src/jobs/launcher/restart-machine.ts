@@ -133,7 +133,7 @@ export class RestartMachine {
         return '\nit failed in the same way before the restart, so another restart would not help';
       }
       if (this.#restarts === restartsMax)
-        return `\nit is lost after ${restartsMax} ${restartsMax === 1 ? 'restart' : 'restarts'}`;
+        return `\ngiving up after ${restartsMax} ${restartsMax === 1 ? 'restart' : 'restarts'}`;
       this.#restarts += 1;
       this.#unreachable = [];
       this.#members = this.#availableMembers();

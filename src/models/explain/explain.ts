@@ -241,6 +241,7 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
     mean: curves?.mean ?? explainer.mean,
     ...(intercept !== undefined && { intercept }),
     ...(labelOffset !== undefined && { resolution: labelScale / 10 }),
+    importanceMeasure: importance?.measure ?? explainer.gainMeasure,
     ...(importance && {
       metric: importance.metric,
       quality: importance.quality,

@@ -22,7 +22,7 @@ export type ColumnExplanation = {
    */
   readonly share?: number;
   readonly margin?: number;
-  /** How much worse the metric gets when the column is shuffled: mean of several shuffles, and standard deviation. */
+  /** How much worse `metric` (accuracy, RMSE or NDCG) gets when the column is shuffled: mean of several shuffles, and standard deviation. */
   readonly lost?: number;
   readonly spread?: number;
   /** The same change for the first shuffle alone. */
@@ -80,7 +80,12 @@ export type Explanation = {
   readonly intercept?: number;
   /** For labels far from 0: a difference of scores that printed numbers must show. */
   readonly resolution?: number;
-  /** Name of the metric by which permutation importance is measured. */
+  /**
+   * What feature importance measures: with labelled rows the increase in a loss (log loss for classifiers) when the
+   * feature is shuffled, otherwise a quantity of the model such as split gain.
+   */
+  readonly importanceMeasure?: string;
+  /** The metric of `quality` and of the columns' `lost`. Importance (`share`) is not measured in it: see `importanceMeasure`. */
   readonly metric?: string;
   /** The value of `metric` without any permutation. */
   readonly quality?: number;
@@ -135,6 +140,8 @@ export type Explainer = {
   readonly unit: ScoreUnit;
   readonly mean: number;
   readonly intercept?: number;
+  /** What the fields' `gain` measures, as a noun phrase. */
+  readonly gainMeasure: string;
   /** Fields, by descending gain. */
   readonly fields: readonly RankedField[];
   /** Effects of a field, for linear models. */

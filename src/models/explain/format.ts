@@ -62,8 +62,14 @@ export function formatImportance({ gain, share, margin = 0 }: ColumnExplanation)
   return `${value}% ± ${error}`;
 }
 
-export const importanceNote =
-  'Permutation importance: the increase in loss when a feature is shuffled, as a share of the total.';
+/** A sentence that defines the importance values. */
+export function describeImportance({
+  metric,
+  importanceMeasure = 'increase in loss when a feature is shuffled',
+}: Explanation): string {
+  const name = metric === undefined ? 'Importance' : 'Permutation importance';
+  return `${name}: the ${importanceMeasure}, as a share of the total.`;
+}
 
 export function formatHeading({ subject, clusters, factors }: Explanation): string {
   if (factors !== undefined) return 'Components';

@@ -84,6 +84,7 @@ export async function explainPredictions(
     what: unit === 'share' || unit === 'distance' ? names[unit] : '',
     unit,
     mean: computeMean(values),
+    gainMeasure: 'RMS change in the prediction when the feature is shuffled',
     fields,
     sharesOf: (row) => estimateShapleyValues(context, { sample, fields }, row),
     isSampled: true,

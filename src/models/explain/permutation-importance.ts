@@ -21,6 +21,8 @@ type Measurement = {
   readonly rows: number;
   /** Loss of each of these rows; for a ranking a single number. */
   readonly losses: Float64Array;
+  /** What an increase of `losses` means, such as `increase in log loss`. */
+  readonly lossChange: string;
 };
 
 /** `costs`: the loss increase from shuffling each field. It covers only the fields that there was time for. */
@@ -44,7 +46,8 @@ function measureClasses(
     return -Math.log(Math.max(minProbability, isPositive ? p : 1 - p));
   });
   const quality = computeMean(labelled.map((row) => Number(best[row] === truth[row])));
-  return { metric: 'accuracy', quality, rows: labelled.length, losses };
+  const lossChange = `increase in ${cells === undefined ? 'error rate' : 'log loss'}`;
+  return { metric: 'accuracy', quality, rows: labelled.length, losses, lossChange };
 }
 
 function measureNumbers({ values, loss }: NumberPredictions, truth: Float64Array): Measurement {
@@ -59,6 +62,7 @@ function measureNumbers({ values, loss }: NumberPredictions, truth: Float64Array
     quality: Math.sqrt(computeMean(squares)),
     rows: labelled.length,
     losses,
+    lossChange: `increase in ${loss === undefined ? 'squared error' : `${loss.kind} loss`}`,
   };
 }
 
@@ -72,7 +76,8 @@ async function measure(
     if (!hasReport(model, trained.facts, sample)) {
       const { ndcg = 0 } = (await evaluateModel(session, model, trained, sample)).metrics;
       const { rows } = sample;
-      return { metric: 'ndcg', quality: ndcg, rows, losses: Float64Array.of(-ndcg) };
+      const losses = Float64Array.of(-ndcg);
+      return { metric: 'ndcg', quality: ndcg, rows, losses, lossChange: 'decrease in NDCG' };
     }
     const predictions = await predictRows(session, model, trained, sample, { probabilities: true });
     const truth = readTrueLabels(arena, sample);
@@ -136,6 +141,6 @@ export async function computePermutationImportance(
     /** The importance of the column, as explanations show it. */
     shown: { share: Math.max(0, loss) / divisor, margin: margin / divisor, ...shown },
   }));
-  const { metric, quality, rows } = baseline;
-  return { metric, quality, rows, costs };
+  const { metric, quality, rows, lossChange } = baseline;
+  return { metric, quality, rows, costs, measure: `${lossChange} when a feature is shuffled` };
 }

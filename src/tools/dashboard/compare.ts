@@ -80,7 +80,7 @@ function listResults({ run: { end, at } }: LoggedRun): ReadonlyMap<string, strin
     ...numbers.map(([name, value]) => [name, formatMetric(name, value)] as const),
     ...Object.entries({ passes, clocks }).map(([name, value]) => [name, `${value}`] as const),
     ['time', formatTimeSpan(at)],
-    ['of it loading', formatTimeSpan(seconds.load)],
+    ['data loading', formatTimeSpan(seconds.load)],
     ...(bytesSent > 0 ? [['sent', formatBytes(bytesSent)] as const] : []),
     ['model', modelHash.slice(0, 12)],
   ]);

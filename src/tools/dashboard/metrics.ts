@@ -29,7 +29,7 @@ const metrics: readonly Metric[] = [
   {
     name: 'perpetuum_run_info',
     kind: 'gauge',
-    help: 'What runs: its value is always 1',
+    help: 'Run metadata; the value is always 1',
     collect({ begin }) {
       if (begin === undefined) return [];
       const { model, version, consistency, seed } = begin;
@@ -39,19 +39,19 @@ const metrics: readonly Metric[] = [
   {
     name: 'perpetuum_run_seconds',
     kind: 'gauge',
-    help: 'Time since the run began',
+    help: 'Time since the run started',
     collect: ({ at }) => [[{}, at]],
   },
   {
     name: 'perpetuum_run_ended',
     kind: 'gauge',
-    help: 'The run is over: its value is always 1',
+    help: 'Present once the run has ended; the value is always 1',
     collect: ({ end }) => (end === undefined ? [] : [[{ exit_code: end.exitCode }, 1]]),
   },
   {
     name: 'perpetuum_progress',
     kind: 'gauge',
-    help: 'What the model reported last, by its name: pass, objective, loss',
+    help: 'Latest training metrics, by name: pass, objective, loss',
     collect: ({ steps }) =>
       Object.entries(steps.at(-1)?.values ?? {}).map(([name, value]) => [{ name }, value]),
   },
@@ -76,7 +76,7 @@ const metrics: readonly Metric[] = [
   {
     name: 'perpetuum_reads_total',
     kind: 'counter',
-    help: 'Reads of parameters, by the clocks that they were behind',
+    help: 'Parameter reads, by staleness in clocks',
     collect: perHost(({ staleness }) => staleness.map((reads, lag): Sample => [{ lag }, reads])),
   },
   {
@@ -98,7 +98,7 @@ const metrics: readonly Metric[] = [
   {
     name: 'perpetuum_kernel_seconds_total',
     kind: 'counter',
-    help: 'Time in a kernel, of a profiled run',
+    help: 'Time per kernel, in a profiled run',
     collect: perHost(({ kernels = [] }) =>
       kernels.map(({ name: kernel, ms }): Sample => [{ kernel }, ms / 1000]),
     ),

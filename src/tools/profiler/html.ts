@@ -27,11 +27,11 @@ function describeSlowestKernel(kernels: readonly KernelRow[]): string {
   if (first?.cost === undefined || first.share < minNotableShare || excessSeconds(first) === 0)
     return '';
   const { by, share: reached } = first.cost.limit;
-  const took = ` ${first.name} took ${formatSeconds(first.seconds)} of all threads together`;
-  const far = ', far from every limit of this machine.';
+  const took = ` ${first.name} took ${formatSeconds(first.seconds)} across all threads`;
+  const far = ', under 1% of roofline.';
   return reached < 0.01
     ? took + far
-    : `${took}, at ${Math.round(100 * reached)}% of what ${by} allows.`;
+    : `${took}, at ${Math.round(100 * reached)}% of roofline (bound by ${by}).`;
 }
 
 const maxListedParts = 3;
@@ -45,7 +45,7 @@ function largestParts([workers]: Profile['times']): string {
     .filter((row) => row.ms >= minNotableShare * ms)
     .slice(0, maxListedParts)
     .map((row) => `${Math.round((100 * row.ms) / ms)}% ${row.name}`);
-  return parts.length === 0 ? '' : withNoBreakSpaces(`The time of workers: ${parts.join(', ')}.`);
+  return parts.length === 0 ? '' : withNoBreakSpaces(`Worker time: ${parts.join(', ')}.`);
 }
 
 function body({ profile, tracks, model }: PageOptions): string {
@@ -55,10 +55,10 @@ function body({ profile, tracks, model }: PageOptions): string {
     ({ name }, i) => `<option value="${i}">${escapeHtml(name)}</option>`,
   );
   return `<div id="page">
-<header><h1>Where ${formatSeconds(seconds)} of ${escapeHtml(fileName(model))}${where} went</h1>
+<header><h1>Profile of ${escapeHtml(fileName(model))}${where}: ${formatSeconds(seconds)}</h1>
 <p>${escapeHtml(largestParts(times) + describeSlowestKernel(kernels))}</p></header>
 <main>
-<h2>Stacks</h2>
+<h2>Flame graph</h2>
 <div class="controls">
 <label>Search <input type="search" id="search" placeholder="name or file"></label>
 <label>Threads <select id="thread"><option value="">all</option>${threads.join('')}</select></label>
@@ -69,16 +69,16 @@ function body({ profile, tracks, model }: PageOptions): string {
 <p class="keys" id="key"></p>
 <div id="stacks"></div>
 <div class="tables">
-<section><h2>Time of each thread</h2>
+<section><h2>Time breakdown by thread</h2>
 ${renderHtmlTable('Time', timeHeads(profile), timeCells(profile))}</section>
-<section><h2>Kernels, all threads together</h2>
+<section><h2>Kernels, summed over threads</h2>
 ${renderHtmlTable('Kernels', kernelHeads, kernelCells(profile))}</section>
 </div>
-<h2>Threads in time</h2>
+<h2>Thread timeline</h2>
 <p class="note">Each lane shows the function that was running. Click a thread's name for its full stacks; all lanes zoom together.</p>
 <div id="lanes"></div>
 </main>
-<noscript><p>Stacks are drawn by a script; scripts are turned off in this browser.</p></noscript>
+<noscript><p>The flame graph requires JavaScript, which is disabled in this browser.</p></noscript>
 </div>`;
 }
 

@@ -68,7 +68,7 @@ export function kernelsHead(): string {
     '',
     ...dataSizes.map(formatDataSize),
     '   vectors',
-    '   of the limit, in a cache and in memory',
+    '   % of roofline, in cache and in memory',
   ]);
   return `Nanoseconds per step on one thread, by data size\n\n${head}`;
 }
@@ -82,7 +82,7 @@ export function kernelLine({ name, per, sizes }: KernelTimes): string {
 }
 
 export function kernelText({ name, per, sizes }: KernelTimes): string {
-  const head = ['data', 'ns a step', 'vectors', 'GB/s', 'GFLOP/s', 'of the limit'];
+  const head = ['data', 'ns/step', 'vectors', 'GB/s', 'GFLOP/s', '% of roofline'];
   const rows = sizes.map((size) => {
     const { bytes, ns, work } = size;
     return [
@@ -94,7 +94,7 @@ export function kernelText({ name, per, sizes }: KernelTimes): string {
     ];
   });
   const step = `${/^[aeiou]/.test(per) ? 'an' : 'a'} ${per}`;
-  return `\n${name}, a step is ${step}\n${formatColumns([head, ...rows], 1)}`;
+  return `\n${name} (one step: ${step})\n${formatColumns([head, ...rows], 1)}`;
 }
 
 /** Lists all kernels, with or without a case. */
@@ -102,7 +102,7 @@ export function kernelList(): string {
   const without = allKernels.filter((name) => !(name in cases));
   return [
     `Timed by perpetuum profile kernels, ${timed.length}:\n  ${timed.join('\n  ')}\n`,
-    `\nWithout a case yet, ${without.length}:\n  ${without.join('\n  ')}\n`,
+    `\nNo benchmark case, ${without.length}:\n  ${without.join('\n  ')}\n`,
   ].join('');
 }
 
@@ -117,5 +117,5 @@ export function furthestText(results: readonly KernelTimes[]): string {
   if (shares.length <= furthestShown) return '';
   const furthest = shares.toSorted((a, b) => a.share - b.share).slice(0, furthestShown);
   const names = furthest.map(({ name, share }) => `${name} (${(100 * share).toFixed(0)}%)`);
-  return `\nFurthest from their limits in memory: ${names.join(', ')}.\n`;
+  return `\nFurthest below the roofline in memory: ${names.join(', ')}.\n`;
 }

@@ -36,6 +36,6 @@ const disturbedLoad = 0.25;
 /** Warns when other programs disturb a measurement; `stillValid` names the figures that are still valid. */
 export function loadWarning(others: number, stillValid: string): string | undefined {
   if (others < disturbedLoad) return undefined;
-  const busy = `Other programs kept ${others.toFixed(1)} of ${cpus().length} processors busy`;
+  const busy = `Other processes kept ${others.toFixed(1)} of ${cpus().length} processors busy`;
   return `${busy}: ${stillValid}.`;
 }

@@ -71,7 +71,7 @@ function limitText({ share, by }: Limit): string {
 }
 
 const cells = ({ name, own, calls, seconds, share, cost }: KernelRow): readonly string[] => [
-  own ? `${name} (own)` : name,
+  own ? `${name} (custom)` : name,
   formatCount(calls),
   seconds.toFixed(2),
   percent(share),
@@ -95,7 +95,7 @@ export const kernelHeads: readonly string[] = [
   'Mflop',
   'GB/s',
   'Gflop/s',
-  'of the limit',
+  '% of roofline',
 ];
 
 export function kernelCells({ kernels }: Profile): readonly (readonly string[])[] {

@@ -128,12 +128,12 @@ export function reportPage(
       : `${runs} runs on this machine`;
   const body = `<header>
 <h1>Stale reads and scheduled updates, measured</h1>
-<p class="lead">What the papers behind Petuum claim, decided by ${decided}: ${formatOutcomeCounts(all)}.</p>
+<p class="lead">The claims of the Petuum papers, tested with ${decided}: ${formatOutcomeCounts(all)}.</p>
 <p class="facts">${escapeHtml(machine)} · ${minutes}</p>
 <dl class="words">
-<dt>bsp</dt><dd>bulk synchronous: all wait for the slowest</dd>
-<dt>ssp</dt><dd>stale synchronous: the fastest may be some clocks ahead, up to s</dd>
-<dt>essp</dt><dd>eager: the same, and changes are sent at once</dd>
+<dt>bsp</dt><dd>bulk synchronous parallel: every clock waits for the slowest worker</dd>
+<dt>ssp</dt><dd>stale synchronous parallel: the fastest worker may be up to s clocks ahead</dd>
+<dt>essp</dt><dd>eager ssp: updates are also pushed as soon as they are available</dd>
 </dl>
 </header>
 <main>
@@ -142,11 +142,11 @@ ${contents(all)}
 </ol>
 ${all.map(renderFigure).join('\n')}
 </main>
-<p class="reading">Lines and bars are the median of the seeds; bands and whiskers go from the least to the greatest.
+<p class="reading">Lines and bars are the median of the seeds; bands and whiskers show the range.
 Virtual time is that of simulated hosts: their updates are real, a push takes 5 ms, and a message as long as the command
-says. Each command can be repeated; with the same seeds, all but real time is the same again.</p>`;
+says. With the same seeds, every result except wall time is reproducible.</p>`;
   return renderHtmlPage({
-    title: 'Perpetuum: what is claimed, and what was measured',
+    title: 'Perpetuum: claims and measurements',
     style,
     script: '',
     body,

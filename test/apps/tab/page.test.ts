@@ -77,6 +77,8 @@ test('table page: the worker finds the model of `perpetuum train auto`, and desc
   assert.is(handed, renderModelPage(card, files['weights.safetensors']));
   assert.is(hasRows, card.model === 'neighbours');
   assert.equal([card.model, card.modelHash], [own.chosen?.model, own.modelHash]);
+  assert.is(last.outcome.selected.name, own.chosen?.model);
+  assert.match(cardsHtml, 'class="steps importance"');
 });
 
 longTest('table page: it warns about a model as the terminal does, without options', async () => {
@@ -122,11 +124,8 @@ test('table page: unusable data is reported in the words of the command', async 
     ['a,b\n1,"x\n', /^bad:2:3: a quoted field begins here and is not closed/],
     ['a,b\n', /^bad:1:1: the file has no rows/],
     ['a,b\n'.repeat(50_002), /^training in a browser supports up to 50000 rows, got 5000\d;/],
-    [Uint8Array.of(0x50, 0x4b, 3, 4), /the file ends too early/],
-    [
-      new TextEncoder().encode('PAR1\x15\x04'),
-      /^bad is a file of parquet, .* save its table as CSV/,
-    ],
+    [Uint8Array.of(0x50, 0x4b, 3, 4), /the file is truncated/],
+    [new TextEncoder().encode('PAR1\x15\x04'), /^bad is in parquet format, .* export it as CSV/],
     [Uint8Array.from({ length: 99 }, (_, i) => i), /^bad/],
   ];
   for (const [table, words] of cases) {
@@ -197,6 +196,7 @@ if (browser !== undefined) {
         await until(done);
         const text = await evaluate<string>('document.body.innerText');
         assert.match(text, /Accuracy 80\.0% ±\s4\.2 on 400 rows of the test set/);
+        assert.match(text, /Selected model: [a-z-]+, \w+/);
         assert.match(text, /baseline 74\.5% \(always predict "no"\)/);
         assert.equal(await barriers(), []);
         const zip = await evaluate<number[]>(`(async () => {

@@ -137,9 +137,9 @@ test('reducer: refused: no such export, wrong tables, wrong numbers', () => {
   assert.match(fault?.message ?? '', 'which has no "none"');
   const bench = createBench();
   const refusals: [Partial<TableSpec>, RegExp][] = [
-    [{ layout: 'sparse', reducer: 'nonnegative' }, /a reducer is for dense rows/],
-    [{ access: 'owned', reducer: 'nonnegative' }, /a reducer is for dense rows/],
-    [{ type: 'i32', reducer: 'nonnegative' }, /is for f32 values/],
+    [{ layout: 'sparse', reducer: 'nonnegative' }, /a reducer requires dense rows/],
+    [{ access: 'owned', reducer: 'nonnegative' }, /a reducer requires dense rows/],
+    [{ type: 'i32', reducer: 'nonnegative' }, /requires f32 values/],
     [{ columns: 65_537, reducer: 'nonnegative' }, /at most 65536 columns/],
     [{ reducer: { softThreshold: -1 } }, /softThreshold must be a number >= 0/],
     [{ reducer: { adaRevision: { initialStep: NaN } } }, /initialStep must be a number >= 0/],

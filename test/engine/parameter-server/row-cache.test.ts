@@ -101,7 +101,7 @@ test('row cache: too few slots for what pushes read and write is ERR_LIMIT, with
   const run = { hosts: 2, consistency: 'essp', staleness: 1, options } as const;
   const { fault } = tryCluster(program, run);
   assert.is(fault?.code, 'ERR_LIMIT');
-  assert.match(fault?.message ?? '', 'table "counts" keeps 2 rows of other hosts at a time');
+  assert.match(fault?.message ?? '', 'table "counts" keeps 2 remote rows at a time');
   assert.match(fault?.message ?? '', 'raise cacheRows');
 });
 

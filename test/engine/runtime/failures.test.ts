@@ -138,7 +138,7 @@ const scheduling: readonly (readonly [string, ErrorCode, ...string[]])[] = [
   ['partial', 'ERR_PROGRAM', 'Function', 'worker 1 at clock 2'],
   ['nan', 'ERR_NOT_FINITE', 'table "sum", row 1: the update is not finite'],
   ['works', 'ERR_PROGRAM', 'at most 2, got 3 (the scheduler at clock 2)'],
-  ['scheduleExit', 'ERR_PROGRAM', 'the scheduler ended itself with exit code 4 at clock 2'],
+  ['scheduleExit', 'ERR_PROGRAM', 'the scheduler exited with code 4 at clock 2'],
 ];
 for (const [way, code, ...words] of some(scheduling, 3)) {
   test(`failing schedule: ${way} is ${code}`, async () => {

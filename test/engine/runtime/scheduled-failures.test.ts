@@ -92,8 +92,8 @@ longTest('scheduled: a stop that is asked for on one host ends all', async () =>
   const controller = new AbortController();
   const during = () => controller.abort();
   const [zero, one] = await runToFailures([1, 1], { during, signal: controller.signal });
-  check(one, 'ERR_ABORTED', /^the run was stopped before its end$/);
-  check(zero, 'ERR_ABORTED', /^rank 1: the run was stopped before its end$/);
+  check(one, 'ERR_ABORTED', /^the run was stopped before it finished$/);
+  check(zero, 'ERR_ABORTED', /^rank 1: the run was stopped before it finished$/);
 });
 
 test('scheduled: a host that is closed in the middle ends all', async () => {

@@ -105,7 +105,7 @@ test('pipeline: deeper than the limit, or half a work, is refused', async () => 
   for (const depth of [limits.pipelineMax + 1, -1, 0.5]) {
     const failed = await piped([1], { count, clocks: 1, depth }).catch((error: unknown) => error);
     assert.is((failed as SystemError).code, 'ERR_PROGRAM');
-    assert.match((failed as SystemError).message, /pipeline is a whole number from 0 to 64/);
+    assert.match((failed as SystemError).message, /pipeline must be an integer from 0 to 64/);
   }
 });
 

@@ -46,7 +46,7 @@ test('user kernels: a missing file, other bytes and foreign imports are refused 
     /bad\.wasm: is not a WebAssembly module/,
   );
   const found = await refusal(writeModule('foreign.wasm', foreign));
-  assert.match(found, /may import env\.memory alone, imports env\.abort/);
+  assert.match(found, /may import only env\.memory, but imports env\.abort/);
 });
 
 test.run();

@@ -126,7 +126,7 @@ const at =
 
 const refusals: readonly (readonly [string, Change, RegExp])[] = [
   ['another magic', at(3, 0x32), /no frame of this version starts with 0x32545050/],
-  ['TLS', () => Buffer.from([0x16, 3, 1, 0]), /the other end speaks TLS/],
+  ['TLS', () => Buffer.from([0x16, 3, 1, 0]), /the peer uses TLS/],
   ['kind 0', at(4, 0), /no frame has the kind 0/],
   ['kind 10', at(4, 10), /no frame has the kind 10/],
   ['a long header', at(7, 0xff), /a header has at most 32768 bytes/],

@@ -37,7 +37,7 @@ test('listener: a caller has the whole time to identify itself, also before the 
     assert.equal(logs, []);
     nowMs += 1;
     door.tick();
-    assert.match(logs.join('\n'), /did not say who it is in 5000 ms/);
+    assert.match(logs.join('\n'), /did not identify itself within 5000 ms/);
     await until('the end', () => closed);
   } finally {
     caller.destroy();

@@ -167,10 +167,7 @@ for (const [way, options] of some(ways, 1)) {
       assert.is(seen.lost[0]!.rank, 2);
       assert.is(seen.lost[0]!.fault.code, 'ERR_PEER_LOST');
       const { message } = seen.lost[0]!.fault;
-      assert.match(
-        message,
-        /lost rank 2 at 127\.0\.0\.1: (its process has ended|nothing was heard)/,
-      );
+      assert.match(message, /lost rank 2 at 127\.0\.0\.1: (its process has ended|no response)/);
     }
     hosts[0]!.mesh.send(1, { header: 'still here', payload: new Uint8Array(0) });
     await until('the others go on', () => hosts[1]!.seen.packets.length === 1);
@@ -272,7 +269,7 @@ test('mesh: unauthenticated peers are refused with the reason, and the run is no
     [
       { secret: undefined },
       /does it have a secret that this host lacks/,
-      /another secret or run, or none/,
+      /a different secret or run id, or none/,
     ],
     [{ version: '2' }, /version 2 joins a run of version 1/, /version 2 joins/],
     [{ size: 4 }, /it counts 4 hosts, this run has 3/, /it counts 4/],

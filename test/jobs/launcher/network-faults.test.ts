@@ -34,7 +34,7 @@ function findWorkerPid({ hosts }: Scene, rank: number): number {
 
 const kill = (pid: number, signal: NodeJS.Signals) => void process.kill(pid, signal);
 
-const silence = /nothing was heard of it for 1[2-5]\.\d s/;
+const silence = /no response for 1[2-5]\.\d s/;
 const cases: readonly Case[] = [
   {
     what: 'a host is cut off for good',

@@ -129,11 +129,11 @@ test('network: unauthenticated peers are refused with a reason, and the run cont
       const [zero, one] = await Promise.all(ranks.map(({ ended }) => ended));
       assert.is(one?.code, 130, one?.err);
       assert.is(zero?.code, 130, zero?.err);
-      assert.match(zero!.err, /ERR_ABORTED rank 1: the run was stopped before its end/);
+      assert.match(zero!.err, /ERR_ABORTED rank 1: the run was stopped before it finished/);
       for (const why of [
-        /refused a connection from 10\.77\.0\.3:\d+: .*it has another secret or run, or none/,
+        /refused a connection from 10\.77\.0\.3:\d+: .*it has a different secret or run id, or none/,
         /refused a connection from 10\.77\.0\.3:\d+: version 0\.0\.7 joins a run of version/,
-        /refused a connection from 10\.77\.0\.3:\d+: too many others came/,
+        /refused a connection from 10\.77\.0\.3:\d+: too many connections were waiting/,
       ])
         assert.match(zero!.err, why);
       await assertNoProcesses(hosts);

@@ -203,7 +203,7 @@ test('replay: programs whose caches depend on more than the record has are refus
   const program = { name: 'ahead', prefetch: () => ({}) } as unknown as Arguments[1];
   const plan = { lockStep: false, tables: [] } as unknown as Arguments[2];
   const arena = { allocate: () => 64 } as unknown as Arguments[0];
-  assert.throws(() => planLockOrder(arena, program, plan), /--record works without row caches/);
+  assert.throws(() => planLockOrder(arena, program, plan), /--record does not support row caches/);
   const plain = { name: 'plain' } as unknown as Arguments[1];
   assert.is(planLockOrder(arena, plain, plan).tickets?.at, 64);
 });

@@ -174,7 +174,7 @@ test('lda: a file that is cut off or gone while training says so', async () => {
         } catch (thrown) {
           const { code, message } = thrown as { code?: string; message: string };
           assert.is(code, 'ERR_DATA');
-          assert.match(message, /documents: data cannot be read back .*leave the file alone/);
+          assert.match(message, /documents: data cannot be read back .*do not modify the file/);
         }
       }),
     );

@@ -154,6 +154,30 @@ test('explain: pictures of all columns have one scale', () => {
   assert.ok(Math.abs(heights[1]! / heights[0]! - 0.01) < 0.003, heights.join());
 });
 
+test('explain: the page opens with importance bars, and the waterfall has an axis', () => {
+  const columns = [0.8, 0.2].map((share, i) => ({ name: `x${i}`, gain: 0.5, share, curve: [] }));
+  const parts = [
+    { name: 'x0', cell: '1', adds: 30 },
+    { name: 'x1', cell: '2', adds: -10 },
+  ];
+  const row = { number: 3, prediction: '30', mean: 10, score: 30, parts };
+  const measured = { metric: 'rmse', importanceMeasure: 'increase in squared error' };
+  const page = renderExplanationPage({ score: 'y', subject: 'y', columns, row, ...measured });
+  const [, importance = '', waterfall = ''] = page.split('<section>');
+  const findAll = (html: string, pattern: RegExp) =>
+    [...html.matchAll(pattern)].map(([, text]) => text);
+  const [widths, ticks] = [/<rect [^>]* width="([\d.]+)"/g, /<text [^>]*>([^<]*)/g];
+  assert.equal(findAll(importance, widths), ['100.00', '25.00']);
+  assert.equal(findAll(importance, ticks), ['0%', '20%', '40%', '60%', '80%']);
+  assert.match(
+    importance,
+    /<li title="x0: 80\.0%[^"]*Permutation importance: the increase in squared error/,
+  );
+  assert.match(waterfall, /^<h2>SHAP values for row 3/);
+  assert.equal(findAll(waterfall, ticks).map(Number), [10, 20, 30, 40]);
+  assert.equal(findAll(waterfall, widths), ['100.00', '33.33']);
+});
+
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-explain-'));
 test.after(async () => {
   rmSync(folder, { recursive: true });
@@ -182,6 +206,7 @@ test('explain: a saved model is explained by the column that decides, and by its
     assert.is(columns[0]!.name, 'x', model);
     assert.ok(columns[0]!.gain > 0.8 && columns[0]!.shuffled! > 0.3, JSON.stringify(columns[0]));
     assert.is(metric, 'accuracy');
+    assert.match((done as { explanation: Explanation }).explanation.importanceMeasure!, 'log loss');
     const scores = columns[0]!.curve.map(({ score }) => score);
     assert.ok(Math.max(...scores.slice(-2)) > scores[0]!, scores.join());
     const isYes = Number(lines[0]!.split(',')[0]) > 60;

@@ -50,7 +50,7 @@ function inBrowser(name: string, body: () => Promise<void>): void {
 
 inBrowser('the slow host is named, and the end is told', () =>
   watched(25, async (tab, run, address) => {
-    await tab.until(titleIncludes('Host 1 holds host 0 back'));
+    await tab.until(titleIncludes('Host 1 is a straggler: host 0 waits'));
     await tab.until(titleIncludes('Converging'));
     const slow = '[...document.querySelectorAll("tr.slow th")].map((found) => found.innerText)';
     assert.match((await tab.evaluate<string[]>(slow)).join(), /^host 1/);

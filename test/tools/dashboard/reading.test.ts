@@ -49,22 +49,22 @@ test('verdict: the host that others wait for is named, with what it costs them',
   // The others wait 30 of 80 ms in each clock.
   assert.match(
     describeRun(createLogLines(slowed)),
-    /Host 2 holds the others back: they wait 3[5-9]% of/,
+    /Host 2 is a straggler: the others wait for it 3[5-9]% of/,
   );
   const two = describeRun(createLogLines({ ...even, clockMs: [100, 50] }));
-  assert.match(two, /Host 0 holds host 1 back, which waits (4[7-9]|5\d)% of its time for it\./);
+  assert.match(two, /Host 0 is a straggler: host 1 waits for it (4[7-9]|5\d)% of the time\./);
   const past = describeRun([
     ...createLogLines(slowed),
     createEndLine(createLogLines(slowed), { done: createTrainDone(slowed) }),
   ]);
-  assert.match(past, /Host 2 held the others back: they waited 3[5-9]% of/);
+  assert.match(past, /Host 2 was a straggler: the others waited for it 3[5-9]% of/);
 });
 
 test('verdict: a slow host that nobody waits for yet is named, too', () => {
   const text = describeRun(
     createLogLines({ clockMs: [50, 50, 100], staleness: 1000, clocks: 200 }),
   );
-  assert.match(text, /Host 2 takes 2\.0 times as long for a clock, but the others hardly wait/);
+  assert.match(text, /Host 2 takes 2\.0 times as long per clock, but the others barely wait/);
 });
 
 test('verdict: a host that says nothing is named at once, whoever waits for whom', () => {
@@ -73,7 +73,7 @@ test('verdict: a host that says nothing is named at once, whoever waits for whom
   const heard = lines.filter((line) => !('rank' in line) || line.rank !== 1 || line.at < stopped);
   assert.match(
     describeRun(heard),
-    /Host 1 \(.*\) has said nothing for 1\.\d s: is its process stopped/,
+    /Host 1 \(.*\) has been silent for 1\.\d s: its process may be suspended/,
   );
   const before = Run.of(heard);
   const silent = before.hosts.filter((host) => isSilent(before, host));
@@ -96,10 +96,7 @@ test('verdict: a host that says nothing is named at once, whoever waits for whom
 });
 
 test('verdict: where all hosts are as fast, nothing holds them back', () => {
-  assert.match(
-    describeRun(createLogLines(even)),
-    /Nothing holds it back: workers compute (9\d|100)% of/,
-  );
+  assert.match(describeRun(createLogLines(even)), /No bottleneck: workers compute (9\d|100)% of/);
 });
 
 test('verdict: workers that wait for their scheduler, or for each other', () => {
@@ -125,12 +122,9 @@ test('verdict: workers that wait for their scheduler, or for each other', () => 
       ...[1, 250, 500].map((at) => status(at, waitsFor)),
     ]);
   const forWork = describeWaits(() => ({ scheduler: true }));
-  assert.match(forWork, /The scheduler holds workers back: they wait 60% of their time for it\./);
+  assert.match(forWork, /The scheduler is the bottleneck: workers wait for it 60% of the time\./);
   const mutual = describeWaits((worker) => ({ worker: 1 - worker }));
-  assert.match(
-    mutual,
-    /Workers wait 60% of their time for each other: a clock has only 0\.4 ms of/,
-  );
+  assert.match(mutual, /Workers wait for each other 60% of the time: a clock has only 0\.4 ms of/);
 });
 
 test('verdict: where the objective goes', () => {
@@ -138,19 +132,19 @@ test('verdict: where the objective goes', () => {
     describeRun(createLogLines({ ...even, loss }));
   assert.match(
     describeProgress((pass) => 0.98 ** pass),
-    /^Converging: loss 0\.6676, falls 2\.0% a pass\./,
+    /^Converging: loss 0\.6676, falls 2\.0% per pass\./,
   );
   assert.match(
     describeProgress((pass) => 0.5 + 0.01 * pass),
-    /^Getting worse: loss 0\.7000, rises 1\.\d% a/,
+    /^Getting worse: loss 0\.7000, rises 1\.\d% per/,
   );
   assert.match(
     describeProgress((pass) => 0.5 + 1e-6 * (pass % 2)),
-    /^Levelled off: loss 0\.5000 hardly/,
+    /^Plateaued: loss 0\.5000 has stopped/,
   );
   const dip = describeProgress((pass) => 0.3 + 0.01 * Math.abs(pass - 12));
-  assert.match(dip, /^Getting worse: loss 0\.3800, rises .* a pass, after 0\.3000 at its best\./);
-  const lost = /^Not a finite number: loss NaN, after 0\.5000 at its best\./;
+  assert.match(dip, /^Getting worse: loss 0\.3800, rises .* per pass \(best: 0\.3000\)\./);
+  const lost = /^Diverged: loss NaN \(best: 0\.5000\)\./;
   assert.match(
     describeProgress((pass) => (pass < 5 ? 0.5 : NaN)),
     lost,
@@ -177,13 +171,13 @@ test('verdict: how a run ended', () => {
   );
   assert.match(
     describeRun(lines, 'unfinished'),
-    /^No end after 10\.0 s: the run was killed, or is still/,
+    /^Unfinished after 10\.0 s: the run was killed, or is still/,
   );
-  assert.is(describeRun([createBeginLine(even)]), 'Starting; then it reads a9a.gz. ');
+  assert.is(describeRun([createBeginLine(even)]), 'Starting up: next it reads a9a.gz. ');
   const load: LogLine = { at: 1, rank: 0, kind: 'load', bytesDone: 5e5, bytesTotal: 2e6 };
   assert.is(describeRun([createBeginLine(even), load]), 'Reading a9a.gz: 500.0 kB of 2.0 MB. ');
   const begun = lines.filter(({ kind }) => kind !== 'progress');
-  assert.match(describeRun(begun), /^Training has begun; no pass is over yet\. /);
+  assert.match(describeRun(begun), /^Training has started; the first pass is in progress\. /);
 });
 
 test('verdict: the result first, best on rows that the model has not seen', () => {
@@ -216,7 +210,7 @@ test('verdict: waiting is no matter in a run of less than ten seconds', () => {
     const lines = createLogLines(plan);
     return describeRun([...lines, createEndLine(lines, { done: createTrainDone(plan) })]);
   };
-  assert.match(ended(200), /Host 1 held host 0 back/);
+  assert.match(ended(200), /Host 1 was a straggler: host 0/);
   assert.not.match(ended(50), /held|wait|back/);
 });
 
@@ -243,7 +237,7 @@ test('comparison: the run that is first at what all reach, and the settings that
   };
   const runs = [named('slow', 80, 0), named('quick', 40, 1), named('middle', 50, 1)];
   const best =
-    'quick reaches loss 0.3200 first, 7.6 s after its first clock; middle, the next one, takes 25% longer.';
+    'quick reaches loss 0.3200 first, 7.6 s after its first clock; middle, the runner-up, takes 25% longer.';
   assert.is(plain(toPlainText(describeComparison(runs))), best);
   assert.equal(findDifferences(runs), [{ name: 'staleness', values: ['0', '1', '1'] }]);
   const other = [named('a', 50, 1), named('b', 50, 1, { model: 'lda' })];

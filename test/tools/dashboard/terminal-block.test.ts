@@ -30,7 +30,7 @@ test('block: how far, how well, how fast, and who holds it back', () => {
     /^mlr {2}━{15,25}─{15,25} {2}epoch 1\d\/25 {2}\d+\.\d\u00a0s, \d+\.\d\u00a0s left$/,
   );
   assert.match(second, /^loss 0\.3\d+ {2}█[▁-█]+ {2}\d\.\d epochs\/s$/);
-  assert.match(third, /^staleness 0\.60 of 2 {2}host 1 holds host 0 back, which waits \d\d% /);
+  assert.match(third, /^staleness 0\.60 of 2 {2}host 1 is a straggler: host 0 waits for it \d\d% /);
 });
 
 test('block: after a restart the rate is that of the passes since', () => {

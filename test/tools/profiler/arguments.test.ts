@@ -43,7 +43,10 @@ test('profile kernel: arguments are what notes say, then what their names mean',
 
 test('profile kernel: what is not known or not meant is reported', () => {
   const unknown = 'export function f(n: i32, mode: i32, x: usize): void {}';
-  assert.throws(() => inferArgs(unknown), /nothing says what mode of f is\nwrite @profile mode=1/);
+  assert.throws(
+    () => inferArgs(unknown),
+    /no value is specified for argument mode of f\nadd @profile mode=1/,
+  );
   const wrong = '/** @profile x=4 */ export function f(x: usize): void {}';
   assert.throws(() => inferArgs(wrong), /x of f must be an array such as f32\[rows\].*got "4"/);
   assert.throws(

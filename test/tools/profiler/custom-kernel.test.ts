@@ -121,10 +121,13 @@ test.after(() => rmSync(folder, { recursive: true, force: true }));
 const hints = [
   ['scalar', /line 4: not vectorized/],
   ['single', /line 10: one accumulator/],
-  ['across', /line 34: x is read every 1024 bytes/],
+  ['across', /line 34: x is read with a stride of 1024 bytes/],
   ['roots', /line 40: a square root in the loop/],
   ['shifted', /line 48: unaligned: vectors of x/],
-  ['factors', /line 5[89]: the loop picks the same rows of v each time, shifted by 4 bytes: swap/],
+  [
+    'factors',
+    /line 5[89]: the loop gathers the same rows of v each time, shifted by 4 bytes: interchange/,
+  ],
 ] as const;
 
 for (const [name, hint] of hints) {
@@ -162,11 +165,11 @@ test('profile kernel: another result than the plain form is wrong, and so is a w
   );
   assert.match(
     extractReport('beyond'),
-    /WRONG: line \d+ writes 4 bytes behind x, which has 32768 bytes/,
+    /WRONG: line \d+ writes 4 bytes after x, which has 32768 bytes/,
   );
   assert.match(
     extractReport('far_beyond'),
-    /writes 4 bytes behind out, which has 32 bytes.*\n.*--set out=/,
+    /writes 4 bytes after out, which has 32 bytes.*\n.*--set out=/,
   );
 });
 
@@ -221,7 +224,7 @@ longTest(
         if (said.includes('does not compile')) resolve();
       });
     });
-    await waitForText('What would make it faster');
+    await waitForText('Optimization hints');
     write('nothing');
     await refused;
     write('3');
@@ -229,8 +232,8 @@ longTest(
     child.kill('SIGTERM');
     const { out, err } = await ended;
     assert.match(err + out, /own\.kernel\.ts\(3,\d+\)/, 'the place of the error');
-    assert.match(out, /WRONG: the result is .* in f; expected .* \(at first\)/);
-    assert.match(out, /f: \d+\.\d+ × as fast as before, \d+\.\d+ × as at first/);
+    assert.match(out, /WRONG: the result is .* in f; expected .* \(the first version\)/);
+    assert.match(out, /f: \d+\.\d+ × as fast as before, \d+\.\d+ × as fast as the first version/);
   },
 );
 

@@ -110,13 +110,10 @@ test('shares: a loop has its own, and how several lines share it is an estimate'
 });
 
 const faults = [
-  ['astray', /astray reads outside of the memory in line 21 of known.kernel.ts/],
-  ['endless', /endless does not come to an end: it stays in the loop in line \d+ of known/],
-  ['divides', /divides stops in line 34 of known.kernel.ts: divide by zero/],
-  [
-    'wide',
-    /wide writes far outside of out, and fails on more data\nsay how long it is: --set out=/,
-  ],
+  ['astray', /astray reads outside linear memory in line 21 of known.kernel.ts/],
+  ['endless', /endless does not terminate: it is stuck in the loop in line \d+ of known/],
+  ['divides', /divides trapped in line 34 of known.kernel.ts: divide by zero/],
+  ['wide', /wide writes far outside out, and fails on more data\nspecify its length: --set out=/],
 ] as const;
 
 for (const [name, wanted] of faults) {

@@ -38,7 +38,7 @@ for (const declaration of languages) {
 test('profile kernel: arguments that no source names are asked for', () => {
   assert.throws(
     () => inferArgs(),
-    /what p1 of hinge is\n.*--set p1=1, or an array such as p1=f32\[p0\]/,
+    /argument p1 of hinge\n.*--set p1=1, or an array such as p1=f32\[p0\]/,
   );
 });
 

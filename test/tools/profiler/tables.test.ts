@@ -78,7 +78,7 @@ test('kernels: those of the program are listed, however little time they take', 
   const [worker] = threads;
   const rows = kernelRows([{ ...worker!, kernels }], machine);
   const text = profileText({ seconds: 1, hosts: 1, times: [], kernels: rows });
-  assert.match(text, /mine \(own\)/);
+  assert.match(text, /mine \(custom\)/);
   assert.match(text, /1 others/);
   assert.not.match(text, /dot3/);
 });
@@ -120,12 +120,12 @@ test('text: shares by cause, and a dash where nothing is known', () => {
   };
   const lines = profileText(profile).split('\n');
   const line = (start: string) => lines.find((one) => one.trim().startsWith(start))!;
-  assert.match(line('time of each'), /2 workers +main thread/);
+  assert.match(line('time per thread'), /2 workers +main thread/);
   assert.match(line('kernels'), /85.0% +1.0%/);
   assert.match(line('waiting for worker 1'), /5.0%/);
-  assert.match(line('nothing to do'), /99.0%/);
+  assert.match(line('idle'), /99.0%/);
   assert.match(line('f32_dot'), /20 +1.40 +73.3% +5.6 GB +1,400 +4.00 +1.00 +80% bandwidth/);
-  assert.match(line('mine (own)'), /10 +0.30 +15.7%( +–){5}/);
+  assert.match(line('mine (custom)'), /10 +0.30 +15.7%( +–){5}/);
   const above = profile.kernels.map(({ cost, ...row }) => {
     return {
       ...row,

@@ -88,7 +88,7 @@ test('report: the page counts what is shown, names what failed, and takes nothin
   assert.is(formatOutcomeCounts(shown), '2 shown, 1 not shown, 1 no data');
   const page = reportPage(shown, facts);
   assert.match(page, /Not shown: reads are/);
-  assert.match(page, /decided by 3 runs on this machine: 2 shown/);
+  assert.match(page, /tested with 3 runs on this machine: 2 shown/);
   assert.match(reportPage(shown, { ...facts, done: 1 }), /decided by 1 of 3 runs on this machine/);
   const here = listFigures({
     ...extent,

@@ -42,7 +42,7 @@ function formatSpeedups(
     const [before, start] = [last.ns.get(name), first.get(name)];
     if (before === undefined || start === undefined) return [];
     const [since, all] = [before / ns, start / ns].map((factor) => factor.toFixed(2));
-    return [`${name}: ${since} × as fast as before, ${all} × as at first\n`];
+    return [`${name}: ${since} × as fast as before, ${all} × as fast as the first version\n`];
   });
   return `\n${lines.join('')}`;
 }

@@ -41,7 +41,11 @@ function createCheckbox({ name, at, role }: InspectedColumn, task: Task): HTMLEl
   const columnId = String(at);
   const isExcluded = task.without.includes(columnId);
   if (role !== 'feature' && !isExcluded) return '';
-  const attributes = { type: 'checkbox', autocomplete: 'off', 'aria-label': `Learn from ${name}` };
+  const attributes = {
+    type: 'checkbox',
+    autocomplete: 'off',
+    'aria-label': `Use ${name} as a feature`,
+  };
   const box = h('input', { ...attributes, checked: !isExcluded });
   box.addEventListener('change', () => {
     const others = task.without.filter((column) => column !== columnId);
@@ -72,20 +76,20 @@ function showTable({ rows, columns = [] }: Inspection, task: Task): void {
       missingCount,
     );
   });
-  const headers = ['column', 'learn from it', 'has', 'is read as', 'missing'];
+  const headers = ['column', 'use', 'type', 'encoding', 'missing'];
   const attributes = { class: 'scrolls', tabindex: 0, role: 'group', 'aria-label': 'Columns' };
   table.replaceChildren(
     h(
       'p',
       { class: 'choice' },
-      h('label', { for: 'label' }, 'Column to predict'),
+      h('label', { for: 'label' }, 'Target'),
       select,
       h('span', {}, `${task.name}: ${rows.toLocaleString('en')} rows`),
     ),
     h(
       'details',
       { open: task.without.length > 0 },
-      h('summary', {}, 'Columns to learn from'),
+      h('summary', {}, 'Features'),
       h('div', attributes, createTable(headers, lines)),
     ),
   );
@@ -116,20 +120,20 @@ function renderDownloads({ files, isAtBaseline, page }: Outcome, name: string): 
     download(`${name}.zip`, 'application/zip', createZip(Object.fromEntries(entries)));
   const children = [
     h('p', {}, button({ class: 'main' }, save, 'Download the model')),
-    h('p', {}, 'Unzip it, and predict the rows of another file:'),
+    h('p', {}, 'Unzip it, then predict new rows:'),
     h('pre', { tabindex: 0 }, `npx perpetuum predict ${name} new.csv`),
   ];
   if (page !== undefined) {
     const downloadPage = () => download(`${name}.html`, 'text/html', page.text);
-    const rows = page.hasRows ? ' It has rows of your table in it.' : '';
-    const description = `It predicts new tables without anything else: for colleagues, and for you.${rows}`;
+    const rows = page.hasRows ? ' It contains rows of your training set.' : '';
+    const description = `One HTML file that runs the model offline, with nothing to install.${rows}`;
     children.push(
-      h('p', {}, button({ class: 'main' }, downloadPage, 'Download a page that predicts')),
+      h('p', {}, button({ class: 'main' }, downloadPage, 'Download a standalone prediction page')),
       h('p', {}, description),
     );
   }
   return section(
-    isAtBaseline ? 'The model, which knows no more than a guess' : 'The model is yours',
+    isAtBaseline ? 'Download (the model does not beat the baseline)' : 'Download',
     ...children,
   );
 }
@@ -149,7 +153,7 @@ async function renderPredictions({ files }: Outcome, task: Task): Promise<readon
   const positiveClass = readPositiveClass(card.facts);
   const shown = { model, positiveClass, schema, columns, label, pageSize: 10 };
   const summary = await showPredictions(shown, findTable(lines, columns), container, setStatus);
-  const note = 'It has learnt from these rows, so it knows them better than new ones.';
+  const note = 'These are mostly training rows, so expect larger errors on new data.';
   return [section('Predictions for your rows', h('p', {}, `${summary} ${note}`), container)];
 }
 
@@ -158,14 +162,16 @@ async function show(outcome: Outcome, task: Task): Promise<void> {
     const retrain = () => startTraining({ ...task, predicts: 'regression' });
     table
       .querySelector('.choice')
-      ?.append(button({ class: 'more' }, retrain, 'Predict numbers, not classes'));
+      ?.append(button({ class: 'more' }, retrain, 'Treat as regression'));
   }
   const cards = h('div');
   // Safe as HTML: the worker escapes all text from the table.
   cards.innerHTML = outcome.cardsHtml;
   const card = JSON.parse(outcome.files['model.json']) as { facts: { schema: Schema } };
   const label = card.facts.schema.label?.name ?? '';
+  const { name, summary } = outcome.selected;
   result.replaceChildren(
+    h('p', { class: 'selected' }, 'Selected model: ', h('b', {}, name), `, ${summary}`),
     ...(outcome.found === '' ? [] : [renderQuality(outcome)]),
     section(outcome.about, cards),
     ...(await renderPredictions(outcome, task)),
@@ -189,7 +195,7 @@ function startTraining(task: Task): void {
         return showTable(message.table, task);
       case 'step':
         tried += 1;
-        return setStatus(`Trying models that suit the table … ${tried}`);
+        return setStatus(`Comparing models … ${tried}`);
       case 'warning':
         return warnings.append(h('li', {}, message.text));
       case 'failed':

@@ -7,12 +7,12 @@ import { text as style } from './style.css?page';
 const title = 'Drop your table, get a model';
 
 const body = `<header><h1>${title}</h1>
-<p class="about">It learns to fill in a column: who will leave, what a flat is worth. All of that happens on this computer. The
-page sends nothing anywhere, and works without a network.</p></header>
+<p class="about">Train a classification or regression model on any column, such as churn or price. Training runs in
+your browser: it works offline, and your data never leaves this computer.</p></header>
 <main>
 <div class="drop"><input type="file" id="file" accept=".csv,.tsv,.txt,.xlsx,.json,.jsonl,.ndjson,.gz" aria-label="A table: CSV, TSV, Excel or JSON">
 <p>CSV, TSV, Excel or JSON, up to 50,000 rows. You can also drop the file here, or paste cells from a spreadsheet.</p>
-<p><button type="button" id="sample" class="more">Try it with 2,000 customers</button></p></div>
+<p><button type="button" id="sample" class="more">Try a sample: 2,000 customers</button></p></div>
 <p id="said" role="status"></p>
 <ul id="warnings"></ul>
 <div id="table"></div>

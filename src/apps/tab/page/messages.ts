@@ -22,6 +22,8 @@ export type Task = {
 };
 
 export type Outcome = {
+  /** The selected model: its name in commands, and what it is. */
+  readonly selected: { readonly name: string; readonly summary: string };
   /** Quality of the model and of the baseline, in words; empty if the model could not be tested. */
   readonly found: string;
   readonly guess: string;
@@ -36,7 +38,7 @@ export type Outcome = {
   readonly mayBeNumbers: boolean;
   /** Heading above the cards in `cardsHtml`. */
   readonly about: string;
-  /** HTML with a card for each important column. */
+  /** HTML of the feature importance chart and the partial dependence plots. */
   readonly cardsHtml: string;
   readonly files: ModelFiles;
   /** A standalone page that predicts; absent if the table has no column names. */

@@ -26,6 +26,7 @@ import type { ModelCard } from '../../../models/store/card.ts';
 import { serializeModelFiles } from '../../../models/store/weights.ts';
 import type { Explanation } from '../../../models/explain/explanation.ts';
 import { renderColumnCards } from '../../../models/explain/page/columns.ts';
+import { renderImportanceChart } from '../../../models/explain/page/importance.ts';
 import { formatHeading } from '../../../models/explain/format.ts';
 import { findModel } from '../../../models/registry.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
@@ -74,7 +75,7 @@ const createJob = ({ name, input, predicts }: Table): TrainJob => ({
   heldBack: { asked: true },
 });
 
-type ModelArtifacts = Pick<Outcome, 'mayBeNumbers' | 'files'> & {
+type ModelArtifacts = Pick<Outcome, 'selected' | 'mayBeNumbers' | 'files'> & {
   readonly explanation: Explanation;
 };
 
@@ -104,7 +105,8 @@ async function train(
       const silent = { ...session, warn: () => undefined, say: () => undefined };
       const applied = { host, session: silent, model, trained };
       const explanation = await explainTrained(applied, explainJob, quiet);
-      artifacts.push({ files, explanation, mayBeNumbers: mayBeNumbers(data as Samples) });
+      const selected = { name: model.name, summary: model.summary };
+      artifacts.push({ files, explanation, selected, mayBeNumbers: mayBeNumbers(data as Samples) });
     },
   });
   return { ...done, ...artifacts[0]! };
@@ -120,15 +122,16 @@ function computeBars(report: Report | undefined): Outcome['bars'] {
 }
 
 const formatWarning = ({ text, suspectsLeakage }: ScoreWarning) =>
-  suspectsLeakage ? `${text} Then clear its box under “Columns to learn from”.` : text;
+  suspectsLeakage ? `${text} Then clear its box under “Features”.` : text;
 
 function describe(done: ModelArtifacts & TrainDone): Outcome {
-  const { unseen, learnt, files, explanation, mayBeNumbers } = done;
+  const { unseen, learnt, files, explanation, mayBeNumbers, selected } = done;
   const { report } = unseen ?? {};
   const card = JSON.parse(files['model.json']) as ModelCard;
   const [modelScore, guess] =
     report === undefined ? ['', ''] : formatHeadline(report, 'of the test set');
   return {
+    selected,
     found: withNoBreakSpaces(modelScore),
     guess: withNoBreakSpaces(guess),
     bars: computeBars(report),
@@ -138,7 +141,7 @@ function describe(done: ModelArtifacts & TrainDone): Outcome {
     isAtBaseline: report !== undefined && isAtBaseline(report),
     mayBeNumbers,
     about: formatHeading(explanation),
-    cardsHtml: renderColumnCards(explanation),
+    cardsHtml: `${renderImportanceChart(explanation)}<h2 class="next">Partial dependence</h2>${renderColumnCards(explanation)}`,
     files,
     ...(canHavePage(card) && {
       page: {

@@ -22,7 +22,7 @@ function serializeRows(rows: readonly unknown[]): Uint8Array {
   try {
     return serialize(rows);
   } catch (thrown) {
-    const rule = 'load must return plain data: texts, numbers, lists, objects';
+    const rule = 'load must return plain data: strings, numbers, arrays, objects';
     throw new SystemError('ERR_PROGRAM', `${rule}; ${toFault(thrown).message}`, { cause: thrown });
   }
 }

@@ -107,7 +107,7 @@ class SampleCursor implements SampleRow {
   #check(what: string, list: ArrayLike<number>): void {
     const { columns } = this.#data;
     if (list?.length >= columns) return;
-    const rule = `${what} takes a list of ${columns} numbers, one a column`;
+    const rule = `${what} takes an array of ${columns} numbers, one per column`;
     const remedy = "a row of a table is ctx.table('w').get(0), and in predict w[0]";
     throw new SystemError('ERR_PROGRAM', `${rule}, got ${list?.length ?? 'none'}\n${remedy}`);
   }

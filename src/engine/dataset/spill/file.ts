@@ -57,7 +57,9 @@ const modes = { read: 'r', write: 'r+' } as const;
 function toSpillError(path: string, mode: keyof typeof modes, cause: Error): SystemError {
   if (mode === 'write') return toWriteError(`${path}: data`, cause);
   const text = `${path}: data cannot be read back (${cause.message})`;
-  return new SystemError('ERR_DATA', `${text}; leave the file alone while the job runs`, { cause });
+  return new SystemError('ERR_DATA', `${text}; do not modify the file while the job runs`, {
+    cause,
+  });
 }
 
 function createSpillIo(file: number, path: string, { u8 }: Pick<Arena, 'u8'>): SpillIo {

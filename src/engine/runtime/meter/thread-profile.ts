@@ -22,12 +22,12 @@ export type Cause =
 export const causeNames: Readonly<Record<Exclude<Cause, 'waiting'>, string>> = {
   starting: 'starting threads',
   loading: 'loading',
-  folding: 'folding',
+  folding: 'aggregation',
   scheduling: 'scheduler',
   mailbox: 'mailbox',
   collecting: 'garbage collection',
   other: 'other TypeScript',
-  idle: 'nothing to do',
+  idle: 'idle',
 };
 
 export type ThreadRole = 'worker' | 'scheduler' | 'mailbox' | 'loader' | 'supervisor';

@@ -8,7 +8,7 @@ export function recordingFullError(what: string): SystemError {
 }
 
 export function divergedError(where: string, what: string): SystemError {
-  const remedy = 'the data, the program or the record are not what they were when it was recorded';
+  const remedy = 'the data, the program or the recording has changed since the run was recorded';
   return new SystemError('ERR_PROGRAM', `the replay diverged at ${where}: ${what}\n${remedy}`);
 }
 

@@ -24,7 +24,7 @@ export function planLockOrder(arena: Arena, program: AnyProgram, plan: RunPlan):
   const cached = plan.tables.find(({ cache }) => cache !== undefined);
   if (cached !== undefined || program.prefetch !== undefined) {
     const what = cached ? `a row cache (table "${cached.name}")` : 'prefetch';
-    const rule = `--record works without row caches and prefetch, and ${program.name} has ${what}`;
+    const rule = `--record does not support row caches or prefetch, and ${program.name} has ${what}`;
     throw new SystemError('ERR_CONFIG', `${rule}\nremove --record, or train with bsp`);
   }
   const bytes = limits.recordBytes;
@@ -34,6 +34,6 @@ export function planLockOrder(arena: Arena, program: AnyProgram, plan: RunPlan):
 /** @throws ERR_CONFIG for a run with features that a recording does not support */
 export function checkRecorded(plan: RunPlan): void {
   if (plan.tickets === undefined || plan.tables.length === plan.planned) return;
-  const rule = '--record works without tables that are created while running';
+  const rule = '--record does not support tables created at run time';
   throw new SystemError('ERR_CONFIG', `${rule}\nremove --record, or declare them in advance`);
 }

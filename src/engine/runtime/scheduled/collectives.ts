@@ -66,7 +66,7 @@ function createCalls(actor: ActorContext, queue: Call[]): Collectives {
   const begin = (name: string) => {
     if (plan.scheduled) return { name, hosts, bytes: arena.u8.length };
     const remedy = 'without one, add to a table, whose changes all workers see';
-    throw new SystemError('ERR_PROGRAM', `${name} is for programs with a schedule\n${remedy}`);
+    throw new SystemError('ERR_PROGRAM', `${name} requires a program with a schedule\n${remedy}`);
   };
   const resolve = (reduction: Reduction) => {
     const { type, length, terms, leaves = plan.partitions, sparse = false } = reduction;

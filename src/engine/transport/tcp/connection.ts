@@ -69,7 +69,7 @@ export class Connection {
       this.#flush();
     });
     socket.on('error', (error) => this.#finish(formatSocketError(error)));
-    socket.on('end', () => this.#finish('the other end closed it'));
+    socket.on('end', () => this.#finish('closed by the peer'));
     socket.on('close', () => this.#finish('it was closed'));
   }
 

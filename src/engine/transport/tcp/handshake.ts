@@ -77,7 +77,7 @@ export function acceptHandshake(
   const onHello = (frame: Frame) => {
     const fields = decodeFields(frame);
     const join = parseJoin(fields);
-    if (typeof join === 'string') return settle(`its hello is refused: ${join}`);
+    if (typeof join === 'string') return settle(`its handshake was rejected: ${join}`);
     const reason = findJoinMismatch(self, join);
     if (reason !== undefined) return settle(reason);
     if (remoteNonce === undefined || !isSameNonce(fields['nonce'], localNonce))
@@ -95,7 +95,7 @@ export function acceptHandshake(
       const { nonce } = frame.kind === 'challenge' ? decodeFields(frame) : {};
       if (isNonce(nonce)) remoteNonce ??= nonce;
       else if (frame.kind === 'hello') onHello(frame);
-      else settle(`a ${frame.kind} is no hello`);
+      else settle(`expected a hello frame, got ${frame.kind}`);
     },
     onClose: (why) => settle(why),
   });
@@ -153,7 +153,8 @@ export function dial(options: DialOptions, done: (result: DialResult) => void): 
     if (isAnswer && !isValidProof(proof, fields['proof'])) return fail(noProof, true);
     const table = (Array.isArray(members) ? members : []).map(parseHostInfo);
     const valid = table.filter((member) => typeof member !== 'string');
-    if (!isAnswer || valid.length !== self.size) return fail(`its ${frame.kind} is not for us`);
+    if (!isAnswer || valid.length !== self.size)
+      return fail(`its ${frame.kind} is addressed to another host`);
     settle({ kind: 'welcome', connection, members: valid });
   };
   socket.on('error', (error) => {

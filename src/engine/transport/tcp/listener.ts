@@ -57,7 +57,7 @@ export class Listener {
     if (this.#server.listening) return Promise.resolve(port());
     return new Promise((resolve, reject) => {
       const fail = (error: Error) => {
-        const rule = `hosts listen for each other: ${error.message}`;
+        const rule = `cannot listen for other hosts: ${error.message}`;
         reject(new SystemError('ERR_CONFIG', `${rule}; choose another address or port`));
       };
       this.#server.once('error', fail);
@@ -89,7 +89,7 @@ export class Listener {
     const nowMs = this.#options.nowMs();
     for (const pending of this.#pending) {
       if (nowMs - pending.sinceMs < limits.handshakeMs) break;
-      this.#reject(pending, `it did not say who it is in ${limits.handshakeMs} ms`);
+      this.#reject(pending, `it did not identify itself within ${limits.handshakeMs} ms`);
     }
   }
 
@@ -131,15 +131,15 @@ export class Listener {
     this.#pending.add(pending);
     if (this.#pending.size > limits.handshakesMax) {
       const [oldest] = this.#pending;
-      if (oldest) this.#reject(oldest, 'too many others came before it said who it is');
+      if (oldest) this.#reject(oldest, 'too many connections were waiting to identify themselves');
     }
-    socket.on('close', () => this.#onLeft(pending, 'it closed before it said who it is'));
+    socket.on('close', () => this.#onLeft(pending, 'it disconnected before identifying itself'));
     socket.on('error', (error) => this.#onLeft(pending, error.message));
     const { key } = this.#options;
     if (key.kind === 'plain') return this.#startHandshake(pending, socket);
     const { socket: secure, ready } = acceptLink(socket, key.psk);
     secure.on('error', (error) => {
-      const hint = 'it has another secret or run, or none';
+      const hint = 'it has a different secret or run id, or none';
       this.#onLeft(pending, `${formatSocketError(error)}; ${hint}`);
     });
     secure.once(ready, () => this.#startHandshake(pending, secure));

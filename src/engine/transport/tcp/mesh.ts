@@ -145,12 +145,12 @@ function awaitPeers({ options, self, acceptor, throttledLog }: JoinContext): Pro
       const { connection, join } = caller;
       connection.promote({
         onFrame: (frame) => {
-          log(`rank ${join.rank} sent a ${frame.kind} before it was welcome`);
+          log(`rank ${join.rank} sent a ${frame.kind} before its handshake completed`);
           connection.destroy();
           feed({ kind: 'unlinked', link });
         },
         onClose: (why) => {
-          throttledLog.log(`rank ${join.rank} went away before all were there: ${why}`);
+          throttledLog.log(`rank ${join.rank} disconnected before all ranks had joined: ${why}`);
           feed({ kind: 'unlinked', link });
         },
       });
@@ -338,7 +338,7 @@ class TcpMesh implements Mesh {
       refuse(reason);
     };
     if (peer === undefined || join.rank < this.rank)
-      return reject('only ranks above call this one');
+      return reject('only higher ranks may connect to this one');
     if (peer.isLost) return reject('it was reported lost, and this run continues without it');
     if (join.incarnation !== peer.incarnation) {
       // A second process of the same rank was started by mistake: the first one is not affected.

@@ -218,7 +218,9 @@ export class Peer {
         return;
       case 'closed':
         if (output.undelivered > 0)
-          this.#log(`rank ${this.rank}: packets that it may not have got: ${output.undelivered}`);
+          this.#log(
+            `rank ${this.rank}: packets that may not have been delivered: ${output.undelivered}`,
+          );
         return this.#onClosed?.();
     }
   }

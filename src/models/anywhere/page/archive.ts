@@ -13,7 +13,7 @@ function readZipDirectory(bytes: Uint8Array): ReadonlyMap<string, Entry> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   let last = bytes.length - endRecord.bytes;
   while (last >= 0 && view.getUint32(last, true) !== endRecord.signature) last -= 1;
-  if (last < 0) throw new RangeError('the file ends too early');
+  if (last < 0) throw new RangeError('the file is truncated');
   const entries = new Map<string, Entry>();
   let at = view.getUint32(last + 16, true);
   while (at + 46 <= last && view.getUint32(at, true) === entrySignature) {

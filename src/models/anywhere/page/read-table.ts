@@ -94,8 +94,8 @@ export async function readLinesOrText(
   const format = detectPackedFormat(String.fromCharCode(...bytes.subarray(0, 16)));
   if (format === 'zip') return readSheetLines(bytes);
   if (format !== undefined) {
-    const rule = `${name} is a file of ${format}, which this page does not read`;
-    throw new Error(`${rule}: save its table as CSV, or give it to npx perpetuum`);
+    const rule = `${name} is in ${format} format, which this page cannot read`;
+    throw new Error(`${rule}: export it as CSV, or use npx perpetuum`);
   }
   const text = decodeText(bytes);
   return looksLikeJson(text) ? readJsonLines(name, text, keepsWrappers) : text;

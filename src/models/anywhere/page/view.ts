@@ -62,7 +62,7 @@ function formatSummary(view: PredictionView, predictions: readonly RowPrediction
     const numbers = successes.map(({ text }) => Number(text)).filter((x) => !Number.isNaN(x));
     if (numbers.length === 0) return `${rows}.${failed}`;
     const mean = numbers.reduce((sum, x) => sum + x, 0) / numbers.length;
-    return `${rows}, ${Number(mean.toPrecision(4)).toLocaleString()} on average.${failed}`;
+    return `${rows}, mean prediction ${Number(mean.toPrecision(4)).toLocaleString()}.${failed}`;
   }
   const counts = new Map<string, number>();
   for (const { text } of successes) counts.set(text, (counts.get(text) ?? 0) + 1);
@@ -84,14 +84,14 @@ function formatUnknownWarning({ schema }: PredictionView, table: Table): string 
     unknown.length > examples.length
       ? ` and ${formatCount(unknown.length - examples.length)} others`
       : '';
-  return ` The model does not know ${examples.join(', ')}${more}.`;
+  return ` Categories not seen in training: ${examples.join(', ')}${more}.`;
 }
 
 /** Warning for dates later than the training data: the model has not seen what changed since then. */
 const formatLateWarning = ({ schema }: PredictionView, table: Table): string =>
   findLateDates(table, schema)
     .map(({ column, last }) => {
-      return ` ${column} has dates after ${last}, the last that the model knows: predictions may be far off.`;
+      return ` ${column} has dates after ${last}, the end of the training set: predictions may be unreliable.`;
     })
     .join('');
 
@@ -132,7 +132,8 @@ function createPredictionColumns(
     ...(hasProbabilities
       ? [
           {
-            name: probabilityHeader,
+            // The saved CSV keeps the header that programs read.
+            name: probabilityHeader.replace(/^chance/, 'probability'),
             class: 'number',
             text: (row: number) =>
               Number.isNaN(probabilities[row]) ? '' : `${Math.round(100 * probabilities[row]!)}%`,
@@ -142,7 +143,7 @@ function createPredictionColumns(
       : []),
     // Effects of cells are measured on probabilities, so a classifier without them has no such column.
     ...(hasProbabilities || !hasClasses(view)
-      ? [{ name: 'what decided', class: 'why', text: explainRow }]
+      ? [{ name: 'top features', class: 'why', text: explainRow }]
       : []),
   ];
 }

@@ -36,7 +36,7 @@ function renderHistogram(positions: readonly number[], rows: readonly number[]):
     const size = (12 * share) / max;
     return `<rect x="${(positions[i]! - 3).toFixed(1)}" y="${(12 - size).toFixed(1)}" width="6" height="${size.toFixed(1)}"/>`;
   });
-  return `<svg class="rows" viewBox="0 0 ${width} 12" role="img" aria-label="where the rows lie">${bars.join('')}</svg>`;
+  return `<svg class="rows" viewBox="0 0 ${width} 12" role="img" aria-label="distribution of the feature">${bars.join('')}</svg>`;
 }
 
 function renderCurve(
@@ -81,7 +81,7 @@ function renderCategories(
     return `<li><p><span>${escapeHtml(at)}${share}</span> <b>${withNoBreakSpaces(formatDisplayValue(unit, value, resolution))}</b></p>
 ${renderBar(scale, mean, value, [mean])}</li>`;
   });
-  const rest = `<li class="note">${all.length - shown.length} more between them</li>`;
+  const rest = `<li class="note">${all.length - shown.length} more not shown</li>`;
   if (isTruncated) items.splice(half, 0, rest);
   return `<ul class="categories">${items.join('\n')}</ul>`;
 }

@@ -1,49 +1,52 @@
-// The page that explains a model, as one file without a script: the most important columns, and the reasons for the
-// prediction of a row.
+// The page that explains a model, as one file without a script: feature importance, the SHAP values of a row,
+// and partial dependence.
 import { renderHtmlPage } from '../../../base/page/document.ts';
 import { escapeHtml } from '../../../base/page/escape-html.ts';
 import { withNoBreakSpaces } from '../../metrics/format.ts';
 import type { Explanation, PageTexts } from '../explanation.ts';
 import {
   formatHeading,
-  importanceNote,
   isMultiplicative,
   formatQuality,
   formatDisplayValue,
   describeSubject,
 } from '../format.ts';
 import { renderColumnCards, computeCardLayout } from './columns.ts';
+import { renderImportanceChart } from './importance.ts';
 import { renderRowExplanation } from './row.ts';
 import { renderClusters, renderFactors } from './vectors.ts';
 import { text as style } from './style.css?page';
 
 function renderIntro(explanation: Explanation, hasPictures: boolean): string {
-  const { clusters, unit } = explanation;
+  const { clusters } = explanation;
   if (clusters !== undefined) {
-    if (hasPictures) return '<p>A centre is the mean of its images.</p>';
-    return `<p>A centre is the mean of its rows. Bars show how far it is from the mean of all, in standard
-deviations: columns in which a cluster is special come first.</p>`;
+    if (hasPictures) return '<p>Each cluster center is the mean of its images.</p>';
+    return `<p>Each cluster center is the mean of its rows. Bars show its distance from the overall mean, in standard
+deviations, with the most distinctive features first.</p>`;
   }
   if (explanation.factors !== undefined) {
-    const bars = hasPictures ? '' : ' Bars show the weight of each column in a pattern.';
-    return `<p>Each row is a weighted sum of these patterns.${bars}</p>`;
+    const bars = hasPictures ? '' : ' Bars show the loading of each feature.';
+    return `<p>Each row is a weighted sum of these components.${bars}</p>`;
   }
-  const { scale, mean } = computeCardLayout(explanation);
-  const text = (x: number) =>
-    withNoBreakSpaces(formatDisplayValue(unit, x, explanation.resolution));
   const quality = formatQuality(explanation);
-  const hasIntervals = explanation.columns.some(({ effect }) => effect?.margin !== undefined);
+  return quality === undefined ? '' : `<p>${escapeHtml(withNoBreakSpaces(quality))}</p>`;
+}
+
+function renderPartialDependence(explanation: Explanation): string {
+  const { unit, resolution, columns } = explanation;
+  const { scale, mean } = computeCardLayout(explanation);
+  const text = (x: number) => withNoBreakSpaces(formatDisplayValue(unit, x, resolution));
+  const hasIntervals = columns.some(({ effect }) => effect?.margin !== undefined);
   const notes = [
-    'Most important column first.',
-    ...(quality === undefined ? [] : [importanceNote, withNoBreakSpaces(quality)]),
-    ...(hasIntervals && isMultiplicative(unit) ? ['Brackets hold 95% intervals.'] : []),
+    `How ${describeSubject(explanation)} depends on each feature, averaged over the others.`,
+    `All plots share one scale, from ${text(scale.min)} to ${text(scale.max)}; the thin line is the mean, ${text(mean)}.`,
+    ...(hasIntervals && isMultiplicative(unit)
+      ? ['Parentheses give 95% confidence intervals.']
+      : []),
   ];
-  const parts = [
-    `How ${describeSubject(explanation)} changes with each column alone. All pictures have one scale, from ${text(scale.min)}
-to ${text(scale.max)}; the thin line is the mean, ${text(mean)}.`,
-    notes.join(' '),
-  ];
-  return parts.map((part) => `<p>${escapeHtml(part)}</p>`).join('\n');
+  return `<section><h2>Partial dependence</h2>
+<p>${escapeHtml(notes.join(' '))}</p>
+${renderColumnCards(explanation)}</section>`;
 }
 
 /** The cards of the clusters, or of a factor model's vectors. Undefined for other models. */
@@ -65,10 +68,11 @@ export function renderExplanationPage(
   const { title = formatHeading(explanation), command } = texts;
   const main =
     renderVectors(explanation, pictures) ??
-    `<section><h2>Columns</h2>${renderColumnCards(explanation)}</section>`;
+    `<section><h2>Feature importance</h2>${renderImportanceChart(explanation)}</section>
+${row === undefined ? '' : renderRowExplanation(row, explanation)}
+${renderPartialDependence(explanation)}`;
   const body = `<header><h1>${escapeHtml(title)}</h1>
 ${renderIntro(explanation, pictures[0] !== undefined)}</header>
-<main>${row === undefined ? '' : renderRowExplanation(row, explanation)}
-${main}</main>`;
+<main>${main}</main>`;
   return renderHtmlPage({ title, style, script: '', body, command });
 }

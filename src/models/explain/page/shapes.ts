@@ -21,19 +21,23 @@ export type Scale = { readonly min: number; readonly max: number };
 export const toScaleFraction = ({ min, max }: Scale, x: number) =>
   max > min ? (x - min) / (max - min) : 0.5;
 
-/** A bar between two positions of a scale. `lines`: positions of thin lines. */
+/** A bar between two positions of a scale. `lines`: positions of thin lines; `grid`: of grid lines. */
 export function renderBar(
   scale: Scale,
   from: number,
   to: number,
   lines: readonly number[] = [],
+  grid: readonly number[] = [],
 ): string {
   const at = (x: number) => 100 * toScaleFraction(scale, x);
   const [left, right] = [Math.min(at(from), at(to)), Math.max(at(from), at(to))];
-  const thin = lines.map((x) => {
-    const position = at(x).toFixed(2);
-    return `<line x1="${position}" x2="${position}" y1="0" y2="10"/>`;
-  });
+  const renderLines = (values: readonly number[], attributes = '') =>
+    values
+      .map((x) => {
+        const position = at(x).toFixed(2);
+        return `<line${attributes} x1="${position}" x2="${position}" y1="0" y2="10"/>`;
+      })
+      .join('');
   return `<svg class="bar" viewBox="0 0 100 10" preserveAspectRatio="none" aria-hidden="true">
-<rect class="${to < from ? 'less' : 'more'}" x="${left.toFixed(2)}" y="1" width="${Math.max(0.4, right - left).toFixed(2)}" height="8"/>${thin.join('')}</svg>`;
+${renderLines(grid, ' class="grid"')}<rect class="${to < from ? 'less' : 'more'}" x="${left.toFixed(2)}" y="1" width="${Math.max(0.4, right - left).toFixed(2)}" height="8"/>${renderLines(lines)}</svg>`;
 }

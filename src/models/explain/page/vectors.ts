@@ -53,7 +53,7 @@ export function renderClusters(
       name: `Cluster ${cluster}`,
       note: rows === undefined ? undefined : `${formatCount(rows)} rows, ${percent(rows / total)}`,
       columns: order.slice(0, columnsShown).map(({ name, value, overall, apart }) => ({
-        name: `${escapeHtml(name)} <small>all: ${escapeHtml(overall)}</small>`,
+        name: `${escapeHtml(name)} <small>overall: ${escapeHtml(overall)}</small>`,
         value: escapeHtml(value),
         size: apart,
       })),

@@ -107,6 +107,10 @@ export function explainLinearModel(
     unit: linear.unit,
     intercept: selectExplainedScore(computeLinearScores(linear, origin), classIndex),
     mean: model.meanScoreAfter(() => 0),
+    gainMeasure:
+      model.seen === undefined
+        ? 'absolute coefficient'
+        : "standard deviation of the feature's contribution",
     fields,
     effectsOf(field) {
       const effects = computeLinearEffects(model, field);

@@ -22,10 +22,10 @@ export function rocChart({ roc }: ClassCurves, result: ThresholdResult, totalRow
   const { rows, said, right, auc } = result;
   const current: Point = [(said - right) / (totalRows - rows), right / rows];
   const panel = {
-    title: `ROC curve${auc === null ? '' : `, area ${auc.toFixed(3)}`}`,
-    x: { label: 'false alarms among the others', scale: percentScale },
-    y: { label: 'found (recall)', scale: percentScale },
-    description: `the ROC curve; as the model decides, ${formatShare(current[1])} found with ${formatShare(current[0])} false alarms`,
+    title: `ROC curve${auc === null ? '' : `, AUC ${auc.toFixed(3)}`}`,
+    x: { label: 'false positive rate', scale: percentScale },
+    y: { label: 'true positive rate', scale: percentScale },
+    description: `ROC curve; at the decision threshold, true positive rate ${formatShare(current[1])} and false positive rate ${formatShare(current[0])}`,
   };
   const plot = createPlot(panel);
   return renderChart(
@@ -44,9 +44,9 @@ export function precisionChart(
   const [first] = precision;
   const all: readonly Point[] = first === undefined ? [] : [[0, first[1]], ...precision];
   const panel = {
-    title: `Precision and recall${average === null ? '' : `, average ${average.toFixed(3)}`}`,
-    x: { label: 'found (recall)', scale: percentScale },
-    y: { label: 'right when said (precision)', scale: percentScale },
+    title: `Precision–recall curve${average === null ? '' : `, AP ${average.toFixed(3)}`}`,
+    x: { label: 'recall', scale: percentScale },
+    y: { label: 'precision', scale: percentScale },
     description: 'the precision–recall curve',
   };
   const plot = createPlot(panel);
@@ -57,12 +57,12 @@ export function precisionChart(
 /** The bars below the curve show the number of rows in each bin. */
 export function calibrationChart(bins: readonly CalibrationBin[]): string {
   const descriptions = bins.map(({ rows, predicted, observed }) => {
-    return `${formatShare(predicted)} predicted, ${formatShare(observed)} found in ${formatCount(rows)} rows`;
+    return `${formatShare(predicted)} predicted, ${formatShare(observed)} observed in ${formatCount(rows)} rows`;
   });
   const panel = {
-    title: 'Calibration: predicted and real shares',
-    x: { label: 'predicted probability; bars: rows', scale: percentScale },
-    y: { label: 'share that really is of the class', scale: percentScale },
+    title: 'Calibration curve',
+    x: { label: 'predicted probability (bars: row counts)', scale: percentScale },
+    y: { label: 'observed frequency', scale: percentScale },
     description: descriptions.join('; '),
   };
   const plot = createPlot(panel);
@@ -81,10 +81,10 @@ export function numbersChart({ points }: NumberCurves): string {
   const all = points.flat().filter(Number.isFinite);
   const scale = linearScale({ from: Math.min(...all), to: Math.max(...all) });
   const panel = {
-    title: 'Predicted against true',
-    x: { label: 'true number', scale },
+    title: 'Predicted vs. actual',
+    x: { label: 'actual', scale },
     y: { label: 'predicted', scale },
-    description: `${points.length} rows; on the line a prediction is right`,
+    description: `${points.length} rows; the diagonal marks exact predictions`,
   };
   const plot = createPlot(panel);
   const exact = plot.line('level', [scale.from, scale.from], [scale.to, scale.to]);
@@ -109,10 +109,10 @@ export function errorsChart(errors: readonly DecileErrors[]): string {
       `${formatSignificant(median)} from ${formatSignificant(from)} to ${formatSignificant(to)}`,
   );
   const panel = {
-    title: 'Errors by the size of the true number',
-    x: { label: 'true number, in ten groups of equal size', scale: x },
+    title: 'Error by decile of the target',
+    x: { label: 'actual value, by decile', scale: x },
     y: {
-      label: 'predicted minus true; a line holds 8 of 10 rows',
+      label: 'predicted − actual',
       scale: linearScale({ from: Math.min(0, ...ends), to: Math.max(0, ...ends) }),
     },
     description: descriptions.join('; '),

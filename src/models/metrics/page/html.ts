@@ -47,8 +47,8 @@ function renderConfusion({ classes, confusion, mistakes }: ClassReport): string 
       names[to]!,
       formatCount(count),
     ]);
-    const headers = ['really', 'said', 'rows'];
-    return `<section><h2>Most frequent mistakes</h2>${renderHtmlTable('Mistakes', headers, rows)}</section>`;
+    const headers = ['actual', 'predicted', 'rows'];
+    return `<section><h2>Most frequent misclassifications</h2>${renderHtmlTable('Misclassifications', headers, rows)}</section>`;
   }
   const rows = confusion.map((counts, from): readonly Cell[] => {
     const all = counts.reduce((sum, count) => sum + count, 0);
@@ -59,11 +59,11 @@ function renderConfusion({ classes, confusion, mistakes }: ClassReport): string 
         className: `${from === to ? 'right' : 'wrong'} of${fifth}`,
       };
     });
-    return [`really ${names[from]}`, ...cells];
+    return [`actual ${names[from]}`, ...cells];
   });
-  const headers = ['', ...names.map((name) => `said ${name}`)];
-  return `<section><h2>What was said</h2>${renderHtmlTable('What was said', headers, rows)}
-<p class="note">Lines are true classes, columns are predicted ones. A darker cell holds a larger share of its line.</p></section>`;
+  const headers = ['', ...names.map((name) => `predicted ${name}`)];
+  return `<section><h2>Confusion matrix</h2>${renderHtmlTable('Confusion matrix', headers, rows)}
+<p class="note">Rows are actual classes and columns are predicted classes. Shading shows each cell's share of its row.</p></section>`;
 }
 
 function renderClasses(report: ClassReport): string {
@@ -72,16 +72,16 @@ function renderClasses(report: ClassReport): string {
   const rows = largest.map((entry) => [
     formatClassLabel(entry),
     formatCount(entry.rows),
-    formatShare(entry.recall),
     formatShare(entry.precision),
+    formatShare(entry.recall),
     entry.f1 === null ? '-' : entry.f1.toFixed(3),
   ]);
   const scores = formatClassScores(report);
   const sentence = scores === '' ? '' : `${scores[0]!.toUpperCase()}${scores.slice(1)}.`;
   const rest = present.length - largest.length;
-  const more = rest > 0 ? ` ${formatCount(rest)} smaller classes are left out.` : '';
-  const headers = ['class', 'rows', 'found (recall)', 'right when said (precision)', 'F1'];
-  return `<section><h2>Class by class</h2>${renderHtmlTable('Class by class', headers, rows)}
+  const more = rest > 0 ? ` ${formatCount(rest)} smaller classes are not shown.` : '';
+  const headers = ['class', 'support', 'precision', 'recall', 'F1'];
+  return `<section><h2>Per-class metrics</h2>${renderHtmlTable('Per-class metrics', headers, rows)}
 <p class="note">${escapeHtml(sentence)}${more}</p></section>`;
 }
 
@@ -92,8 +92,8 @@ function renderBinsTable(bins: readonly CalibrationBin[]): string {
     formatShare(bin.predicted),
     formatShare(bin.observed),
   ]);
-  const headers = ['probability', 'rows', 'predicted on average', 'really so'];
-  return `<details><summary>Probabilities as a table</summary>${renderHtmlTable('Probabilities', headers, rows)}</details>`;
+  const headers = ['probability', 'rows', 'mean predicted', 'observed'];
+  return `<details><summary>Calibration table</summary>${renderHtmlTable('Calibration', headers, rows)}</details>`;
 }
 
 function renderCurves(report: ClassReport, curves: readonly ClassCurves[]): string {
@@ -116,20 +116,21 @@ function renderCurves(report: ClassReport, curves: readonly ClassCurves[]): stri
 <div class="charts">${charts.join('\n')}</div>${calibration.length > 0 ? renderBinsTable(calibration) : ''}</div>`;
   });
   const rest = classes.length - curves.length;
-  const note = rest > 0 ? ` The ${curves.length} largest classes have curves.` : '';
-  return `<section><h2><label for="class">How well it tells</label>
-<select id="class" autocomplete="off">${options.join('')}</select> from the others</h2>
+  const note = rest > 0 ? ` Curves are shown for the ${curves.length} largest classes.` : '';
+  return `<section><h2><label for="class">Curves for class</label>
+<select id="class" autocomplete="off">${options.join('')}</select> vs. rest</h2>
 ${parts.join('\n')}
-<p class="note">The dot is where the model decides; dashed lines are a plain guess, or exact
-probabilities.${note}</p></section>`;
+<p class="note">The large dot marks the decision threshold. Dashed lines show a random classifier, or perfect
+calibration. AP is average precision.${note}</p></section>`;
 }
 
 function renderRegression(report: NumberReport, curves: NumberCurves): string {
-  const half = `Half of the rows are off by less than ${formatSignificant(report.medianAbsoluteError)}.`;
-  const headers = ['true number', 'rows', 'off by', 'too high or low'];
-  return `<section><h2>Where it errs</h2>
-<div class="charts">${numbersChart(curves)}${errorsChart(curves.errors)}</div></section>
-<section><h2>By the size of the true number</h2>${renderHtmlTable('Errors', headers, formatDecileRows(report))}
+  const half = `Median absolute error ${formatSignificant(report.medianAbsoluteError)}.`;
+  const headers = ['actual value', 'rows', 'MAE', 'bias'];
+  return `<section><h2>Prediction errors</h2>
+<div class="charts">${numbersChart(curves)}${errorsChart(curves.errors)}</div>
+<p class="note">For each decile, the dot is the median error and the line spans the 10th to 90th percentile.</p></section>
+<section><h2>MAE and bias by decile</h2>${renderHtmlTable('Errors', headers, formatDecileRows(report))}
 <p class="note">${half} ${describeRmse(report)}. ${describeCoverage(report) ?? ''}</p></section>`;
 }
 

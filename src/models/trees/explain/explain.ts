@@ -146,6 +146,7 @@ export function explainTrees(
     what: isClass ? (facts.link === 'votes' ? 'share of the trees for' : 'log odds of') : '',
     unit: scoreUnit(facts),
     mean: transform.apply(means),
+    gainMeasure: 'split gain',
     fields,
     curveOf: (field) => computeCurve(context, field, facts.seen),
     sharesOf(row) {

@@ -52,7 +52,7 @@ function toRecord(
     restarts: restarts.count,
     objective: name === undefined ? null : { name: metricName(name), value: value ?? null },
     says: [
-      ...(restarts.count > 0 ? [`It has restarted: ${restarts.text.replace('\n', '; ')}.`] : []),
+      ...(restarts.count > 0 ? [`Restarts: ${restarts.text.replace('\n', '; ')}.`] : []),
       ...[progress, bottleneck].flatMap((sentence) => (sentence ? [toPlainText(sentence)] : [])),
     ],
     waits: listWaits(run),

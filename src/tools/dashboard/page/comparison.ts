@@ -33,10 +33,10 @@ function listColumns(runs: readonly NamedRun[]): readonly Column[] {
         ]),
     {
       name: 'objective',
-      format: ({ end }) => (end?.done ? formatNumber(end.done.objective) : 'no end'),
+      format: ({ end }) => (end?.done ? formatNumber(end.done.objective) : 'unfinished'),
     },
     { name: 'time', format: ({ at }) => formatTimeSpan(at) },
-    { name: 'passes made', format: (run) => text(passes(run), formatInteger) },
+    { name: 'passes completed', format: (run) => text(passes(run), formatInteger) },
     ...(sent
       ? [{ name: 'sent', format: ({ end }: Run) => text(end?.done?.bytesSent, formatByteSize) }]
       : []),

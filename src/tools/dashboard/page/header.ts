@@ -11,13 +11,13 @@ import { updateChildren } from './panel.ts';
 import type { Sentence } from '../reading/sentence.ts';
 
 const stateNames: Readonly<Record<Verdict['state'], string>> = {
-  loading: 'reading data',
+  loading: 'loading data',
   training: 'running',
   done: 'finished',
   stopped: 'stopped',
   failed: 'failed',
   lost: 'connection lost',
-  unfinished: 'no end',
+  unfinished: 'unfinished',
 };
 
 export const renderSentence = (sentence: Sentence) =>
@@ -45,7 +45,7 @@ function listKeyNumbers(run: Run): Readonly<Record<string, string | undefined>> 
     left: left === undefined ? undefined : `about ${formatTimeSpan(left)}`,
     clock: stale && last && formatInteger(end?.done?.clocks ?? last.clock),
     hosts: several ? formatInteger(hosts.length) : undefined,
-    [several ? 'threads each' : 'threads']: formatInteger(threads),
+    [several ? 'threads per host' : 'threads']: formatInteger(threads),
     consistency: stale && `${stale.consistency}, staleness ${stale.staleness}`,
     memory: memory === 0 ? undefined : formatByteSize(memory),
   };

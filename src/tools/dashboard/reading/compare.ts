@@ -93,7 +93,7 @@ function scoreComparison(runs: readonly NamedRun[], differs: string): Sentence {
   const text = (value: number) => formatScore(metric, value);
   const what = metricName(metric);
   if (text(first.value) === text(second.value)) {
-    return [`${first.name} and ${second.name} are as good: ${what} ${text(first.value)}.`];
+    return [`${first.name} and ${second.name} are tied: ${what} ${text(first.value)}.`];
   }
   return [
     { text: first.name, tone: 'good' },
@@ -126,7 +126,7 @@ export function describeComparison(runs: readonly NamedRun[]): Sentence {
   if (penalty !== undefined && (metric === undefined || !isHigherBetter(metric))) {
     return scoreComparison(runs, penalty.name);
   }
-  if (metric === undefined) return ['These runs report no number that all of them have.'];
+  if (metric === undefined) return ['These runs have no metric in common.'];
   const race = findTimesToTarget(runs, metric);
   const arrivals = race.arrivals
     .map(({ name, run, at }) => ({ name, seconds: at - firstClockTime(run) }))
@@ -141,7 +141,7 @@ export function describeComparison(runs: readonly NamedRun[]): Sentence {
       name,
       ` and ${second.name} reach ${goal} at about the same time, ${formatTimeSpan(first.seconds)} after their first clock.`,
     ];
-  const others = arrivals.length > 2 ? `${second.name}, the next one,` : second.name;
+  const others = arrivals.length > 2 ? `${second.name}, the runner-up,` : second.name;
   const long =
     times < 1.5 ? `${formatPercent(times - 1)} longer` : `${times.toFixed(1)} times as long`;
   const when = `${formatTimeSpan(first.seconds)} after its first clock`;

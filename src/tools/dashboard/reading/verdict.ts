@@ -46,14 +46,14 @@ const shortRunSeconds = 10;
 
 const valueText = ({ name, value }: Trend) => `${metricName(name)} ${formatNumber(value)}`;
 
-const changeText = ({ rate, per }: Trend) => `${formatPercent(rate)} a ${per}`;
+const changeText = ({ rate, per }: Trend) => `${formatPercent(rate)} per ${per}`;
 
 const trendVerb = ({ name, direction }: Trend) =>
   (direction === 'better') === isHigherBetter(name) ? 'rises' : 'falls';
 
 /** Describes the trend of a run that is still going. */
 function trendSentence(trend: Trend): Sentence {
-  const from = trend.best === undefined ? '' : `, after ${formatNumber(trend.best)} at its best`;
+  const from = trend.best === undefined ? '' : ` (best: ${formatNumber(trend.best)})`;
   switch (trend.direction) {
     case 'better':
       return [
@@ -66,9 +66,9 @@ function trendSentence(trend: Trend): Sentence {
         `: ${valueText(trend)}, ${trendVerb(trend)} ${changeText(trend)}${from}.`,
       ];
     case 'level':
-      return ['Levelled off', `: ${valueText(trend)} hardly changes any more.`];
+      return ['Plateaued', `: ${valueText(trend)} has stopped changing.`];
     case 'diverged':
-      return [bad('Not a finite number'), `: ${valueText(trend)}${from}.`];
+      return [bad('Diverged'), `: ${valueText(trend)}${from}.`];
     case 'unknown':
       return [`Training: ${valueText(trend)} so far.`];
   }
@@ -92,7 +92,7 @@ function endSentence(done: TrainDone, at: number, trend: Trend | undefined): Sen
   const what = trend?.name === 'objective' ? 'it' : metricName(trend?.name ?? '');
   const more = isImproving ? `; ${what} still ${trendVerb(trend)} ${changeText(trend)}.` : time;
   const head = done.stoppedEarly
-    ? 'Ended early'
+    ? 'Stopped early'
     : converged === false
       ? 'Not converged'
       : 'Finished';
@@ -110,7 +110,7 @@ function loadingSentence(run: Run): Sentence | undefined {
     return [`Reading ${listFiles(run)}: ${formatByteSize(done)} of ${formatByteSize(total)}.`];
   if (run.hosts.some(({ status }) => status !== undefined)) return undefined;
   const next = total === 0 ? `reads ${listFiles(run)}` : `trains on ${formatByteSize(total)}`;
-  return [`Starting; then it ${next}.`];
+  return [`Starting up: next it ${next}.`];
 }
 
 const participantNoun = ({ byWorker }: TimeAccounts) => (byWorker ? 'worker' : 'host');
@@ -119,12 +119,12 @@ const participantNoun = ({ byWorker }: TimeAccounts) => (byWorker ? 'worker' : '
 function stragglerSentence(accounts: TimeAccounts, straggler: Straggler, past: boolean): Sentence {
   const noun = participantNoun(accounts);
   const name = slow(`${noun[0]!.toUpperCase()}${noun.slice(1)} ${straggler.participant}`);
-  const [hold, wait, waits, take] = past
-    ? ['held', 'waited', 'waited', 'took']
-    : ['holds', 'wait', 'waits', 'takes'];
+  const [is, wait, waits, take] = past
+    ? ['was', 'waited', 'waited', 'took']
+    : ['is', 'wait', 'waits', 'takes'];
   if (straggler.waitShare < minWaitShare) {
-    const times = `${straggler.slowdown.toFixed(1)} times as long for a clock`;
-    return [name, ` ${take} ${times}, but the others hardly ${wait} for it.`];
+    const times = `${straggler.slowdown.toFixed(1)} times as long per clock`;
+    return [name, ` ${take} ${times}, but the others barely ${wait} for it.`];
   }
   const others = accounts.participants.filter(
     ([participant]) => participant !== straggler.participant,
@@ -134,16 +134,16 @@ function stragglerSentence(accounts: TimeAccounts, straggler: Straggler, past: b
   return [
     name,
     only
-      ? ` ${hold} ${noun} ${only[0]} back, which ${waits} ${shareText} its time for it.`
-      : ` ${hold} the others back: they ${wait} ${shareText} their time for it.`,
+      ? ` ${is} a straggler: ${noun} ${only[0]} ${waits} for it ${shareText} the time.`
+      : ` ${is} a straggler: the others ${wait} for it ${shareText} the time.`,
   ];
 }
 
 /** Describes participants that wait for each other about equally. */
 function exchangeSentence(accounts: TimeAccounts, past: boolean): Sentence {
   const { total } = accounts;
-  const shareText = `${formatPercent(total.waited / total.time)} of their time`;
-  const head = `Workers ${past ? 'waited' : 'wait'} ${shareText} for each other`;
+  const shareText = `${formatPercent(total.waited / total.time)} of the time`;
+  const head = `Workers ${past ? 'waited' : 'wait'} for each other ${shareText}`;
   const ms = msPerClock(total) ?? Infinity;
   if (ms >= shortClockMs) return [`${head}.`];
   return [`${head}: a clock has only ${formatTimeSpan(ms / 1000)} of work.`];
@@ -162,8 +162,8 @@ function silentSentence(run: Run): Sentence | undefined {
   const silent = hosts.find((host) => isSilent(run, host));
   if (silent === undefined) return undefined;
   const name = slow(`Host ${silent.rank}`);
-  const since = `has said nothing for ${formatTimeSpan(at - silent.lastLineAt)}`;
-  return [name, ` (${silent.host}) ${since}: is its process stopped, or its machine gone?`];
+  const since = `has been silent for ${formatTimeSpan(at - silent.lastLineAt)}`;
+  return [name, ` (${silent.host}) ${since}: its process may be suspended or its machine down.`];
 }
 
 /** The main cause of delay. */
@@ -172,7 +172,7 @@ function describeDelay({ accounts: { all, now }, end }: Run, past: boolean): Sen
   if (seconds !== undefined && seconds.load + seconds.train < shortRunSeconds) return undefined;
   if (seconds !== undefined && seconds.load > seconds.train) {
     const train = `training ${formatTimeSpan(seconds.train)}`;
-    return [`Reading the data took ${formatTimeSpan(seconds.load)}, ${train}.`];
+    return [`Data loading took ${formatTimeSpan(seconds.load)}, ${train}.`];
   }
   const accounts = past ? all : now;
   const { total } = accounts;
@@ -181,23 +181,20 @@ function describeDelay({ accounts: { all, now }, end }: Run, past: boolean): Sen
   if (clocks === 0) return undefined;
   const forWork = waitShare(total, 'scheduler');
   if (forWork >= minWaitShare) {
-    const shareText = `${formatPercent(forWork)} of their time`;
+    const shareText = `${formatPercent(forWork)} of the time`;
     return [
       slow('The scheduler'),
-      ` ${past ? 'held' : 'holds'} workers back: they ${past ? 'waited' : 'wait'} ${shareText} for it.`,
+      ` ${past ? 'was' : 'is'} the bottleneck: workers ${past ? 'waited' : 'wait'} for it ${shareText}.`,
     ];
   }
   const straggler = findStraggler(accounts);
   if (straggler) return stragglerSentence(accounts, straggler, past);
   if (waited >= minWaitShare * time) return exchangeSentence(accounts, past);
   if (idle >= minWaitShare * time) {
-    return [
-      `Workers ${past ? 'had' : 'have'} no work ${formatPercent(idle / time)} of their time.`,
-    ];
+    return [`Workers ${past ? 'were' : 'are'} idle ${formatPercent(idle / time)} of their time.`];
   }
-  const computed = `${formatPercent(1 - (waited + idle) / time)} of their time`;
-  const [held, compute] = past ? ['held', 'computed'] : ['holds', 'compute'];
-  return [`Nothing ${held} it back: workers ${compute} ${computed}.`];
+  const computed = `${formatPercent(1 - (waited + idle) / time)} of the time`;
+  return [`No bottleneck: workers ${past ? 'computed' : 'compute'} ${computed}.`];
 }
 
 /** Why no more lines arrive for a run that has no `end` line. */
@@ -207,14 +204,14 @@ function goneSentence({ at }: Run, silence: Silence, trend: Trend | undefined): 
   const last = trend === undefined ? '' : ` Last reported: ${valueText(trend)}.`;
   const [head, why] = {
     lost: ['Connection lost', 'the run was killed, or cannot be reached from here'],
-    unfinished: ['No end', 'the run was killed, or is still running'],
+    unfinished: ['Unfinished', 'the run was killed, or is still running'],
   }[silence] as [string, string];
   return [bad(head), ` after ${formatTimeSpan(at)}: ${why}.${last}`];
 }
 
 /** The verdict of a failed run. The remedy takes the place of the cause of delay. */
 function faultSentences({ fault, exitCode }: RunEndLine): Verdict {
-  const { code, message = `it ended with exit code ${exitCode}` } = fault ?? {};
+  const { code, message = `it exited with code ${exitCode}` } = fault ?? {};
   const [first = '', advice] = message.split('\n');
   const isStopped = code === 'ERR_ABORTED' || code === 'ERR_DEADLINE';
   const [state, head] = isStopped
@@ -237,6 +234,6 @@ export function buildVerdict(run: Run, silence?: Silence): Verdict {
   if (silence) return { state: silence, progress: goneSentence(run, silence, trend), bottleneck };
   const loading = loadingSentence(run);
   if (trend === undefined && loading) return { state: 'loading', progress: loading, bottleneck };
-  const justStarted: Sentence = ['Training has begun; no pass is over yet.'];
+  const justStarted: Sentence = ['Training has started; the first pass is in progress.'];
   return { state: 'training', progress: trend ? trendSentence(trend) : justStarted, bottleneck };
 }

@@ -5,7 +5,7 @@ import type { PageData } from '../log-line.ts';
 import { text as style } from '../page/style.css?page';
 
 const body = `<div id="page"></div>
-<noscript><p>This page draws with a script; scripts are turned off in this browser.</p></noscript>`;
+<noscript><p>This page requires JavaScript, which is disabled in this browser.</p></noscript>`;
 
 /** @returns text of an HTML file */
 export function runsPage(data: PageData): string {

@@ -76,7 +76,7 @@ async function respond(
   try {
     if (typeof route !== 'string') return refuse(response, route);
     const handler = routes.get(route);
-    if (handler === undefined) return refuse(response, { status: 404, text: 'Not here.' });
+    if (handler === undefined) return refuse(response, { status: 404, text: 'Not found.' });
     await handler(response);
     // Limits the time that a client has to read a response. Event streams have no limit.
     if (response.writableEnded) response.setTimeout(limits.pageRequestMs);

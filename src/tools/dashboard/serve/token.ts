@@ -39,7 +39,7 @@ export function loadToken(path: string): string {
     const token = size > 1024 ? '' : readFileSync(file, 'utf8').trim();
     if (tokenPattern.test(token)) return token;
     const rule = 'must have 16 to 128 letters, digits, - and _ on one line';
-    throw tokenFileError(path, rule, 'remove it, and the next run makes a new one');
+    throw tokenFileError(path, rule, 'delete it: the next run creates a new one');
   } catch (cause) {
     if (cause instanceof SystemError) throw cause;
     throw tokenFileError(path, `cannot be read: ${(cause as Error).message}`, 'name another file');

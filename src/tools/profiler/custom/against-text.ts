@@ -29,7 +29,7 @@ function sizeCells({ bytes, size = 1, beforeNs, afterNs, by, verdict }: SizeChan
 
 function changeTable({ kernel, sizes }: KernelChange): string {
   const unit = kernel.args.find(({ kind }) => kind === 'size')?.name ?? 'calls';
-  const head = ['data', unit, 'ns before', 'ns each', 'change', 'between', ''];
+  const head = ['data', unit, 'ns before', 'ns/element', 'change', 'between', ''];
   return formatColumns([head, ...sizes.map(sizeCells)], 1);
 }
 

@@ -165,8 +165,11 @@ export function resolveArguments(
     if (widthNames.includes(name)) return { name, kind: 'number', value: '64' };
     if (/^f(32|64)$/.test(type)) return { name, kind: 'number', value: '0.5' };
     const example = type === 'word' ? `1, or an array such as ${name}=f32[${rows}]` : '1';
-    const next = `write @profile ${name}=1 above it, or give --set ${name}=${example}`;
-    throw new SystemError('ERR_CONFIG', `nothing says what ${name} of ${kernel} is\n${next}`);
+    const next = `add @profile ${name}=1 above it, or pass --set ${name}=${example}`;
+    throw new SystemError(
+      'ERR_CONFIG',
+      `no value is specified for argument ${name} of ${kernel}\n${next}`,
+    );
   });
   return { name: kernel, args };
 }

@@ -130,7 +130,7 @@ export function withTrapDiagnosis<T>(bench: Bench, bytes: number, measure: () =>
     if (!isTrap(thrown)) throw thrown;
     traceKernel(bench, bytes);
     // The traced kernel ran without a trap, so the trap came from a version that it is compared with.
-    const what = `a version that ${bench.kernel.name} is compared with fails: ${thrown.message}`;
+    const what = `the reference version of ${bench.kernel.name} failed: ${thrown.message}`;
     throw new SystemError('ERR_PROGRAM', what, { cause: thrown });
   }
 }

@@ -15,7 +15,7 @@ import { buildLineMap } from '../../../engine/wasm/line-map.ts';
 export function findCompiler(folder: string): string {
   const asc = findProjectFile(folder, 'assemblyscript/bin/asc.js');
   if (asc !== undefined) return asc;
-  const what = 'the compiler AssemblyScript is not installed';
+  const what = 'the AssemblyScript compiler is not installed';
   const next = `run npm install --save-dev assemblyscript in ${folder}`;
   throw new SystemError('ERR_CONFIG', `${what}\n${next}`);
 }

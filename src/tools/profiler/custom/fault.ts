@@ -81,26 +81,24 @@ export function kernelFault(kernel: string, thrown: unknown, tail: TraceTail): u
   const error = (text: string) => new SystemError('ERR_PROGRAM', text, { cause: thrown });
   const { message } = thrown;
   if (thrown instanceof RangeError) {
-    return error(
-      `${kernel} calls itself without end in ${formatLocation(findTrapSite(tail, false))}`,
-    );
+    return error(`${kernel} recurses infinitely in ${formatLocation(findTrapSite(tail, false))}`);
   }
   const isAccess = message.includes('out of bounds');
   const caller = findAbortCaller(tail);
   if (caller)
-    return error(`${kernel} stops in ${formatLocation(caller)}: a check there has failed`);
+    return error(`${kernel} trapped in ${formatLocation(caller)}: a runtime check failed`);
   const stop = findTrapSite(tail, isAccess);
   if (isAccess) {
     const [last] = tail.lastEvents;
     const does = last!.kind === 'access' && last!.writes ? 'writes' : 'reads';
-    return error(`${kernel} ${does} outside of the memory in ${formatLocation(stop)}`);
+    return error(`${kernel} ${does} outside linear memory in ${formatLocation(stop)}`);
   }
   const isUnreachable = stop.code.some(({ opcode }) => opcode.name === 'unreachable');
   const loop = commonLoop(tail);
   if (message.includes('unreachable') && !isUnreachable && loop !== undefined) {
     const next = 'if the loop is only slow, profile it on less data: --set ARGUMENT=VALUE';
     const where = formatLocation(findLoopHead(tail.siteMap, loop));
-    return error(`${kernel} does not come to an end: it stays in the loop in ${where}\n${next}`);
+    return error(`${kernel} does not terminate: it is stuck in the loop in ${where}\n${next}`);
   }
-  return error(`${kernel} stops in ${formatLocation(stop)}: ${message}`);
+  return error(`${kernel} trapped in ${formatLocation(stop)}: ${message}`);
 }

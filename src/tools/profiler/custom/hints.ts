@@ -63,7 +63,7 @@ function vectorHint({ line, names, accesses }: HotLoop): Hint | undefined {
     return undefined;
   const wide = contiguous.every(({ bytes }) => bytes === 8);
   const [type, count] = wide ? ['f64x2', 'two'] : ['f32x4', 'four'];
-  const text = `not vectorized: numbers that lie side by side are worked on one by one; v128.load and ${type} take ${count} at a time`;
+  const text = `not vectorized: contiguous values are processed one at a time; v128.load and ${type} process ${count} at a time`;
   return { line, text };
 }
 
@@ -71,7 +71,7 @@ function accumulatorHint({ line, names, accumulators }: HotLoop): Hint | undefin
   if (accumulators === 0 || accumulators >= targetAccumulators || !names.some(isVectorMath))
     return undefined;
   const has = accumulators === 1 ? 'one accumulator' : `${accumulators} accumulators`;
-  const text = `${has}: each addition waits for the one before it; use ${targetAccumulators} accumulators, and add them up after the loop`;
+  const text = `${has}: each addition depends on the previous one; use ${targetAccumulators} accumulators, and sum them after the loop`;
   return { line, text };
 }
 
@@ -99,7 +99,7 @@ function divisionHints({ slowLines }: HotLoop): Hint[] {
     .filter(({ share }) => share >= slowShare)
     .map(({ line, name }) => {
       const what = name.endsWith('sqrt') ? 'a square root' : 'a division';
-      const text = `${what} in the loop takes as long as many multiplications: take it out of the loop, or multiply by an inverse`;
+      const text = `${what} in the loop costs as much as many multiplications: hoist it out of the loop, or multiply by the reciprocal`;
       return { line, text };
     });
 }
@@ -107,7 +107,7 @@ function divisionHints({ slowLines }: HotLoop): Hint[] {
 function alignmentHint({ line, accesses }: HotLoop): Hint | undefined {
   const split = accesses.find(({ bytes, count, split }) => bytes === 16 && split > count / 8);
   if (split === undefined) return undefined;
-  const text = `unaligned: vectors of ${split.region ?? 'memory'} lie in two cache lines; begin rows at multiples of 16 bytes`;
+  const text = `unaligned: vectors of ${split.region ?? 'memory'} straddle cache lines; align rows to 16 bytes`;
   return { line, text };
 }
 
@@ -116,7 +116,7 @@ function interchangeHint({ line, accesses }: HotLoop): Hint | undefined {
   const picked = accesses.find(({ periodicShift }) => periodicShift !== undefined);
   if (picked === undefined) return undefined;
   const name = picked.region ?? 'memory';
-  const text = `the loop picks the same rows of ${name} each time, shifted by ${Math.abs(picked.periodicShift!)} bytes: swap it with the outer loop, and load four numbers of a row at a time`;
+  const text = `the loop gathers the same rows of ${name} each time, shifted by ${Math.abs(picked.periodicShift!)} bytes: interchange it with the outer loop, and load four values of a row at a time`;
   return { line, text };
 }
 
@@ -125,7 +125,7 @@ function strideHint({ line, accesses }: HotLoop): Hint | undefined {
     (other) => Math.abs(other.distance ?? 0) >= lineBytes && !isContiguous(other, accesses),
   );
   if (wide === undefined) return undefined;
-  const text = `${wide.region ?? 'memory'} is read every ${Math.abs(wide.distance!)} bytes: each value costs a cache line; swap the loops, so that the inner one goes along a row`;
+  const text = `${wide.region ?? 'memory'} is read with a stride of ${Math.abs(wide.distance!)} bytes: each value costs a cache line; interchange the loops so that the inner one is contiguous`;
   return { line, text };
 }
 

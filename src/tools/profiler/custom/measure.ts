@@ -160,8 +160,8 @@ function outOfBoundsError(
   { region, writes }: OutOfBounds,
   cause: unknown,
 ): Error {
-  const what = `${name} ${writes ? 'writes' : 'reads'} far outside of ${region.name}`;
-  const next = `say how long it is: --set ${region.name}=f32[…]`;
+  const what = `${name} ${writes ? 'writes' : 'reads'} far outside ${region.name}`;
+  const next = `specify its length: --set ${region.name}=f32[…]`;
   return new SystemError('ERR_PROGRAM', `${what}, and fails on more data\n${next}`, { cause });
 }
 

@@ -78,7 +78,7 @@ export async function profileFile(
     const reference = exported.has(plainName)
       ? { bytes, name: plainName, called: plainName }
       : before && sameArguments(before.kernel, kernel)
-        ? { bytes: before.bytes, name: kernel.name, called: 'at first' }
+        ? { bytes: before.bytes, name: kernel.name, called: 'the first version' }
         : undefined;
     const task = {
       kind: 'own',

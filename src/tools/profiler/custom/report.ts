@@ -74,12 +74,12 @@ function timesTable({ kernel, profile, reference }: KernelReport): string {
   const head = [
     'data',
     size,
-    'ns each',
+    'ns/element',
     reference ?? '',
     'GB/s',
     'GFLOP/s',
-    'of the limit',
-    'in the core',
+    '% of roofline',
+    'core bottleneck',
   ];
   const rows = [head, ...profile.sizes.map(sizeRow)];
   const usedColumns = head.flatMap((_, i) =>
@@ -103,13 +103,13 @@ function formatOutOfBounds(outside: OutOfBounds | undefined, sites: readonly Sit
   const { region, by, writes, site, isBefore } = outside;
   const does = writes ? 'writes' : 'reads';
   const size = `which has ${region.bytes} bytes`;
-  const where = `${by} bytes ${isBefore ? 'before' : 'behind'} ${region.name}, ${size}`;
-  const next = `  if that is too few, say how long it is: --set ${region.name}=f32[…]`;
+  const where = `${by} bytes ${isBefore ? 'before' : 'after'} ${region.name}, ${size}`;
+  const next = `  if the array should be larger, specify its length: --set ${region.name}=f32[…]`;
   return `WRONG: line ${sites[site]!.line} ${does} ${where}.\n${next}\n`;
 }
 
 const estimatesText =
-  'Shares of lines are ranges where the processor works on several lines of a loop at once.\n';
+  'Per-line shares are ranges where the CPU overlaps several lines of a loop.\n';
 
 const noLinesText = '\nThe module has no line information: compile it with -g.\n';
 const noMachineText = 'This Node.js does not print machine code.\n';
@@ -140,9 +140,7 @@ export function formatKernelReport(report: KernelReport): string {
     report.machineCode === undefined ? noMachineText : '',
     formatOutOfBounds(profile.outside, profile.sites),
     comparisonText(report),
-    hints.length > 0
-      ? `What would make it faster:\n${hints.map(hintText).join('')}`
-      : 'No hints.\n',
+    hints.length > 0 ? `Optimization hints:\n${hints.map(hintText).join('')}` : 'No hints.\n',
     warning === undefined ? '' : `${warning}\n`,
   ].join('');
 }

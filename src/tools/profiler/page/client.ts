@@ -33,7 +33,7 @@ const graph = (options: Pick<FlameOptions, 'label' | 'axis' | 'describe'>) =>
   new Flame({ ...options, frameOf: getFrame, matchesSearch, said: status });
 
 const stacks = graph({
-  label: 'All stacks',
+  label: 'Flame graph',
   axis: axes.stacks,
   describe(node, us) {
     const frame = getFrame(node);
@@ -55,7 +55,7 @@ function drawStacks(): void {
 /** Shows the share of time spent in frames that match the search. Nested matches count once. */
 function showMatchShare(): void {
   if (search.value.trim() === '') {
-    status.textContent = `${timeText(totals[0]!)} together`;
+    status.textContent = `${timeText(totals[0]!)} in total`;
     return;
   }
   const inside = [matchesSearch(frames[0]!) === true];

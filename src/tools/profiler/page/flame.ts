@@ -83,7 +83,7 @@ export class Flame {
 
   constructor(options: FlameOptions) {
     this.#options = options;
-    const label = `${options.label}. Arrow keys go from frame to frame, Enter zooms, Escape shows all`;
+    const label = `${options.label}. Arrow keys move between frames, Enter zooms in, Escape resets the zoom`;
     this.element = h('canvas', { tabindex: 0, role: 'application', 'aria-label': label });
     options.axis.follow(() => this.draw());
     const { element } = this;

@@ -6,8 +6,8 @@ export const kinds = {
   script: 'TypeScript and JavaScript',
   engine: 'Node.js',
   garbage: 'garbage collection',
-  wait: 'waiting for others',
-  idle: 'nothing to do',
+  wait: 'waiting',
+  idle: 'idle',
 } as const;
 export type Kind = keyof typeof kinds;
 

@@ -19,7 +19,7 @@ const time: XAxis = { id: 'time', label: 'virtual time, s', read: ({ seconds }) 
 /** The mean clock of all workers, not the clock of the slowest: updates of the workers that are ahead count, too. */
 const clocks: XAxis = {
   id: 'clocks',
-  label: 'clocks, on average over the workers',
+  label: 'mean clocks per worker',
   read: ({ clocksMean }) => clocksMean,
 };
 
@@ -81,12 +81,12 @@ function describeFinding(
     Math.max(baseline.essp.middle, stalls.essp.middle),
   ];
   if (!Number.isFinite(greatest)) {
-    return { detail, finding: 'The model of essp does not come near the optimum', holds: false };
+    return { detail, finding: 'essp does not converge', holds: false };
   }
   const finding =
     id === 'time'
-      ? `When hosts stall, essp is near the optimum after ${whileStalling.toFixed(2)} of the time of bsp`
-      : `To come near the optimum, essp needs at most ${greatest.toFixed(2)} times the clocks of bsp`;
+      ? `When hosts stall, essp converges in ${whileStalling.toFixed(2)} of the time of bsp`
+      : `To converge, essp needs at most ${greatest.toFixed(2)} times the clocks of bsp`;
   const holds =
     whileStalling <= maxRatio[id].stalls && baseline.essp.middle <= maxRatio[id].baseline;
   return { detail, finding, holds };
@@ -107,11 +107,11 @@ function draw(settings: ReportSettings, xAxis: XAxis, results: Results): Drawing
       scale: linearScale({ from: 0, to: Math.max(...all.map(({ x }) => x)), ticks: 6 }),
     },
     y: {
-      label: 'objective above the optimum',
+      label: 'suboptimality',
       scale: logScale({ from: 0.6 * Math.min(...all.map(({ y }) => y)), to: 0.5 }),
     },
   };
-  const level = { at: near - optimum, name: 'near the optimum', side: 'below' } as const;
+  const level = { at: near - optimum, name: 'convergence threshold', side: 'below' } as const;
   const [baseline, stalls] = seedRuns.map((sceneRuns) => shares(sceneRuns, near, xAxis)) as [
     Compared,
     Compared,
@@ -140,12 +140,12 @@ export const convergenceInTime = (settings: ReportSettings): Figure => ({
   measure: 'virtual time',
   method:
     'Logistic regression by SGD on four simulated hosts: real data and updates, virtual time. A push takes five times as ' +
-    'long as a message. The model is what the owners of its rows have, judged outside of that time.',
+    'long as a message. The objective is evaluated on the server shards, off the clock.',
 });
 
 export const convergenceInClocks = (settings: ReportSettings): Figure => ({
   ...common(settings, clocks),
-  claim: 'What it costs is small: a clock with stale reads is worth nearly as much.',
+  claim: 'Staleness costs little: a clock with stale reads makes nearly as much progress.',
   measure: 'counts',
-  method: 'The same runs, by the clocks that their workers have finished on average.',
+  method: 'The same runs, plotted against the mean number of clocks per worker.',
 });

@@ -96,7 +96,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
         title: name,
         x: { label: 'simulated hosts', scale: logScale({ from: 2, to: maxHosts }, sizes) },
         y: {
-          label: 'speed-up, in hosts',
+          label: 'speedup',
           scale: logScale({ from: 1, to: maxHosts }, [1, ...sizes]),
         },
         series: [perfect, ...series[i]!],
@@ -115,8 +115,9 @@ export function speedByHosts(settings: ReportSettings): Figure {
       `with essp the largest number of hosts does at least ${minSpeedUp.baseline} of the work that it could when none ` +
       `stalls, and ${minSpeedUp.stalls} times that of bsp while some do`,
     measure: 'virtual time',
-    claim: 'More hosts finish sooner, and stale reads keep that true when some of them stall.',
-    method: 'The same training of the same partitions on more and more simulated hosts.',
+    claim:
+      'More hosts reduce training time, and bounded staleness preserves the speedup when some stall.',
+    method: 'The same job and partitions on an increasing number of simulated hosts.',
     varied: `--hosts ${sizes.join(', ')}; seeds ${seedsText(few)} in --sim-seed; without --straggler, seed ${few[0]}`,
     runs: scenes
       .flatMap((scene) =>

@@ -46,11 +46,11 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   const [xs, ys] = [all.map(({ x }) => x), all.map(({ y }) => y)];
   return {
     finding: holds
-      ? 'After three killed hosts the model has the same bits'
-      : 'After three killed hosts the model differs',
+      ? 'After three host failures the model is bit-identical'
+      : 'After three host failures the model differs',
     detail:
-      `The training began again ${withKills!.restarts ?? 0} times from its last state, saved twice a second, and took ` +
-      `${withKillsEnd!.toFixed(1)} s in place of ${baselineEnd!.toFixed(1)} s. What was not saved yet is done again: there the curve steps back.`,
+      `Training resumed ${withKills!.restarts ?? 0} times from its last checkpoint, saved twice a second, and took ` +
+      `${withKillsEnd!.toFixed(1)} s instead of ${baselineEnd!.toFixed(1)} s. The curve steps back where work since the checkpoint is repeated.`,
     holds,
     charts: [
       lineChart({
@@ -72,11 +72,11 @@ function draw(settings: ReportSettings, results: Results): Drawing {
 
 export const killedHosts = (settings: ReportSettings): Figure => ({
   id: 'kills',
-  claim: 'A lost host costs the time since the last state, not the training.',
-  rule: 'both models have the same bits',
+  claim: 'A host failure costs only the work since the last checkpoint.',
+  rule: 'the two models are bit-identical',
   measure: 'real time',
   method:
-    'Three host processes on this machine. One after the other is killed, after a quarter, half and three quarters of the trees.',
+    'Three host processes on this machine. They are killed in turn, after a quarter, half and three quarters of the trees.',
   varied: 'one run without kills',
   runs: listRuns(settings),
   draw: (results) => draw(settings, results),

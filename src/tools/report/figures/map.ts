@@ -182,7 +182,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   const greatest = Math.max(...baseline.map(({ share }) => share));
   const finding = Number.isFinite(expensive)
     ? `Where a message takes as long as a push or longer, stale reads need at most ${text(expensive)} of the time of bsp`
-    : 'Stale reads do not always come near the optimum';
+    : 'Stale reads do not always converge';
   const measured = listTrainings(settings).map((training, i) => {
     const point = readMeasurements(settings, results, training);
     const simulated = interpolateRatio(maps[i]!.seen, point.messageMs / point.pushMs);
@@ -205,8 +205,8 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       const panel = {
         title: isBaseline ? name : `${name}, while hosts stall`,
         description: finding,
-        x: { label: 'a push, ms', scale: axis() },
-        y: { label: 'a message, ms', scale: axis() },
+        x: { label: 'compute per clock, ms', scale: axis() },
+        y: { label: 'network latency, ms', scale: axis() },
       };
       const simulations = seen.flatMap(({ price, shares }) =>
         shares.map((y, at): Datum => {
@@ -239,7 +239,7 @@ export function latencyMap(settings: ReportSettings): Figure {
   const latencies = listLatencyRatios(settings).map(({ latency }) => latency);
   return {
     id: 'map',
-    claim: 'Stale reads pay where the network is not much cheaper than computing.',
+    claim: 'Stale reads help when network latency is comparable to compute time.',
     rule:
       `with each training, in the median of the seeds, essp needs at most ${maxTimeRatio.gain} of the time of bsp wherever a message takes as ` +
       `long as a push or longer, and nowhere more than ${maxTimeRatio.loss}, when no host stalls`,

@@ -91,7 +91,7 @@ export function realHosts(settings: ReportSettings): Figure {
       `essp takes at most ${maxRatio.time} of the time of bsp, and all objectives are within ${100 * maxRatio.apart}% of ` +
       'each other',
     measure: 'real time',
-    claim: 'What holds on virtual time holds on real machines.',
+    claim: 'Simulated results carry over to real processes.',
     method: 'Two host processes on this machine, over its loopback; loading is not counted.',
     varied: `--consistency and --staleness; seeds ${seedsText(seeds)}`,
     runs: seeds.flatMap((seed) =>

@@ -184,7 +184,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   });
   const level = {
     at: 100 * chooseTolerance(settings),
-    name: 'the gap asked for',
+    name: 'tolerance',
     side: 'above',
   } as const;
   return {
@@ -194,7 +194,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       (slower
         ? `In real time a random one takes ${formatMedianRange(slower, text)} times as long. `
         : '') +
-      `A certificate looks at all ${variables.toLocaleString('en-US')} words, and is counted as an update of each. ` +
+      `A duality gap check reads all ${variables.toLocaleString('en-US')} words, and is counted as an update of each. ` +
       describeLargePhases({ safe, bold, damped }),
     holds:
       Math.min(fixed.low, random.low) >= minUpdateRatio && safe.diverged === 0 && bold.diverged > 0,
@@ -232,10 +232,9 @@ export function updatesBySchedule(settings: ReportSettings): Figure {
       'diverge only without the filter',
     measure: 'counts',
     claim:
-      'Variables that still move are worth more updates; those that depend on each other must not be updated ' +
-      'at once.',
+      'Prioritizing variables that still change saves updates; correlated variables must not be updated in parallel.',
     method:
-      'Lasso on 6,720 pieces of speeches: their year, from their words. Each variable is updated alone.',
+      'Lasso on 6,720 speech excerpts, predicting the year from the words. Each variable is updated independently.',
     varied: `--schedule static and random; --phase-size ${largePhase}; seeds ${seedsText(few.seeds)}`,
     runs: [
       ...schedules.flatMap(({ name }) =>

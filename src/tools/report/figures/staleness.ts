@@ -43,7 +43,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       ...barChart({
         id: chart,
         title: chart,
-        labels: ['clocks that a read lagged', 'share of reads, %'],
+        labels: ['staleness, clocks', 'share of reads, %'],
         groups: lags.map(String),
         series: byScene[i]!.map(({ name, style, rows }) => {
           const values = lags.map((lag) =>
@@ -72,7 +72,7 @@ export const stalenessOfReads = (settings: ReportSettings): Figure => ({
   draw: (results) => draw(settings, results),
   rule: 'essp lags less than ssp with every seed, and no read more than it may',
   measure: 'counts',
-  claim: 'Values that are pushed eagerly make reads fresher than their bound demands.',
-  method: 'The same training; each read is counted by the clocks that it lagged behind its reader.',
+  claim: 'Eager pushes keep reads fresher than the staleness bound requires.',
+  method: 'The same job; a histogram of the staleness of all reads.',
   varied: `seeds ${seedsText(settings.seeds)} in --seed and --sim-seed; without --straggler`,
 });

@@ -66,14 +66,14 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   const [worst, ...others] = spreads.slice(ceilings.length).sort((a, b) => a.middle - b.middle);
   const text = (value: number) => value.toFixed(2);
   const summaries = spreads.map((summary) => `${summary.name} ${formatMedianRange(summary, text)}`);
-  const busy = ' Other programs took some of the cores meanwhile: repeat it when they are idle.';
+  const busy = ' Other processes were using the CPU: rerun on an idle machine.';
   const missing = (items: readonly unknown[]) => items.map(() => undefined);
   return {
     finding:
       `${threads} threads train ${text(worst!.middle)} to ${text(lastItem(others).middle)} times as fast as one; ` +
       `computing alone they are ${text(computing.middle)} times as fast`,
     detail:
-      `Times as fast as on one thread: ${summaries.join(', ')}.` +
+      `Speedup over one thread: ${summaries.join(', ')}.` +
       (computing.low < 0.75 * computing.high ? busy : ''),
     holds: worst!.middle >= minEfficiency * computing.middle,
     charts: [
@@ -81,11 +81,11 @@ function draw(settings: ReportSettings, results: Results): Drawing {
         ...barChart({
           id: 'threads',
           title: `${threads} threads against one`,
-          labels: ['work', 'times as fast'],
+          labels: ['work', 'speedup'],
           groups: all.map(({ name }) => name),
           series: [
             {
-              name: 'what this machine gives',
+              name: 'hardware limit',
               style: 0,
               values: [...machine.map(({ values }) => values), ...missing(trained)],
             },
@@ -119,7 +119,7 @@ export function speedByThreads(settings: ReportSettings): Figure {
     draw: (results) => draw(settings, results),
     rule: `each training gains at least ${minEfficiency} of what pure computation does`,
     measure: 'real time',
-    claim: 'Training uses the cores that a machine has.',
+    claim: 'Training scales with the number of cores.',
     method:
       'Real time, loading not counted. Two probes run on one thread and on all: multiply-adds in registers, ' +
       'and reads from random places in memory.',

@@ -100,9 +100,10 @@ export function topicsByRotation(all: ReportSettings): Figure {
     draw: (results) => draw(settings, results),
     rule: `likelihoods end within ${100 * maxError}% of each other, and Δ below ${maxError}`,
     measure: 'counts',
-    claim: 'Workers that rotate over disjoint words find topics as good as one that samples alone.',
+    claim:
+      'Model-parallel sampling over disjoint words matches the quality of a sequential sampler.',
     method:
-      'Latent Dirichlet allocation with 20 topics on 6,720 pieces of speeches; the seeds show the random variation.',
+      'Latent Dirichlet allocation with 20 topics on 6,720 speech excerpts; the seeds show the random variation.',
     varied: `--partitions ${selected.map(({ parts }) => parts).join(', ')}; seeds ${seedsText(settings.seeds)}`,
     runs: selected
       .flatMap((partitioning) =>

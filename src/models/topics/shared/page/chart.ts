@@ -62,7 +62,7 @@ export function timeChart(data: PageData, topic: PageTopic): HTMLElement {
     };
     return element('rect', bar, element('title', {}, title));
   });
-  const caption = `Largest in ${formatPeriod(data, peak)}: ${formatPercent(shares[peak]!)}`;
+  const caption = `Peak in ${formatPeriod(data, peak)}: ${formatPercent(shares[peak]!)}`;
   const attributes = { class: 'chart', viewBox: `0 0 ${width} ${box.height}`, role: 'img' };
   const drawing = h('div');
   drawing.innerHTML = element(

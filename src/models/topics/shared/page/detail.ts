@@ -24,9 +24,9 @@ function wordRow({ word, inTopic, total }: WordBar, max: number, links: Links): 
   const bar = (name: string, count: number) =>
     setStyles(h('span', { class: name }), { width: `${((100 * count) / max).toFixed(1)}%` });
   const times = (count: number) => `${formatCount(count)} ${count === 1 ? 'time' : 'times'}`;
-  const title = `${word}: ${times(inTopic)} in this topic, ${times(total)} in all`;
+  const title = `${word}: ${times(inTopic)} in this topic, ${times(total)} in the corpus`;
   const wordButton = button(
-    { class: 'word', title: `Where else is “${word}”?` },
+    { class: 'word', title: `Show other topics with “${word}”` },
     () => links.word(word),
     word,
   );
@@ -95,8 +95,8 @@ function formatTopicSummary(data: PageData, index: number): string {
     `${formatPercent(topicShare(data, topic))} of all words`,
     ...(index === 0 ? ['the largest topic'] : []),
   ];
-  if (topic.time.length > 1) facts.push(`most in ${formatPeriod(data, findPeakPeriod(topic))}`);
-  if (index === findMostChangedTopic(data)) facts.push('changed more than any other');
+  if (topic.time.length > 1) facts.push(`peaks in ${formatPeriod(data, findPeakPeriod(topic))}`);
+  if (index === findMostChangedTopic(data)) facts.push('largest change over time');
   return facts.join(' · ');
 }
 

@@ -32,7 +32,7 @@ function renderResult(
     chips.push(button({ class: 'chip' }, () => onSelect(index), share, ` ${name}`));
   }
   const times = `${formatCount(total)} ${total === 1 ? 'time' : 'times'}`;
-  const none = chips.length === 0 ? ', a little in many topics' : '';
+  const none = chips.length === 0 ? ', spread over many topics' : '';
   const head = h('p', {}, h('b', {}, word), ` ${times}${none}`);
   return h('li', {}, head, h('div', { class: 'chips' }, ...chips));
 }
@@ -45,7 +45,7 @@ export function createSearch(data: PageData, onSelect: (topic: number) => void):
     const typed = input.value.trim().toLowerCase();
     const rows = typed === '' ? [] : findMatches(data, typed);
     resultList.hidden = typed === '';
-    const nothing = `No topic has “${input.value.trim()}” among its words.`;
+    const nothing = `No topic contains “${input.value.trim()}”.`;
     const list = h('ul', {}, ...rows.map((entry) => renderResult(data, entry, onSelect)));
     resultList.replaceChildren(rows.length > 0 ? list : h('p', {}, nothing));
   };

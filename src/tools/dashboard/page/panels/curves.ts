@@ -60,13 +60,13 @@ export const memoryPanel = () =>
         return { name: `host ${rank}`, ink: 'accent', points };
       }),
       scales: { fromZero: true, y: (count) => formatByteSize(count).replace('.0', '') },
-      note: `${formatByteSize(sum)} in all.`,
+      note: `${formatByteSize(sum)} in total.`,
     };
   });
 
 /** A dynamic schedule over time: the priorities of the picked variables, and the share of rejected candidates. */
 export const schedulePanel = () =>
-  curvesPanel('Schedule', 'Priorities of picked variables', ({ phases }) => {
+  curvesPanel('Schedule', 'Priorities of scheduled variables', ({ phases }) => {
     const withPriorities = phases.filter(({ priorities }) => priorities.length > 0);
     if (withPriorities.length < 2) return undefined;
     const toPoints = (aggregate: (...all: number[]) => number) =>
@@ -75,14 +75,14 @@ export const schedulePanel = () =>
         .filter(([, value]) => value > 0);
     const picked = withPriorities.reduce((sum, { size }) => sum + size, 0);
     const rejected = withPriorities.reduce((sum, { turnedDown }) => sum + turnedDown, 0);
-    const size = `${formatInteger(picked / withPriorities.length)} variables a phase`;
-    const because = `${formatPercent(rejected / (picked + rejected))} turned down: they depend on another one`;
+    const size = `${formatInteger(picked / withPriorities.length)} variables per phase`;
+    const because = `${formatPercent(rejected / (picked + rejected))} rejected by the dependency filter`;
     return {
       curves: [
         { name: 'highest', ink: 'accent', points: toPoints(Math.max) },
         { name: 'lowest', ink: 'soft', points: toPoints(Math.min) },
       ],
       scales: { log: true },
-      note: `Priorities of what is picked. ${size}; ${because}.`,
+      note: `Priorities of the scheduled variables. ${size}; ${because}.`,
     };
   });

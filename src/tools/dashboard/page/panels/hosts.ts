@@ -9,10 +9,10 @@ import { updateChildren, createPanel, createDropdown, type Panel } from '../pane
 const maxRows = 12;
 
 const kinds = [
-  ['computes', 'var(--accent)'],
-  ['adds up', 'var(--fold)'],
-  ['has no work', 'var(--idle)'],
-  ['waits', 'var(--wait)'],
+  ['compute', 'var(--accent)'],
+  ['aggregate', 'var(--fold)'],
+  ['idle', 'var(--idle)'],
+  ['wait', 'var(--wait)'],
 ] as const;
 
 function timeShares({ time, waited, folded, idle }: TimeAccount): readonly number[] {
@@ -24,8 +24,8 @@ function renderRow({ name, host, account, clock, isSlow }: Participant): HTMLEle
   const segments = shares.map((part, i) =>
     setStyles(h('span'), { width: `${(100 * part).toFixed(1)}%`, background: kinds[i]![1] }),
   );
-  const words = kinds.flatMap(([verb], i) => {
-    return shares[i]! >= 0.005 ? [`${verb} ${formatPercent(shares[i]!)}`] : [];
+  const words = kinds.flatMap(([activity], i) => {
+    return shares[i]! >= 0.005 ? [`${activity} ${formatPercent(shares[i]!)}`] : [];
   });
   const bar = h(
     'span',
@@ -91,13 +91,13 @@ function waitsTable(accounts: TimeAccounts): readonly HTMLElement[] {
     (participant) => `for ${participant === 'scheduler' ? 'the scheduler' : participant}`,
   );
   const some = involved.length > names.length ? `, the ${names.length} with the most waiting` : '';
-  return [h('h3', {}, `Who waits for whom${some}`), createTable(['', ...heads], rows)];
+  return [h('h3', {}, `Wait matrix${some}`), createTable(['', ...heads], rows)];
 }
 
 export function hostsPanel(onChange: () => void): Panel {
   const grouping = createDropdown<'host' | 'worker'>('Rows', onChange);
   const body = h('div', { class: 'scrolls' });
-  const frame = { title: 'Where the time goes', controls: grouping.element };
+  const frame = { title: 'Time breakdown', controls: grouping.element };
   return createPanel(frame, body, (run) => {
     const { byWorker, workers, participants } = run.accounts.all;
     grouping.element.hidden = byWorker || workers.length === participants.length;
@@ -105,7 +105,7 @@ export function hostsPanel(onChange: () => void): Panel {
     const noun = byWorker ? 'worker' : chosen;
     const { count, shown } = listSlowest(run, noun, maxRows);
     if (shown.length === 0) return undefined;
-    const heads = ['', 'time of its workers', 'per clock', 'clocks'];
+    const heads = ['', 'worker time', 'per clock', 'clocks'];
     const keys = kinds.map(([verb, background]) =>
       h('span', {}, setStyles(h('i'), { background }), verb),
     );

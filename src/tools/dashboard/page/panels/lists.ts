@@ -67,10 +67,10 @@ export const stalenessPanel = () =>
       const text = readCount > 0 ? formatPercent(readCount / total) : 'none';
       return { name, value: readCount, text, warm: bound !== undefined && lag > bound };
     });
-    const rule = bound === undefined ? 'there is no bound' : `at most ${bound} are allowed`;
+    const rule = bound === undefined ? 'staleness is unbounded' : `the staleness bound is ${bound}`;
     return {
       lists: [{ bars, whole: total }],
-      note: `Clocks that parameters were behind when they were read; ${rule}.`,
+      note: `Age of the parameters when read, in clocks; ${rule}.`,
     };
   });
 
@@ -78,7 +78,7 @@ const trafficShown = 6;
 
 /** Bytes between hosts, by link and by table. */
 export const trafficPanel = () =>
-  listsPanel('Traffic between hosts', ({ hosts, at }) => {
+  listsPanel('Network traffic', ({ hosts, at }) => {
     const statuses = hosts.flatMap(({ status }) => status ?? []);
     const links = statuses.flatMap(({ rank, links: hostLinks }) =>
       hostLinks.map((link) => [`host ${rank} → ${link.rank}`, link.bytesSent] as const),
@@ -104,7 +104,7 @@ export const trafficPanel = () =>
         { head: 'by link', bars: toBars(byLink) },
         ...(byTable.length > 0 ? [{ head: 'by table', bars: toBars(byTable) }] : []),
       ],
-      note: `${formatByteSize(total)} sent so far, ${formatByteSize(total / at)} a second.${more}`,
+      note: `${formatByteSize(total)} sent so far, ${formatByteSize(total / at)}/s.${more}`,
     };
   });
 
@@ -116,7 +116,7 @@ const hasHotRow = (updates: readonly number[]) =>
 
 /** Rows of tables with the most updates. */
 export const rowsPanel = () =>
-  listsPanel('Busiest rows', ({ hosts }) => {
+  listsPanel('Most updated rows', ({ hosts }) => {
     const all = hosts.flatMap(({ status }) => status?.tables ?? []);
     const lists = [...new Set(all.map(({ name }) => name))].flatMap((name) => {
       const shards = all.filter((table) => table.name === name);
@@ -132,7 +132,7 @@ export const rowsPanel = () =>
       return [{ head: `${name}, ${formatInteger(rows)} rows`, bars }];
     });
     if (lists.length === 0) return undefined;
-    const note = 'Updates, counted in a sample of the clocks.';
+    const note = 'Update counts from a sample of clocks.';
     return { lists: lists.slice(0, maxTables), note };
   });
 
@@ -153,9 +153,9 @@ export const kernelsPanel = () =>
       };
     });
     const rest = sums.length - bars.length;
-    const more = rest > 0 ? ` ${rest} more are shorter.` : '';
+    const more = rest > 0 ? ` ${rest} smaller kernels are not shown.` : '';
     return {
       lists: [{ bars, whole: total }],
-      note: `Share of the time in kernels.${more}`,
+      note: `Share of total kernel time.${more}`,
     };
   });

@@ -36,8 +36,8 @@ function isWide(curves: readonly Curve[]): boolean {
 /** `onChange` is called when another axis or metric is selected. */
 export function objectivePanel(onChange: () => void) {
   const chart = createLineChart('Progress, arrow keys read values');
-  const metric = createDropdown<string>('What is drawn', onChange);
-  const against = createDropdown<Axis>('Against what', onChange);
+  const metric = createDropdown<string>('Metric', onChange);
+  const against = createDropdown<Axis>('X axis', onChange);
   const controls = h('div', {}, metric.element, ' ', against.element);
   const { element, note } = createFrame({ title: 'Progress', wide: 2, controls }, chart.element);
 
@@ -75,7 +75,7 @@ export function objectivePanel(onChange: () => void) {
         ...(isLowerBetter(name) ? ['Lower is better'] : []),
         ...(isNoisy ? ['Lines are moving averages'] : []),
         ...(several && axis === 'time' ? ['Time counts from the first clock'] : []),
-        ...(log ? ['The scale is logarithmic'] : []),
+        ...(log ? ['Log scale'] : []),
       ];
       note.textContent = notes.map((text) => `${text}.`).join(' ');
       return true;
