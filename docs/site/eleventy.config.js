@@ -23,7 +23,6 @@ const copied = [
   'docs/images',
   'docs/site/*.{css,js}',
   'examples',
-  'src/base/limits.ts',
   'LICENSE',
   'NOTICE',
 ];

@@ -31,6 +31,8 @@ function createRunner(cwd: string, settings: Readonly<Record<string, string>>): 
   };
 }
 
+const maskSeconds = (text: string) => text.replaceAll(/[\d.]+ s\b/g, '# s');
+
 /** Carries out the page in `folder`, where the package is installed. */
 function follow(folder: string, run: Run): void {
   assert.is(copy, 'cp -r node_modules/perpetuum/examples .');
@@ -42,7 +44,7 @@ function follow(folder: string, run: Run): void {
   for (const { words, prints } of commands) {
     const printed = run('npx', 'perpetuum', ...words);
     const [first = ''] = prints.split('\n');
-    assert.ok(printed.includes(first), `${words.join(' ')}: ${printed}`);
+    assert.ok(maskSeconds(printed).includes(maskSeconds(first)), `${words.join(' ')}: ${printed}`);
   }
   const [code = ''] = findPrograms(page).others;
   writeFileSync(
