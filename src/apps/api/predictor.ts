@@ -237,7 +237,7 @@ export class Predictor<P> {
     }
     // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
     const compared = options.row === undefined && options.rows === undefined;
-    return this.#withInput({ X, y }, { compared, group: this.#group }, explain);
+    return this.#withInput({ X, y }, { compared, keepsLabels: true, group: this.#group }, explain);
   }
 
   save(directory: string): Promise<void> {
@@ -267,7 +267,7 @@ export class Predictor<P> {
       ifEmpty,
       command,
       ...inputOptions
-    }: Pick<InputOptions, 'compared' | 'check' | 'group'> & {
+    }: Pick<InputOptions, 'compared' | 'keepsLabels' | 'check' | 'group'> & {
       readonly ifEmpty?: T;
       readonly command?: Command;
     },

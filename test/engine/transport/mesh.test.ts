@@ -167,7 +167,7 @@ for (const [way, options] of some(ways, 1)) {
       assert.is(seen.lost[0]!.rank, 2);
       assert.is(seen.lost[0]!.fault.code, 'ERR_PEER_LOST');
       const { message } = seen.lost[0]!.fault;
-      assert.match(message, /lost rank 2 at 127\.0\.0\.1: (its process has ended|no response)/);
+      assert.match(message, /lost rank 2 at 127\.0\.0\.1: (its process has exited|no response)/);
     }
     hosts[0]!.mesh.send(1, { header: 'still here', payload: new Uint8Array(0) });
     await until('the others go on', () => hosts[1]!.seen.packets.length === 1);
@@ -232,7 +232,7 @@ test('mesh: plain TCP stays on the loopback address', async () => {
   const plain = { ...base, secret: undefined, size: 2, rank: 1, host: '10.1.2.3' };
   const found = await captureError(joinMesh(plain));
   assert.is(found.code, 'ERR_CONFIG');
-  assert.match(found.message, /loopback address only, got 10\.1\.2\.3: .*secret, or --insecure/);
+  assert.match(found.message, /only use the loopback address, got 10\.1\.2\.3: .*secret, or --insecure/);
   const wild = await captureError(
     joinMesh({ ...base, secret: undefined, size: 2, bind: '0.0.0.0' }),
   );

@@ -16,7 +16,7 @@ export type FieldSelection = {
 type SelectionOptions = Pick<
   SamplesOptions,
   'like' | 'extend' | 'compared' | 'table' | 'group' | 'rowColumns'
->;
+> & { readonly keepsLabels?: boolean };
 
 export const allFields: FieldSelection = { isRead: () => true };
 
@@ -50,7 +50,7 @@ export function selectFields(
   }
   // Such a model finds its columns by position, or under other spellings.
   if (!schema.named || schema.rewritten) return allFields;
-  const hasLabels = compared || isForTraining(options);
+  const hasLabels = compared || options.keepsLabels === true || isForTraining(options);
   const { features } = schema;
   const labels = hasLabels ? [schema.label ?? [], schema.targets ?? []].flat() : [];
   const needed = [
