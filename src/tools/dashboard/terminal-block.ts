@@ -3,7 +3,7 @@
 //
 //   mlr  ━━━━━━━━━━━━━━━━━━━━━─────────  epoch 35/50  4.2 s, 1.8 s left
 //   loss 0.1834  █▇▅▄▃▃▂▂▂▁▁▁  8.3 epochs/s
-//   staleness 0.45 of 1  host 1 holds host 0 back, which waits 61 % of its time for it
+//   staleness 0.45 of 1  host 1 is a straggler: host 0 waits for it 61% of the time
 import { printable } from '../../base/printable.ts';
 import type { LogLine } from './log-line.ts';
 import { estimateSecondsLeft, computeRate, readProgress } from './reading/pace.ts';
