@@ -64,7 +64,7 @@ export function objectivePanel(onChange: () => void) {
       const means = drawn.length > 1 ? [] : rawCurves.map(({ points }) => smoothCurve(points));
       const isNoisy = means.some((points) => points !== undefined);
       const smooth = rawCurves.map((curve, i) => ({ ...curve, points: means[i] ?? curve.points }));
-      const pale = rawCurves.map((curve): Curve => ({ ...curve, name: 'each', ink: 'pale' }));
+      const pale = rawCurves.map((curve): Curve => ({ ...curve, name: 'raw', ink: 'pale' }));
       const curves = isNoisy && !several ? [...pale, ...smooth] : smooth;
       if (curves.every(({ points }) => points.length < 2)) return false;
       const log = isWide(curves);
