@@ -19,13 +19,7 @@ const sections = readFileSync('docs/README.md', 'utf8')
 const demo = 'build/page/index.html';
 
 /** Files besides pages that pages link to. */
-const copied = [
-  'docs/images',
-  'docs/site/*.{css,js}',
-  'examples',
-  'LICENSE',
-  'NOTICE',
-];
+const copied = ['docs/images', 'docs/site/*.{css,js}', 'examples', 'LICENSE', 'NOTICE'];
 
 const titleOf = (path) =>
   /^# (.+)$/m.exec(readFileSync(path, 'utf8'))?.[1] ?? basename(path, '.md');

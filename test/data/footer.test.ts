@@ -55,7 +55,10 @@ for (const [name, [below, told]] of Object.entries(cases)) {
     assert.equal(found.data, plain.data);
     assert.equal(found.schema, plain.schema);
     assert.match(found.warnings.join('\n'), told);
-    assert.is(found.warnings.length, plain.warnings.length + told.source.split('.*another').length);
+    assert.is(
+      found.warnings.length,
+      plain.warnings.length + told.source.split('.*a second').length,
+    );
   });
 }
 

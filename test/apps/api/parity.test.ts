@@ -127,6 +127,7 @@ const namedCounterparts: Readonly<Record<string, readonly string[]>> = {
     title: 'page',
   }),
   recommend: [
+    ...namesIn<library.MfModel>({ users: 'recommendAll', 'all-users': 'recommendAll' }),
     ...namesIn<library.MfModel>({ user: 'recommend', ratings: 'recommend', item: 'similarItems' }),
     ...namesIn<library.RecommendOptions>({
       top: 'top',

@@ -54,7 +54,7 @@ test('one image: its class, from bytes, a path or a URL', async () => {
   assert.is(model.predictOne(Buffer.alloc(9, 10)) as unknown, 'dark');
   const refused = [
     [Buffer.from('%PDF-1.7').buffer, 'ERR_DATA', 'not an image in a supported format'],
-    [bytes.subarray(0, 40), 'ERR_DATA', 'damaged'],
+    [bytes.subarray(0, 40), 'ERR_DATA', 'corrupt or truncated'],
     [join(folder, 'none.png'), 'ERR_DATA', 'cannot be read'],
     [new URL('https://example.org/a.png'), 'ERR_CONFIG', 'fetch it first'],
   ] as const;

@@ -232,7 +232,10 @@ test('mesh: plain TCP stays on the loopback address', async () => {
   const plain = { ...base, secret: undefined, size: 2, rank: 1, host: '10.1.2.3' };
   const found = await captureError(joinMesh(plain));
   assert.is(found.code, 'ERR_CONFIG');
-  assert.match(found.message, /only use the loopback address, got 10\.1\.2\.3: .*secret, or --insecure/);
+  assert.match(
+    found.message,
+    /only use the loopback address, got 10\.1\.2\.3: .*secret, or --insecure/,
+  );
   const wild = await captureError(
     joinMesh({ ...base, secret: undefined, size: 2, bind: '0.0.0.0' }),
   );

@@ -230,7 +230,10 @@ test('dnn: refuses what cannot be learned, and says what can', async () => {
   );
   assert.match(await refused({ loss: 'huber' }), /--loss huber is for numbers, got --task class/);
   assert.match(await refused({}, put('1,a\n2,a\n')), /at least 2 classes.*only "a"/);
-  assert.match(await refused({ 'learning-rate': 1e6, optimizer: 'momentum' }), /decrease --learning-rate/);
+  assert.match(
+    await refused({ 'learning-rate': 1e6, optimizer: 'momentum' }),
+    /decrease --learning-rate/,
+  );
   const norm = { 'batch-norm': true, optimizer: 'adarevision' };
   assert.match(await refused(norm), /--batch-norm needs --optimizer adam or momentum/);
 });

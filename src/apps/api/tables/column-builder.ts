@@ -9,7 +9,7 @@ import type { Column } from '../../../data/load-samples.ts';
 const [NUMBER, STRING, BOOLEAN, DATE] = [1, 2, 4, 8];
 
 /**
- * What the Dates of a column stand for (src/data/cells/zones.ts). 'days': one at local midnight is that calendar date.
+ * What the Dates of a column stand for. 'days': one at local midnight is that calendar date.
  * 'detect': they are days as long as all are at midnight. 'categories': they are texts, in UTC.
  */
 export type DateRule = 'instants' | 'days' | 'detect' | 'categories';

@@ -147,6 +147,33 @@ export const packRows = (
 /** Rows that are packed in one step. */
 const stepRows = 4096;
 
+/**
+ * Copies a tensor's rows of `bytes` into packed rows, from `column` on. It is not nested in its caller, because V8 puts
+ * every new generator function into the old generation, and a service calls this for each request.
+ */
+function* packTensor(
+  { host: { arena, kernels } }: Session,
+  trained: TrainedModel,
+  { at, rowBytes, only }: Pick<RowSelection, 'only'> & Readonly<Record<'at' | 'rowBytes', number>>,
+  {
+    name,
+    bytes,
+    column,
+  }: { readonly name: string; readonly bytes: number; readonly column: number },
+): Steps {
+  const tensor = trained.tensors.find((candidate) => candidate.name === name);
+  if (tensor === undefined) return;
+  const { files } = tensor;
+  const all = files ? readDiskRuns(arena, { ...tensor, files }) : iterateRowRuns(tensor);
+  for (const { first, last, at: from } of only ? selectRowRuns(arena, tensor, only) : all) {
+    for (let row = first; row < last; row += stepRows) {
+      const [source, to] = [from + (row - first) * bytes, at + row * rowBytes + column * 4];
+      kernels.rows_repack(Math.min(stepRows, last - row), bytes, bytes, rowBytes, source, to);
+      if (last - first > 1 || row % stepRows === 0) yield;
+    }
+  }
+}
+
 /** `packRows` for callers that must not block the event loop. */
 export function* packRowsInSteps(
   session: Session,
@@ -160,23 +187,19 @@ export function* packRowsInSteps(
   const rowBytes = packedRowBytes(factors);
   const at = arena.allocate(count * rowBytes);
   if (only || rowBytes > factors.rank * 4) arena.wipe(at, count * rowBytes);
-  function* pack(name: string, bytes: number, column: number): Steps {
-    const tensor = trained.tensors.find((candidate) => candidate.name === name);
-    if (tensor === undefined) return;
-    const { files } = tensor;
-    const all = files ? readDiskRuns(arena, { ...tensor, files }) : iterateRowRuns(tensor);
-    for (const { first, last, at: from } of only ? selectRowRuns(arena, tensor, only) : all) {
-      for (let row = first; row < last; row += stepRows) {
-        const [source, to] = [from + (row - first) * bytes, at + row * rowBytes + column * 4];
-        kernels.rows_repack(Math.min(stepRows, last - row), bytes, bytes, rowBytes, source, to);
-        if (last - first > 1 || row % stepRows === 0) yield;
-      }
-    }
-  }
-  yield* pack(factors.tensors[side], factors.rank * 4, skip);
+  const target = { at, rowBytes, only };
+  yield* packTensor(session, trained, target, {
+    name: factors.tensors[side],
+    bytes: factors.rank * 4,
+    column: skip,
+  });
   if (!factors.bias) return at;
   const [biasColumn, oneColumn] = side === 'user' ? [0, 1] : [1, 0];
-  yield* pack(`${side}Bias`, 4, biasColumn);
+  yield* packTensor(session, trained, target, {
+    name: `${side}Bias`,
+    bytes: 4,
+    column: biasColumn,
+  });
   const one = arena.allocate(16);
   arena.f32[one / 4] = 1;
   kernels.rows_repack(count, 4, 0, rowBytes, one, at + oneColumn * 4);

@@ -3,7 +3,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { runToCompletion, type Steps } from '../../../base/steps.ts';
+import { forEachRange, runToCompletion, type Steps } from '../../../base/steps.ts';
 import { allocateFilled, allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import { tensorAddress } from '../../core/warm-start-checks.ts';
 import type {
@@ -225,16 +225,16 @@ export async function recommend(
   const popularSearch = { itemCount, marks, counts, top: Math.min(itemCount, top + maxExcluded) };
   const popular = unknownUsers.length > 0 ? findPopularItems(session, trained, popularSearch) : [];
   const results: Recommendations[] = [];
-  function* collectLists(): Steps {
-    const next = { known: 0, new: knownUsers.length };
-    for (const [i, kind] of kinds.entries()) {
+  const next = { known: 0, new: knownUsers.length };
+  const collectLists = (first: number, last: number) => {
+    for (let i = first; i < last; i++) {
+      const kind = kinds[i]!;
       if (kind === 'unknown')
         results.push({ known: false, items: selectPopular(popular, users[i]!.known, top) });
       else results.push({ known: true, items: getList(next[kind]++) });
-      if (i % 64 === 63) yield;
     }
-  }
-  await runCooperatively(collectLists(), session.signal);
+  };
+  await runCooperatively(forEachRange(users.length, 50 * top, collectLists), session.signal);
   return results;
 }
 
