@@ -185,7 +185,7 @@ const regressors = {
   'random-forest': { make: () => new RandomForestRegressor({ ...options, trees: 20 }), ...trees },
   boosting: { make: () => new BoostingRegressor({ ...options, trees: 20 }), ...trees },
   'elastic-net of counts': {
-    make: () => new ElasticNet({ ...options, loss: 'poisson' }),
+    make: () => new ElasticNet({ ...options, loss: 'poisson', standardize: false }),
     rows: counts,
     most: 0.3,
     alone: 0.3,

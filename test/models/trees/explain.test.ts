@@ -261,7 +261,7 @@ test('explain: in a program, of rows, of numbers, and without any', async () => 
   assert.equal([ends[0], ends.at(-1)], [Math.min(...known), Math.max(...known)], 'seen values');
 
   const wrong: readonly (readonly [() => Promise<unknown>, RegExp])[] = [
-    [() => model.explain(rows, { row: 0 }), /row must be an integer from 1, got 0/],
+    [() => model.explain(rows, { row: 0 }), /row must be a positive integer, got 0/],
     [() => model.explain(rows, { row: 301 }), /1 to 300, got 301/],
     [() => model.explain(undefined, { row: 1 }), /row must be one of the rows/],
     [() => model.explain(rows, { label: 'maybe' }), /label must be one of false, true, got maybe/],
