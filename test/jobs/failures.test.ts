@@ -60,7 +60,7 @@ const failures: readonly (readonly [
     { 'd.csv': '1,a\n2,b\n3,a\n' },
     'train mlr d.csv --solver sgd --learning-rate 1e38',
     5,
-    /ERR_NOT_FINITE table "weights".*smaller steps.*; the cause may be --learning-rate 1e\+38/,
+    /ERR_NOT_FINITE table "weights".*reduce the step size.*; the cause may be --learning-rate 1e\+38/,
   ],
   [
     { 'd.txt': '1 2 3\n4 5 1\n1 5 2\n' },

@@ -81,7 +81,7 @@ function short(fields: Readonly<Record<string, string | undefined>>): string {
 
 const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegExp)[]])[] = [
   // In the short form.
-  ['an async push', short({ push: 'async () => {}' }), 'ERR_CONFIG', 'push must return', /\nat /],
+  ['an async push', short({ push: 'async () => {}' }), 'ERR_CONFIG', 'push must be synchronous', /\nat /],
   ['no tables', short({ tables: undefined }), 'ERR_CONFIG', 'needs the function tables', /\nat /],
   ['a promised push', short({ push: '() => Promise.resolve()' }), 'ERR_PROGRAM', 'promise'],
   ['a sum of a number', short({ push: '(ctx) => ctx.sum(5)' }), 'ERR_PROGRAM', 'ctx.sum({ loss'],
@@ -214,7 +214,7 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
     'a promised pull',
     scheduled({ pull: '() => Promise.resolve()' }),
     'ERR_PROGRAM',
-    'pull must return',
+    'pull must be synchronous',
   ],
   [
     'a promised schedule',
@@ -391,7 +391,7 @@ test('mistakes: the advice after NaN names the options that were given', async (
   assert.match((error as Error).message, /\nat .*program-\d+\.mjs:6:/);
   assert.match(
     (error as Error).message,
-    /take smaller steps .*\nat .*\nthe cause may be --set rate=5/,
+    /reduce the step size .*\nat .*\nthe cause may be --set rate=5/,
   );
   assert.not.match((error as Error).message, '--learning-rate');
 });

@@ -49,7 +49,7 @@ test('user kernels: a module with a memory of its own gets that of all threads',
 test('user kernels: a module with constants among ours is refused', async () => {
   const base = userVariants.release.indexOf('--memoryBase');
   const error = await open(userVariants.release.slice(0, base)).catch((thrown: Error) => thrown);
-  assert.match((error as Error).message, /constants.* lie at \d+.*\n.*kernel build/);
+  assert.match((error as Error).message, /constants.* are at \d+.*\n.*kernel build/);
 });
 
 test.run();

@@ -108,7 +108,7 @@ for (const [way, ...words] of [
   test(`failing program: an endless ${way} is ERR_TIMEOUT`, async () => {
     const error = await runToFailure('failing-program', { way }, { pushTimeoutMs: 2000 });
     const line = /\nat .*failing-program\.js:\d+:\d+/;
-    hasWords(error, 'ERR_TIMEOUT', ...words, /since \d+ ms/, line);
+    hasWords(error, 'ERR_TIMEOUT', ...words, /for \d+ ms/, line);
   });
 }
 

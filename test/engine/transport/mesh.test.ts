@@ -275,7 +275,7 @@ test('mesh: unauthenticated peers are refused with the reason, and the run is no
       /a different secret or run id, or none/,
     ],
     [{ version: '2' }, /version 2 joins a run of version 1/, /version 2 joins/],
-    [{ size: 4 }, /it counts 4 hosts, this run has 3/, /it counts 4/],
+    [{ size: 4 }, /it expects 4 hosts, this run has 3/, /it expects 4/],
     // Rank 1 has: it was first, and each case before took longer than its way in.
     [{ rank: 1 }, /rank 1 has joined already/, /rank 1 has joined already/],
   ];

@@ -35,7 +35,7 @@ test('rendezvous: when all ranks have joined, each gets the places of all, once'
 const refusals: readonly (readonly [string, Join, RegExp])[] = [
   ['version', createJoin(1, { version: '2' }), /version 2 joins a run of version 1/],
   ['run', createJoin(1, { runId: 'q' }), /run q joins run r/],
-  ['size', createJoin(1, { size: 4 }), /it counts 4 hosts, this run has 3/],
+  ['size', createJoin(1, { size: 4 }), /it expects 4 hosts, this run has 3/],
   ['rank out of range', createJoin(3), /rank 3 is out of range: this run has 3 hosts/],
   ['rank 0', createJoin(0), /rank 0 has joined already/],
   ['a rank twice', createJoin(2, { incarnation: 99 }), /rank 2 has joined already/],

@@ -82,7 +82,7 @@ const refused = [
     'has constants at 1024',
     nothing,
     { 11: dataSegment([0x80, 8]) },
-    /lie at 1024.*\n.*global-base/,
+    /are at 1024.*\n.*global-base/,
   ],
 ] as const;
 
