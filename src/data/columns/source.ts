@@ -60,6 +60,7 @@ export type ColumnReader = {
   /** False for an array that is read as images or labels. */
   isTable(arrays: IdxArrays | undefined): boolean;
   describe(): Omit<TypedTable, 'format'>;
+  /** The columns are valid until the iteration ends: their memory may be reused. */
   read(
     chunk: RowChunk,
     isUsed: (column: number) => boolean,

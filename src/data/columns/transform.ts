@@ -3,6 +3,7 @@ import { concatArrays } from '../../base/concat.ts';
 import { upTo } from '../../base/lists.ts';
 import { formatPlainCell, type Cell } from '../convert/tables/cells.ts';
 import type { Column, DateColumn, NumberColumn, StringColumn, Utf8Strings } from './batch.ts';
+import { allocateNewArray, type AllocateArray } from './buffers.ts';
 import { readColumnCell } from './cells.ts';
 import { encodeUtf8 } from './pack.ts';
 
@@ -64,10 +65,13 @@ export function buildColumn(cells: readonly Cell[], isInstant = false): SimpleCo
 }
 
 /** Converts 64-bit integers to numbers; undefined if float64 would round one of them. */
-function narrowIntegers(values: BigInt64Array | BigUint64Array, valid?: Uint8Array) {
+function narrowIntegers(
+  { values, valid }: Extract<Column, { type: 'int64' }>,
+  allocate: AllocateArray,
+) {
   const words = new Int32Array(values.buffer, values.byteOffset, 2 * values.length);
   const [least, largest] = [values instanceof BigInt64Array ? -(2 ** 21) : 0, 2 ** 21 - 1];
-  const numbers = new Float64Array(values.length);
+  const numbers = allocate(Float64Array, values.length);
   for (let row = 0; row < numbers.length; row++) {
     const high = words[2 * row + 1]!;
     if (valid !== undefined && valid[row] === 0) numbers[row] = NaN;
@@ -77,10 +81,10 @@ function narrowIntegers(values: BigInt64Array | BigUint64Array, valid?: Uint8Arr
   return numbers;
 }
 
-export function simplifyColumn(column: Column): SimpleColumn {
+export function simplifyColumn(column: Column, allocate = allocateNewArray): SimpleColumn {
   if (column.type === 'booleans' || column.type === 'lists') return formatColumn(column);
   if (column.type !== 'int64') return column;
-  const values = narrowIntegers(column.values, column.valid);
+  const values = narrowIntegers(column, allocate);
   return values === undefined ? formatColumn(column) : { type: 'numbers', values };
 }
 
@@ -99,8 +103,8 @@ export function sliceColumn(column: SimpleColumn, first: number, last: number): 
   return { ...column, codes: codes.subarray(first, last), numbers: numbers?.subarray(first, last) };
 }
 
-function gatherValues(from: Float64Array, rows: Int32Array): Float64Array {
-  const values = new Float64Array(rows.length);
+function gatherValues(from: Float64Array, rows: Int32Array, allocate: AllocateArray): Float64Array {
+  const values = allocate(Float64Array, rows.length);
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i]!;
     if (row < 0) values[i] = NaN;
@@ -109,24 +113,28 @@ function gatherValues(from: Float64Array, rows: Int32Array): Float64Array {
   return values;
 }
 
-function gatherCodes(from: Int32Array, rows: Int32Array): Int32Array {
-  const codes = new Int32Array(rows.length);
+function gatherCodes(from: Int32Array, rows: Int32Array, allocate: AllocateArray): Int32Array {
+  const codes = allocate(Int32Array, rows.length);
   for (let i = 0; i < rows.length; i++) codes[i] = rows[i]! < 0 ? -1 : from[rows[i]!]!;
   return codes;
 }
 
 /** The cells in `rows`; −1 gives a missing cell. */
-export function takeRows(column: SimpleColumn, rows: Int32Array): SimpleColumn {
+export function takeRows(
+  column: SimpleColumn,
+  rows: Int32Array,
+  allocate = allocateNewArray,
+): SimpleColumn {
   if (column.type !== 'strings') {
     const { values } = column;
     const from = values instanceof Float64Array ? values : new Float64Array(values);
-    return { ...column, values: gatherValues(from, rows) };
+    return { ...column, values: gatherValues(from, rows, allocate) };
   }
   const { codes, numbers } = column;
   return {
     ...column,
-    codes: gatherCodes(codes, rows),
-    numbers: numbers && gatherValues(numbers, rows),
+    codes: gatherCodes(codes, rows, allocate),
+    numbers: numbers && gatherValues(numbers, rows, allocate),
   };
 }
 

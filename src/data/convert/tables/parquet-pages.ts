@@ -2,9 +2,10 @@
 // skipped by their headers. Rare types and encodings are left to hyparquet.
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import type { ColumnMetaData, Compressors, SchemaTree } from 'hyparquet';
-import { readExactly, type ByteReader } from '../../../base/files/bytes.ts';
+import type { ByteReader } from '../../../base/files/bytes.ts';
 import { attempt } from '../../../base/attempt.ts';
 import type { Range } from '../../../base/ranges.ts';
+import type { AllocateArray } from '../../columns/buffers.ts';
 import {
   buildColumn,
   concatColumns,
@@ -30,6 +31,7 @@ import {
   findPlainDecoder,
   HYBRID_BITS_MAX,
   isInstantType,
+  isRunOfOnes,
 } from './parquet-values.ts';
 
 type Unpacker = (packed: Uint8Array, options: { maxOutputLength: number }) => Uint8Array;
@@ -54,6 +56,7 @@ export type ColumnChunk = {
   readonly metadata: ColumnMetaData;
   readonly schemaPath: SchemaTree[];
   readonly converter: ValueConverter | undefined;
+  readonly allocate: AllocateArray;
 };
 
 type PageHeader = ReturnType<typeof parquetHeader>;
@@ -81,6 +84,12 @@ function readHeader(file: ByteReader, at: number) {
   throw new RangeError('a page has no header');
 }
 
+function readPageBytes({ file, allocate }: ColumnChunk, start: number, size: number): Uint8Array {
+  const bytes = start + size <= file.size ? allocate(Uint8Array, size) : undefined;
+  if (bytes === undefined || file.copy(bytes, start) < size) throw new RangeError(CUT_PAGE);
+  return bytes;
+}
+
 /** Decodes a whole page with hyparquet. */
 function decodeRarePage(chunk: ColumnChunk, { header, bytes }: Page): SimpleColumn {
   const { metadata, schemaPath, converter } = chunk;
@@ -88,7 +97,9 @@ function decodeRarePage(chunk: ColumnChunk, { header, bytes }: Page): SimpleColu
   const { type, codec, path_in_schema: pathInSchema } = metadata;
   const options = { compressors: unpackers, parsers: DEFAULT_PARSERS };
   const decoder = { pathInSchema, type, element, schemaPath, codec, ...options };
-  const { data = [] } = readPage(toReader(bytes), header, decoder, undefined, undefined, 0);
+  // A copy, because hyparquet checks the bounds of a damaged page only against its buffer.
+  const reader = toReader(bytes.slice());
+  const { data = [] } = readPage(reader, header, decoder, undefined, undefined, 0);
   const values = header.type === 'DICTIONARY_PAGE' ? convert(data, decoder) : data;
   const cells = Array.from(values as ArrayLike<unknown>, (raw) => {
     const value = converter === undefined ? raw : converter(raw);
@@ -115,9 +126,9 @@ function splitPage({ metadata: { codec } }: ColumnChunk, page: Page, isOptional:
 }
 
 /** For each row the index of its value, or −1 for a null; undefined if no row is null. */
-function locateValues(levels: Uint8Array, rows: number) {
-  const { values: places, ones } = decodeHybrid(levels, 1, rows, 2);
-  if (ones === rows) return { count: rows, places: undefined };
+function locateValues(levels: Uint8Array, rows: number, allocate: AllocateArray) {
+  if (isRunOfOnes(levels, rows)) return { count: rows, places: undefined };
+  const places = decodeHybrid(levels, 1, 2, allocate(Int32Array, rows));
   let count = 0;
   for (let row = 0; row < rows; row++) places[row] = places[row] === 0 ? -1 : count++;
   return { count, places: count === rows ? undefined : places };
@@ -126,19 +137,21 @@ function locateValues(levels: Uint8Array, rows: number) {
 /** Returns a function that decodes the pages of a column chunk in their order: at least the first `rows` of each. */
 function createPageDecoder(chunk: ColumnChunk) {
   const { element } = chunk.schemaPath.at(-1)!;
+  const { allocate } = chunk;
   const isOptional = element.repetition_type !== 'REQUIRED';
-  const decodePlain = chunk.converter === undefined ? findPlainDecoder(element) : undefined;
+  const decodePlain =
+    chunk.converter === undefined ? findPlainDecoder(element, allocate) : undefined;
   let dictionary: SimpleColumn | undefined;
   const lookUp = (bytes: Uint8Array, count: number) => {
     const [width = 0] = bytes;
     if (dictionary === undefined) throw new RangeError('a dictionary is missing');
     if (width > HYBRID_BITS_MAX) throw new RangeError(`codes have ${width} bits`);
-    if (width === 0 && countRows(dictionary) > 0)
-      return takeRows(dictionary, new Int32Array(count));
-    const { values } = decodeHybrid(bytes.subarray(1), width, count, countRows(dictionary));
+    const codes = allocate(Int32Array, count);
+    if (width === 0 && countRows(dictionary) > 0) codes.fill(0);
+    else decodeHybrid(bytes.subarray(1), width, countRows(dictionary), codes);
     // A code of the file is a code of its texts, unless they were decoded as cells.
     const areCodes = dictionary.type === 'strings' && element.type === 'BYTE_ARRAY' && decodePlain;
-    return areCodes ? { ...dictionary, codes: values } : takeRows(dictionary, values);
+    return areCodes ? { ...dictionary, codes } : takeRows(dictionary, codes, allocate);
   };
   return (page: Page, rows: number): SimpleColumn => {
     const { data_page_header: first, data_page_header_v2, dictionary_page_header } = page.header;
@@ -152,9 +165,9 @@ function createPageDecoder(chunk: ColumnChunk) {
     const decode = encoding.endsWith('_DICTIONARY') ? lookUp : plain;
     if (decode === undefined) return decodeRarePage(chunk, page);
     const { levels, values } = splitPage(chunk, page, isOptional);
-    const { count, places } = isOptional ? locateValues(levels, rows) : { count: rows };
+    const { count, places } = isOptional ? locateValues(levels, rows, allocate) : { count: rows };
     const column = decode(values, count);
-    return places === undefined ? column : takeRows(column, places);
+    return places === undefined ? column : takeRows(column, places, allocate);
   };
 }
 
@@ -175,7 +188,7 @@ export function createColumnCursor(chunk: ColumnChunk, end: number, groupRows: n
       throw new RangeError('the pages do not match their row group');
     [at, first, last] = [start + header.compressed_page_size, last, last + rows];
     if (header.type !== 'DICTIONARY_PAGE' && (rows === 0 || last <= from)) return;
-    const bytes = readExactly(chunk.file, start, header.compressed_page_size);
+    const bytes = readPageBytes(chunk, start, header.compressed_page_size);
     const wanted = Math.min(last, end) - first;
     current = decodePage({ header, bytes }, wanted);
     if (countRows(current) < wanted) throw new RangeError(CUT_PAGE);

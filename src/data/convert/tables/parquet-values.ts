@@ -3,10 +3,11 @@
 import type { SchemaElement } from 'hyparquet';
 import { DAY_MS } from '../../../base/format-day.ts';
 import type { Range } from '../../../base/ranges.ts';
+import type { AllocateArray, ArrayType } from '../../columns/buffers.ts';
 import { simplifyColumn, type SimpleColumn } from '../../columns/transform.ts';
 
 /** Decodes the first `count` values of a page. */
-export type PlainDecoder = (bytes: Uint8Array, count: number) => SimpleColumn;
+type PlainDecoder = (bytes: Uint8Array, count: number) => SimpleColumn;
 
 /** Wider codes do not fit the 32 bits in which they are collected. */
 export const HYBRID_BITS_MAX = 24;
@@ -18,26 +19,38 @@ function requireBytes(bytes: Uint8Array, size: number): void {
   if (size > bytes.length) throw new RangeError(CUT_PAGE);
 }
 
-/** Unpacks values of `width` bits from byte `at` on into to[first, last). Returns the largest. */
+/** Unpacks values of `width` bits from byte `at` on into to[first, last). */
 function unpackBits(
   view: DataView,
   at: number,
   width: number,
   to: Int32Array,
   { first, last }: Range,
-) {
+): void {
   if (at + ((last - first) * width) / 8 > view.byteLength) throw new RangeError(CUT_PAGE);
   const mask = (1 << width) - 1;
   const lastWord = view.byteLength - 4;
-  let largest = 0;
-  for (let i = first, bit = 0; i < last; i++, bit += width) {
+  // A word has 25 bits or more after any bit of its first byte, so it holds two narrow values.
+  const hasPairs =
+    2 * width <= HYBRID_BITS_MAX && at + (((last - first) * width) >>> 3) <= lastWord;
+  let i = first;
+  let bit = 0;
+  for (const end = hasPairs ? last - 1 : first; i < end; i += 2, bit += 2 * width) {
+    const word = view.getInt32(at + (bit >>> 3), true) >> (bit & 7);
+    to[i] = word & mask;
+    to[i + 1] = (word >> width) & mask;
+  }
+  for (; i < last; i++, bit += width) {
     const byte = at + (bit >>> 3);
     const word = byte <= lastWord ? view.getInt32(byte, true) : readTail(view, byte);
-    const value = (word >> (bit & 7)) & mask;
-    to[i] = value;
-    if (value > largest) largest = value;
+    to[i] = (word >> (bit & 7)) & mask;
   }
-  return largest;
+}
+
+function requireBelow(values: Int32Array, limit: number): void {
+  for (let i = 0; i < values.length; i++) {
+    if (values[i]! >= limit) throw new RangeError('a code is out of range');
+  }
 }
 
 /** Up to three bytes from `at` on, as an integer. */
@@ -51,49 +64,67 @@ function readTail(view: DataView, at: number): number {
 export const toDataView = ({ buffer, byteOffset, length }: Uint8Array): DataView =>
   new DataView(buffer, byteOffset, length);
 
-/** Decodes `count` values below `limit` from runs of `width` bits. Also returns how many of them repeat the value 1. */
-export function decodeHybrid(bytes: Uint8Array, width: number, count: number, limit: number) {
-  const view = toDataView(bytes);
-  const values = new Int32Array(count);
-  let at = 0;
-  let ones = 0;
-  for (let first = 0; first < count;) {
-    let header = 0;
-    for (let shift = 0, byte = 128; byte >= 128; shift += 7) {
-      byte = view.getUint8(at++);
-      header |= (byte & 127) << shift;
-    }
-    const length = header >>> 1;
-    const last = Math.min(first + (header & 1 ? 8 * length : length), count);
-    let largest;
-    if (header & 1) {
-      largest = unpackBits(view, at, width, values, { first, last });
-      at += length * width;
-    } else {
-      largest = readTail(view, at) & ((1 << width) - 1);
-      at += (width + 7) >> 3;
-      requireBytes(bytes, at);
-      values.fill(largest, first, last);
-      if (largest === 1) ones += last - first;
-    }
-    if (largest >= limit) throw new RangeError('a code is out of range');
-    first = last;
+/** Reads the header of the run at `cursor.at`, a variable-length integer, and moves behind it. */
+function readRunHeader(view: DataView, cursor: { at: number }): number {
+  let header = 0;
+  for (let shift = 0, byte = 128; byte >= 128; shift += 7) {
+    byte = view.getUint8(cursor.at++);
+    header |= (byte & 127) << shift;
   }
-  return { values, ones };
+  return header;
 }
 
-type ArrayType<T> = {
-  readonly BYTES_PER_ELEMENT: number;
-  new (buffer: ArrayBuffer, at: number, length: number): T;
+/** True if runs of one bit begin with `count` repetitions of 1, as the levels of a page without nulls do. */
+export function isRunOfOnes(bytes: Uint8Array, count: number): boolean {
+  const cursor = { at: 0 };
+  const header = readRunHeader(toDataView(bytes), cursor);
+  return (header & 1) === 0 && header >>> 1 >= count && bytes[cursor.at] === 1;
+}
+
+/** Fills `values` from runs of `width` bits, and returns them. All must be below `limit`. */
+export function decodeHybrid(bytes: Uint8Array, width: number, limit: number, values: Int32Array) {
+  const view = toDataView(bytes);
+  const cursor = { at: 0 };
+  for (let first = 0; first < values.length;) {
+    const header = readRunHeader(view, cursor);
+    const length = header >>> 1;
+    const last = Math.min(first + (header & 1 ? 8 * length : length), values.length);
+    if (header & 1) {
+      unpackBits(view, cursor.at, width, values, { first, last });
+      cursor.at += length * width;
+    } else {
+      values.fill(readTail(view, cursor.at) & ((1 << width) - 1), first, last);
+      cursor.at += (width + 7) >> 3;
+      requireBytes(bytes, cursor.at);
+    }
+    first = last;
+  }
+  if (limit < 2 ** width) requireBelow(values, limit);
+  return values;
+}
+
+/** The bytes of a page's values, their number, and the memory for the results. */
+type PlainValues = {
+  readonly bytes: Uint8Array;
+  readonly count: number;
+  readonly allocate: AllocateArray;
 };
 
-/** The first `count` elements of `bytes`, copied if they are not aligned. */
-function viewAs<T>(Type: ArrayType<T>, bytes: Uint8Array, count: number): T {
-  const size = count * Type.BYTES_PER_ELEMENT;
+/** The values as an array, copied if they are not aligned. `stride`: its elements for each value. */
+function viewAs<T>(Type: ArrayType<T>, { bytes, count, allocate }: PlainValues, stride = 1): T {
+  const size = stride * count * Type.BYTES_PER_ELEMENT;
   requireBytes(bytes, size);
   const isAligned = bytes.byteOffset % Type.BYTES_PER_ELEMENT === 0;
-  const { buffer, byteOffset } = isAligned ? bytes : new Uint8Array(bytes.subarray(0, size));
-  return new Type(buffer as ArrayBuffer, byteOffset, count);
+  const aligned = isAligned ? bytes : allocate(Uint8Array, size);
+  if (!isAligned) aligned.set(bytes.subarray(0, size));
+  return new Type(aligned.buffer as ArrayBuffer, aligned.byteOffset, stride * count);
+}
+
+function widenValues(Type: ArrayType<ArrayLike<number>>, page: PlainValues): Float64Array {
+  const narrow = viewAs(Type, page);
+  const values = page.allocate(Float64Array, page.count);
+  values.set(narrow);
+  return values;
 }
 
 function decodeStrings(page: Uint8Array, count: number): SimpleColumn {
@@ -119,10 +150,10 @@ function decodeBooleans(bytes: Uint8Array, count: number): SimpleColumn {
 }
 
 /** Divides 64-bit integers by at most a million, exactly, and rounds towards zero. */
-function divideIntegers(bytes: Uint8Array, count: number, divisor: number): Float64Array {
-  const words = viewAs(Int32Array, bytes, 2 * count);
-  const values = new Float64Array(count);
-  for (let i = 0; i < count; i++) {
+function divideIntegers(page: PlainValues, divisor: number): Float64Array {
+  const words = viewAs(Int32Array, page, 2);
+  const values = page.allocate(Float64Array, page.count);
+  for (let i = 0; i < values.length; i++) {
     const high = words[2 * i + 1]!;
     const whole = Math.floor(high / divisor);
     const rest = ((high - whole * divisor) * 2 ** 32 + (words[2 * i]! >>> 0)) / divisor;
@@ -132,9 +163,9 @@ function divideIntegers(bytes: Uint8Array, count: number, divisor: number): Floa
 }
 
 /** The timestamps of Impala and Spark: nanoseconds of the day, and the Julian day. */
-function decodeInt96(bytes: Uint8Array, count: number): Float64Array {
-  const words = viewAs(Uint32Array, bytes, 3 * count);
-  return new Float64Array(count).map((_, i) => {
+function decodeInt96(page: PlainValues): Float64Array {
+  const words = viewAs(Uint32Array, page, 3);
+  return new Float64Array(page.count).map((_, i) => {
     const nanoseconds = words[3 * i + 1]! * 2 ** 32 + words[3 * i]!;
     return (words[3 * i + 2]! - JULIAN_DAY_OF_1970) * DAY_MS + Math.floor(nanoseconds / 1e6);
   });
@@ -160,13 +191,15 @@ function findDateDecoder(element: SchemaElement) {
   const unit = findTimestampUnit(element);
   if (element.type === 'INT96') return decodeInt96;
   if (element.type === 'INT64' && unit !== undefined)
-    return (bytes: Uint8Array, count: number) => divideIntegers(bytes, count, ticksPerMs[unit]);
+    return (page: PlainValues) => divideIntegers(page, ticksPerMs[unit]);
   if (element.type !== 'INT32' || element.converted_type !== 'DATE') return undefined;
-  return (bytes: Uint8Array, count: number) =>
-    new Float64Array(viewAs(Int32Array, bytes, count)).map((days) => days * DAY_MS);
+  return (page: PlainValues) => widenValues(Int32Array, page).map((days) => days * DAY_MS);
 }
 
-function findNumberDecoder(element: SchemaElement): PlainDecoder | undefined {
+function findNumberDecoder(
+  element: SchemaElement,
+  allocate: AllocateArray,
+): PlainDecoder | undefined {
   const { type, converted_type, logical_type, scale = 0 } = element;
   const isUnsigned =
     converted_type?.startsWith('UINT') ??
@@ -176,27 +209,28 @@ function findNumberDecoder(element: SchemaElement): PlainDecoder | undefined {
     const Type: ArrayType<BigInt64Array | BigUint64Array> = isUnsigned
       ? BigUint64Array
       : BigInt64Array;
-    return (bytes, count) => simplifyColumn({ type: 'int64', values: viewAs(Type, bytes, count) });
+    return (bytes, count) =>
+      simplifyColumn({ type: 'int64', values: viewAs(Type, { bytes, count, allocate }) }, allocate);
   }
-  const decoders: Partial<Record<string, (bytes: Uint8Array, count: number) => Float64Array>> = {
-    DOUBLE: (bytes, count) => viewAs(Float64Array, bytes, count),
-    FLOAT: (bytes, count) => new Float64Array(viewAs(Float32Array, bytes, count)),
-    INT32: (bytes, count) =>
-      new Float64Array(
-        viewAs<ArrayLike<number>>(isUnsigned ? Uint32Array : Int32Array, bytes, count),
-      ),
-    INT64: (bytes, count) => divideIntegers(bytes, count, 1),
+  const decoders: Partial<Record<string, (page: PlainValues) => Float64Array>> = {
+    DOUBLE: (page) => viewAs(Float64Array, page),
+    FLOAT: (page) => widenValues(Float32Array, page),
+    INT32: (page) => widenValues(isUnsigned ? Uint32Array : Int32Array, page),
+    INT64: (page) => divideIntegers(page, 1),
   };
   const decode = decoders[type ?? ''];
   if (decode === undefined) return undefined;
   return (bytes, count) => {
-    const values = decode(bytes, count);
+    const values = decode({ bytes, count, allocate });
     return { type: 'numbers', values: isDecimal ? values.map((x) => x / 10 ** scale) : values };
   };
 }
 
 /** The decoder of a column's PLAIN pages; undefined for a rare type. */
-export function findPlainDecoder(element: SchemaElement): PlainDecoder | undefined {
+export function findPlainDecoder(
+  element: SchemaElement,
+  allocate: AllocateArray,
+): PlainDecoder | undefined {
   const { type, converted_type = 'UTF8', logical_type } = element;
   if (type === 'BOOLEAN') return decodeBooleans;
   if (type === 'BYTE_ARRAY') {
@@ -204,7 +238,11 @@ export function findPlainDecoder(element: SchemaElement): PlainDecoder | undefin
     return isText ? decodeStrings : undefined;
   }
   const decodeDates = findDateDecoder(element);
-  if (decodeDates === undefined) return findNumberDecoder(element);
+  if (decodeDates === undefined) return findNumberDecoder(element, allocate);
   const isInstant = isInstantType(element);
-  return (bytes, count) => ({ type: 'dates', values: decodeDates(bytes, count), isInstant });
+  return (bytes, count) => ({
+    type: 'dates',
+    values: decodeDates({ bytes, count, allocate }),
+    isInstant,
+  });
 }

@@ -4,6 +4,7 @@ import type { FileMetaData, SchemaTree } from 'hyparquet';
 import { readExactly, type ByteReader } from '../../../base/files/bytes.ts';
 import { maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
+import { borrowBuffer, type AllocateArray } from '../../columns/buffers.ts';
 import {
   countBatchRows,
   type ColumnFile,
@@ -27,6 +28,9 @@ type Table = {
   /** The rows of each row group. */
   readonly groups: readonly Range[];
 };
+
+/** A table while one of its chunks is read. */
+type ChunkReader = Table & { readonly allocate: AllocateArray };
 
 /** A row group is cut into chunks of at least this many rows. Smaller ones would decode the same pages. */
 const CHUNK_ROWS = 200_000;
@@ -121,8 +125,8 @@ function listChunks({ metadata, root, groups }: Table): RowChunk[] {
 }
 
 /** The cursors of a row group's flat columns among `names`, for its rows up to `end`. */
-function openCursors(table: Table, group: number, names: ReadonlySet<string>, end: number) {
-  const { file, root, converters } = table;
+function openCursors(table: ChunkReader, group: number, names: ReadonlySet<string>, end: number) {
+  const { file, root, converters, allocate } = table;
   const { columns, num_rows } = table.metadata.row_groups[group]!;
   const chunks = new Map(columns.map(({ meta_data }) => [meta_data!.path_in_schema[0], meta_data]));
   const flat = root.children.filter(
@@ -132,13 +136,23 @@ function openCursors(table: Table, group: number, names: ReadonlySet<string>, en
     flat.map((column) => {
       const { name } = column.element;
       const metadata = chunks.get(name)!;
-      const chunk = { file, metadata, schemaPath: [root, column], converter: converters.get(name) };
+      const chunk = {
+        file,
+        metadata,
+        schemaPath: [root, column],
+        converter: converters.get(name),
+        allocate,
+      };
       return [name, createColumnCursor(chunk, end, Number(num_rows))];
     }),
   );
 }
 
-async function* readChunk(table: Table, names: readonly (string | undefined)[], chunk: RowChunk) {
+async function* readChunk(
+  table: ChunkReader,
+  names: readonly (string | undefined)[],
+  chunk: RowChunk,
+) {
   const index = table.groups.findIndex(({ last }) => last > chunk.first);
   const group = table.groups[index]!;
   const [start, end] = [chunk.first - group.first, chunk.last - group.first];
@@ -190,11 +204,14 @@ export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
       const textBytes = Math.max(bytes, 4 * rows * names.length);
       return { names, metadata: extent, chunks: listChunks(table), textBytes };
     },
-    read: (chunk, isUsed) =>
-      readChunk(
-        table,
-        names.map((name, i) => (isUsed(i) ? name : undefined)),
-        chunk,
-      ),
+    async *read(chunk, isUsed) {
+      const used = names.map((name, i) => (isUsed(i) ? name : undefined));
+      const buffer = borrowBuffer();
+      try {
+        yield* readChunk({ ...table, allocate: buffer.allocate }, used, chunk);
+      } finally {
+        buffer.release();
+      }
+    },
   };
 }
