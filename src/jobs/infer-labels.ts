@@ -1,9 +1,9 @@
 // Decides whether labels are classes or numbers, if the options do not say. Labels are first read as classes, unless
-// the first rows of a table have fractions. If they then look like numbers (core/label-shape.ts), the files
-// are read again.
+// a table has fractions, or many integers whose range rules classes out. If they then look like numbers
+// (core/label-shape.ts), the files are read again.
 import { SystemError } from '../base/errors.ts';
 import { loadSamples } from '../data/load-samples.ts';
-import { inferLabelKind, type LabelShape } from '../models/core/label-shape.ts';
+import { inferLabelKind, isNumericRange, type LabelShape } from '../models/core/label-shape.ts';
 import { TEXT_SHARE, toLabelValues, countLabelValues } from '../models/core/label-values.ts';
 import type {
   LoadedSamples,
@@ -73,13 +73,23 @@ async function readInferringLabels(
 ): Promise<LoadedSamples> {
   const mark = reader.arena.mark();
   const profiles = new Map<string, unknown>();
-  const load = (labels: 'class' | 'number') => {
+  const load = (labels: 'class' | 'number', isNumericLabel?: SamplesOptions['isNumericLabel']) => {
     reader.arena.release(mark);
-    return loadSamples(paths, { ...options, labels, inferTargetKind, profiles }, reader);
+    return loadSamples(
+      paths,
+      { ...options, labels, inferTargetKind, isNumericLabel, profiles },
+      reader,
+    );
   };
   // `allowsFolders`: whether a folder data set may be read again. After a failed read it may not: the error stands.
   const canRepeat = (allowsFolders = false) =>
     canReadAgain(paths, { ...options, allowsFolders }, reader.world);
+  let rangeReason: string | undefined;
+  const checkRange = (from: number, to: number) => {
+    if (!isNumericRange(from, to)) return false;
+    rangeReason = `there are over 100 distinct values from ${from} to ${to}`;
+    return true;
+  };
   let classError: SystemError | undefined;
   let rows = 0;
   let shape: LabelShape = {
@@ -87,10 +97,10 @@ async function readInferringLabels(
     why: 'there are too many distinct values for classification',
   };
   try {
-    const samples = await load('class');
+    const samples = await load('class', (await canRepeat(true)) ? checkRange : undefined);
     if (samples.targets !== undefined) return samples;
     if (samples.labels === 'number')
-      return recordLabelReason(samples, 'the values are not integers');
+      return recordLabelReason(samples, rangeReason ?? 'the values are not integers');
     // If every host has all rows, no host needs the labels of the others.
     const { arena, world } = reader;
     const values = await countLabelValues(
@@ -106,7 +116,7 @@ async function readInferringLabels(
   } catch (error) {
     // The error may mean "too many classes", so try the labels as numbers.
     if (!isDataError(error) || !(await canRepeat())) throw error;
-    classError = error;
+    if (rangeReason === undefined) classError = error;
   }
   try {
     const samples = await load('number');

@@ -31,8 +31,9 @@ test('files that are read twice report their notes and the end of the loading on
   assert.equal([notes.length, ends], [1, 1], notes.join('\n'));
 });
 
-test('a table that is read again for numbers is profiled once', async () => {
-  const rows = Array.from({ length: 120 }, (_, i) => `${'abc'[i % 3]},${(i * i * 37) % 1009}\n`);
+/** Loads a table with a column of texts and these labels, and lists the passes over it. */
+async function loadCountingPasses(length: number, label: (row: number) => number) {
+  const rows = Array.from({ length }, (_, i) => `${'abc'[i % 3]},${label(i)}\n`);
   const host = getTestHost();
   const passes: string[] = [];
   const run: typeof host.pool.run = (task) => {
@@ -41,7 +42,37 @@ test('a table that is read again for numbers is profiled once', async () => {
   };
   const reader = { ...host, pool: { ...host.pool, run } };
   const found = await loadInferringLabels([put(host, `a,y\n${rows.join('')}`)], {}, reader);
-  assert.equal([found.labels, passes], ['number', ['profile', 'table', 'table']]);
+  return { labels: found.labels, passes, why: found.label?.why };
+}
+
+test('a table that is read again for numbers is profiled once', async () => {
+  const { labels, passes } = await loadCountingPasses(120, (i) => (i * i * 37) % 1009);
+  assert.equal([labels, passes], ['number', ['profile', 'table', 'table']]);
+});
+
+test('hundreds of integers whose range rules classes out are encoded once', async () => {
+  for (const [from, step] of [
+    [-150, 1],
+    [7, 3],
+    [0, 20],
+  ] as const) {
+    assert.equal(await loadCountingPasses(2000, (i) => from + step * ((i * 7) % 400)), {
+      labels: 'number',
+      passes: ['profile', 'table'],
+      why: `there are over 100 distinct values from ${from} to ${from + step * 399}`,
+    });
+  }
+});
+
+test('hundreds of numbered classes, or of codes of one length, stay classes', async () => {
+  for (const [from, step] of [
+    [0, 1],
+    [1, 1],
+    [1001, 3],
+  ] as const) {
+    const { labels } = await loadCountingPasses(2000, (i) => from + step * ((i * 7) % 400));
+    assert.is(labels, 'class', `from ${from}`);
+  }
 });
 
 test('numbers are numbers on several hosts, too, whether each has all rows or some', async () => {

@@ -16,6 +16,8 @@ export type SamplesOptions = LoadOptions &
     readonly several?: boolean | readonly string[] | undefined;
     /** CSV: with `inferTargetKind`, a label with fractions is a number to predict, not a class. */
     readonly inferTargetKind?: InferTargetKind | undefined;
+    /** CSV: called with the extremes of a label that has over 100 distinct integers. True reads it as a number. */
+    readonly isNumericLabel?: ((least: number, largest: number) => boolean) | undefined;
     /**
      * 'class' (default): labels are texts, targets are i32 indices into `classes`.
      * 'number': labels are numbers to predict, targets are f32 and there are no classes.

@@ -90,8 +90,11 @@ export async function loadCsv(
       await loadTable(session, probes, options, mapColumnsByPosition(first, like, options)),
     );
   }
+  // If the classes of a plain table were refused, its labels are read as numbers by the faster kernel, in a further load.
+  const isPlain = findPlainLabel(first, options) !== undefined;
+  const examined = isPlain ? { ...options, isNumericLabel: undefined } : options;
   const samples =
-    (await loadPlain(session, probes, options)) ?? (await loadTable(session, probes, options));
+    (await loadPlain(session, probes, options)) ?? (await loadTable(session, probes, examined));
   const label = describeLabelChoice(first, samples, options);
   const warnings = [...warnOfGuessedLabel(first, label), ...samples.warnings];
   return { ...samples, ...(label !== undefined && { label }), warnings };

@@ -10,7 +10,7 @@ import { parseMissingCodes } from './codes.ts';
 import { findGroupColumn } from './column-options.ts';
 import { inferTable, prefixWithPath, type InferredTable } from './infer-types.ts';
 import { extendSchema } from './extend-schema.ts';
-import { estimateDistinctNumbers, type ColumnStats } from './column-stats.ts';
+import { estimateDistinctNumbers, plainRange, type ColumnStats } from './column-stats.ts';
 import { findColumn } from './find-columns.ts';
 import { CATEGORIES_MAX, inferColumnType } from './infer-column.ts';
 import type { TableLocale } from './column-type.ts';
@@ -125,6 +125,21 @@ const isMeasured = (column: ColumnStats | undefined): boolean =>
   column.numbers === countPresent(column) &&
   estimateDistinctNumbers(column) > 3;
 
+/** An estimate of this size has more than 100 bits of the sketch set, and so as many distinct values. */
+const MANY_INTEGERS = 200;
+
+/** True if the profile shows that a label of many integers is a number, so that it need not be read as classes first. */
+function isIntegerTarget(column: ColumnStats | undefined, options: SamplesOptions): boolean {
+  const { isNumericLabel, table, rowColumns = {} } = options;
+  // The extremes may be in rows that are dropped later.
+  const mayDropRows = table?.missing === 'drop' || Object.keys(rowColumns).length > 0;
+  if (column === undefined || isNumericLabel === undefined || mayDropRows) return false;
+  const arePlainIntegers = column.others + column.fractions + column.codes === 0;
+  if (!arePlainIntegers || estimateDistinctNumbers(column) < MANY_INTEGERS) return false;
+  const { least, largest } = plainRange(column);
+  return isNumericLabel(least, largest);
+}
+
 /** Determines the columns of a training set, and how its files are read. */
 export async function inferSchema(
   session: Session,
@@ -143,7 +158,10 @@ export async function inferSchema(
     codes,
     doubts: inferenceWarnings,
   } = inferred;
-  const labels = options.inferTargetKind !== undefined && isMeasured(column) ? 'number' : requested;
+  const isNumeric =
+    (options.inferTargetKind !== undefined && isMeasured(column)) ||
+    isIntegerTarget(column, options);
+  const labels = isNumeric ? 'number' : requested;
   const { words, lexicons } = await fitVocabularies(session, probes, inferred, table);
   const encoding = { words, missing: table.missing, coded, manyCategories, gaps: uses.roles };
   const { schema: featuresOnly, warnings: offsetWarnings } = fitTableOffsets(

@@ -9,6 +9,7 @@
 //     2500 7500 15000 75000                   numbers: the lengths differ, unlike in codes
 //     8001 8032 8400, each with many rows     classes: codes of the same length
 
+import { limits } from '../../base/limits.ts';
 import { isAmountName } from '../../data/table/names.ts';
 import { gcd } from './parallel/orders.ts';
 
@@ -32,6 +33,8 @@ const CLASSES_MAX = 20;
 const SPARSE_CLASSES_MAX = 5;
 /** A gapless integer range that starts at this value or above is numeric: ages, years and the like. */
 const RANGE_FROM = 10;
+/** Classes that are numbered from 0 or 1 span at most this many integers per class. */
+const CLASS_SPAN_MAX = 1.2;
 const RARE_ROWS = 5;
 /** Thresholds for calling the largest value rare, as shares of the most frequent value's row count. */
 const RARE_SHARE = 0.07;
@@ -133,9 +136,18 @@ function inferIntegerLabelKind(values: readonly LabelValue[]): LabelShape {
     return as(areShared && singletons <= length / 5 ? 'class' : 'number', different);
   }
   if (areCodes(values, span)) return as('class', `${different} of equal length`);
-  const hasFewGaps = beginsAsClasses && span <= 1.2 * length && singletons === 0;
+  const hasFewGaps = beginsAsClasses && span <= CLASS_SPAN_MAX * length && singletons === 0;
   if (hasFewGaps) return as('class', `${different}, nearly all from ${from} to ${to}`);
   return as('number', `${different}, not consecutive`);
+}
+
+/**
+ * True if `inferLabelKind` takes any set of more than CLASSES_MAX values with these extremes for numbers, whatever
+ * their row counts: they are neither numbered classes nor codes of equal length.
+ */
+export function isNumericRange(from: number, to: number): boolean {
+  if (from === 0 || from === 1) return to - from + 1 > CLASS_SPAN_MAX * limits.classesMax;
+  return String(from).length !== String(to).length;
 }
 
 /** Decides between classes and numbers. `values`: distinct and ascending. `name`: the column's name, may be empty. */
