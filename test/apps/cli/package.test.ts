@@ -99,7 +99,7 @@ longTest(
     assert.equal(foreign, []);
     // Functions in the cloud are deployed with it.
     const mebibytes = (packed?.unpackedSize ?? Infinity) / 2 ** 20;
-    assert.ok(mebibytes <= 11.5, `${mebibytes.toFixed(1)} MiB`);
+    assert.ok(mebibytes <= 11.33, `${mebibytes.toFixed(1)} MiB`);
   },
 );
 
