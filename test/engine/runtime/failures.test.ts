@@ -102,8 +102,8 @@ for (const [consistency, way, code, words] of [
 }
 
 for (const [way, ...words] of [
-  ['loop', 'worker 1 is pushing at clock 2'],
-  ['startLoop', 'worker 1 is starting at clock 0'],
+  ['loop', 'worker 1 has been pushing at clock 2'],
+  ['startLoop', 'worker 1 has been starting at clock 0'],
 ] as const) {
   test(`failing program: an endless ${way} is ERR_TIMEOUT`, async () => {
     const error = await runToFailure('failing-program', { way }, { pushTimeoutMs: 2000 });
@@ -116,7 +116,7 @@ longTest('failing program: a module that never ends loading is ERR_TIMEOUT', asy
   const url = new URL('./endless-import.js', import.meta.url).href;
   const run = { program: { url }, pushTimeoutMs: 2000 };
   const error = await runToFailure('endless-import', { way: 'none' }, run);
-  hasWords(error, 'ERR_TIMEOUT', /worker \d is starting at clock 0/);
+  hasWords(error, 'ERR_TIMEOUT', /worker \d has been starting at clock 0/);
 });
 
 for (const [what, file, code, word] of [
@@ -149,7 +149,7 @@ for (const [way, code, ...words] of some(scheduling, 3)) {
 test('failing schedule: an endless schedule is ERR_TIMEOUT', async () => {
   const way = 'scheduleLoop';
   const error = await runToFailure('failing-schedule', { way }, { pushTimeoutMs: 2000 });
-  hasWords(error, 'ERR_TIMEOUT', 'the scheduler is scheduling at clock 2');
+  hasWords(error, 'ERR_TIMEOUT', 'the scheduler has been scheduling at clock 2');
 });
 
 test.run();
