@@ -302,7 +302,7 @@ export type TimeShares = Readonly<
   readonly trainedAlone: boolean;
 };
 
-/** The result of `train`. It equals the last line that `perpetuum train --json` prints. */
+/** The result of `train`. It equals the last line that the command prints with `--json`. */
 export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   /** Name of the model. */
   readonly model: string;

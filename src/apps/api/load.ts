@@ -96,7 +96,7 @@ async function loadPipeline(directory: string): Promise<PipelineModel | undefine
 type EstimatorClass<Model> = new () => { fit(...data: never): Promise<Model> };
 
 /**
- * Reads a classifier or a regressor that `save` or `perpetuum train --out` wrote.
+ * Reads a classifier or a regressor that `save` or `perpetuum train` wrote.
  * @example const model = await load('churn-model');
  * @throws ERR_CHECKPOINT if the directory holds no model, ERR_CONFIG if the model belongs to another class
  */

@@ -135,7 +135,7 @@ export class ProgramModel {
     );
   }
 
-  /** Saves the model like `perpetuum train --out`. */
+  /** Saves the model in a directory, as `--out` does on the command line. */
   save(directory: string): Promise<void> {
     return saveFitted(directory, this.#fitted);
   }

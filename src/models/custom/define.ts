@@ -50,7 +50,7 @@ export type LearningContext<Options, State, Data, Own = OwnState> = Omit<
 export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> = {
   /** Name of the model; default: the name of its file. */
   readonly name?: string;
-  /** `rate: { default: 0.1, help: 'size of a step' }` is `--rate` and `ctx.options.rate`. */
+  /** Hyperparameters: `rate: { default: 0.1, help: 'learning rate' }` defines a flag and `ctx.options.rate`. */
   readonly options?: O;
   /** Default of `--passes`, the largest number of passes over the data: 10, or 100 with `stop`. */
   readonly passes?: number;
