@@ -78,6 +78,13 @@ test('it orders what is found for new queries, better than predicted grades do',
   assert.is(again.predictOne(row), ranker.predictOne(row));
 });
 
+test('rows that are no object literals have their groups, too', async () => {
+  const estimator = new BoostingRanker({ threads: 1, trees: 5, group: 'query' });
+  const ranker = await estimator.fit(known, 'grade');
+  const bare = fresh.map((row) => Object.assign(Object.create(null) as object, row));
+  assert.equal(await ranker.score(bare), await ranker.score(fresh));
+});
+
 const names = ['query', 'words', 'age', 'clicks', 'grade'] as const;
 const formatCsv = (rows: readonly SearchResult[]) =>
   [names.join(), ...rows.map((row) => names.map((name) => row[name]).join())].join('\n') + '\n';

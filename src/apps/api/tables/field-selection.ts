@@ -9,7 +9,7 @@ import type { DateRule } from './column-builder.ts';
 export type FieldSelection = {
   /** `name` is dotted for a nested field. A nested object is read if any of its fields is. */
   readonly isRead: (name: string) => boolean;
-  /** The columns that a trained model needs. An ORM's instance is asked for these, as `predictOne` asks it. */
+  /** The columns that a call on a trained model needs. An ORM's instance is asked for these, as in `predictOne`. */
   readonly needed?: readonly string[];
 };
 
@@ -54,7 +54,7 @@ export function selectFields(
   const { features } = schema;
   const labels = hasLabels ? [schema.label ?? [], schema.targets ?? []].flat() : [];
   const needed = [
-    ...new Set([...features.map(sourceColumnName), ...labels.map(({ name }) => name)]),
+    ...new Set([...features.map(sourceColumnName), ...labels.map(({ name }) => name), ...roles]),
   ];
   const headings = [...features, ...labels].flatMap(({ heading }) => heading ?? []);
   return { ...selectNames([...needed, ...headings], roles), needed };
