@@ -17,6 +17,8 @@ export type InputData = {
 export type InputOptions = RowsOptions & {
   /** An additional check of each row. */
   readonly check?: CollectOptions['check'];
+  /** With `like`: the label column, if it need not be the model's. */
+  readonly label?: string;
   /** Read the label column if the rows have it, although rows without a label are kept. */
   readonly keepsLabels?: boolean;
   /** Decides whether the rows of a table stay in memory. Without it they do. */

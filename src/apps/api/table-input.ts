@@ -97,7 +97,7 @@ export async function loadCollected(
   const [[target, distinct] = []] = options.several === undefined ? labels : [];
   const read = await loadTable(session.host, table, {
     ...options,
-    label: isForTraining(options) ? target : undefined,
+    label: isForTraining(options) ? target : options.label,
     spillPolicy: hasDisk() ? await createSpillPolicy?.(session) : undefined,
     signal: session.signal,
   });

@@ -84,8 +84,9 @@ export async function loadValidationSet(
   const loadOptions = { labels, ...(group !== undefined && { group }) };
   if (validation !== undefined) {
     try {
-      const like = data;
-      const loaded = await loadInput(session, validation, { ...loadOptions, like, compared: true });
+      const named = typeof validation.y === 'string' && { label: validation.y };
+      const inputOptions = { ...loadOptions, ...named, like: data, compared: true };
+      const loaded = await loadInput(session, validation, inputOptions);
       if (loaded.data.unlabelled !== true) return loaded.data;
       throw configError('the rows must have the label column', 'none');
     } catch (error) {

@@ -71,6 +71,14 @@ test('validation: matrices with their labels, and networks', async () => {
   assert.equal([plain.history.rounds, plain.history.validation], [[0, 1, 2, 3], []]);
 });
 
+test('validation: y may name another column than that of the training', async () => {
+  const estimator = new Boosting({ ...threads, trees: 5 });
+  const expected = await estimator.fit(rows, 'sick', { validation });
+  const X = validation.map((row) => ({ ...row, sick: 'no', confirmed: row.sick }));
+  const model = await estimator.fit(rows, 'sick', { validation: { X, y: 'confirmed' } });
+  assert.equal(model.history, expected.history);
+});
+
 test('validation: what cannot be used is refused', async () => {
   const trees = new Boosting(threads);
   assert.match(
