@@ -3,6 +3,8 @@ import { readdirSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { collectTable } from '../../../src/apps/api/tables/collect.ts';
+import { allFields, createFieldRules } from '../../../src/apps/api/tables/field-selection.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
@@ -325,6 +327,19 @@ test('cells of one column may have any mix of types', async () => {
     await fit(flags.map(({ x, y }, i) => ({ x: i % 2 === 0 ? x : `${x}`, y }))),
     await fit(flags),
   );
+});
+
+test('sources: a collected table lets go of its batches when it is closed', async () => {
+  const collected = await collectTable(customers, {
+    selection: allFields,
+    rules: createFieldRules({}),
+    targets: [],
+    beside: [],
+    hasClasses: false,
+  });
+  assert.ok(collected.table.batches.length > 0);
+  await collected.close();
+  assert.is(collected.table.batches.length, 0);
 });
 
 const cyclic: Record<string, unknown> = { left: true };

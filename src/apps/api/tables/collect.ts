@@ -215,12 +215,13 @@ export async function collectTable(
         ...targets.map((name) => [name, builder.labels.get(name) ?? new Set<Cell>()] as const),
         ...beside.map(({ name, distinct }) => [name!, distinct] as const),
       ]);
-      return {
-        rows: collector.rows,
-        table: store.toTable(names),
-        labels,
-        close: () => store.close(),
+      const table = { ...store.toTable(names) };
+      const close = () => {
+        // Callers keep the table for as long as their job runs.
+        table.batches = [];
+        return store.close();
       };
+      return { rows: collector.rows, table, labels, close };
     }
     // A field first appeared after the column of the labels had taken its name.
     if (isStream(X))
