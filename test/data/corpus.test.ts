@@ -141,7 +141,7 @@ test('stop words of counts are left out where the words are known', async () => 
       left,
     );
     assert.equal([got.words, got.vocabulary], [number.size, [...number.keys()]]);
-    assert.not(got.warnings.some((line) => line.includes('left out')));
+    assert.not(got.warnings.some((line) => line.includes('out-of-vocabulary')));
   }
   let message = '';
   await loadPlainCorpus(host(), [put(host(), bare(bags))], { stopWords: 'english' }).catch(

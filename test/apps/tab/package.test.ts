@@ -87,7 +87,7 @@ test('tab: tables that are too large, files, and what is no model are refused', 
   assert.match(large, /^ERR_LIMIT: training in a browser supports up to 50000 rows, got 50001;/);
   const few = JSON.stringify(rows.slice(0, 50));
   const saved = await refused(`new tab.Logistic().fit(${few}, 'left').then((m) => m.save('x'))`);
-  assert.match(saved, /^ERR_CONFIG: perpetuum\/tab has no files .* filesOf has the files/);
+  assert.match(saved, /^ERR_CONFIG: perpetuum\/tab has no files .*; use filesOf to get a model's/);
   assert.match(await refused('tab.filesOf({})'), /^ERR_CONFIG: filesOf takes a model/);
 });
 

@@ -101,7 +101,7 @@ for (const [way, options] of some(ways, 1)) {
     const flood = () => {
       for (let i = 0; i < 100; i++) zero!.mesh.send(1, { header: i, payload });
     };
-    assert.throws(flood, /at most 4194304 bytes may wait for rank 1.*ask hasRoom/);
+    assert.throws(flood, /at most 4194304 bytes may wait for rank 1.*check hasRoom/);
     await closeAll([zero!, one!]);
   });
 
@@ -267,8 +267,8 @@ test('mesh: unauthenticated peers are refused with the reason, and the run is no
   const one = as({ joinTimeoutMs: 10_000 });
   const other = new Uint8Array(32).fill(8);
   const cases: readonly (readonly [Partial<MeshOptions>, RegExp, RegExp])[] = [
-    [{ secret: other }, /same secret and run/, /binder.*another secret/i],
-    [{ runId: 'other' }, /same secret and run/, /another secret/],
+    [{ secret: other }, /same secret and run/, /binder.*a different secret/i],
+    [{ runId: 'other' }, /same secret and run/, /a different secret/],
     [
       { secret: undefined },
       /does it have a secret that this host lacks/,

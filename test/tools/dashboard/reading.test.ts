@@ -91,7 +91,7 @@ test('verdict: a host that says nothing is named at once, whoever waits for whom
     text: 'rank 1 is lost\nrestart 1 of 3, on 3 hosts',
   };
   const run = Run.of([...heard, again]);
-  assert.not.match(plain(toPlainText(buildVerdict(run).bottleneck ?? [])), /said nothing/);
+  assert.not.match(plain(toPlainText(buildVerdict(run).bottleneck ?? [])), /been silent/);
   assert.is(run.restarts.count, 1);
 });
 

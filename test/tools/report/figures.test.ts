@@ -89,7 +89,7 @@ test('report: the page counts what is shown, names what failed, and takes nothin
   const page = reportPage(shown, facts);
   assert.match(page, /Not shown: reads are/);
   assert.match(page, /tested with 3 runs on this machine: 2 shown/);
-  assert.match(reportPage(shown, { ...facts, done: 1 }), /decided by 1 of 3 runs on this machine/);
+  assert.match(reportPage(shown, { ...facts, done: 1 }), /tested with 1 of 3 runs on this machine/);
   const here = listFigures({
     ...extent,
     data: (name) => `/opt/lib/examples/data/${name}`,
