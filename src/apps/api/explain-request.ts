@@ -7,7 +7,7 @@ import type { Fitted } from './fitted.ts';
 export type ExplainOptions = {
   /** The 1-based index of a row to explain. The result has the contribution of each feature (SHAP values). */
   readonly row?: number;
-  /** The class whose score is explained; by default the second of two, else the predicted class of the row. */
+  /** The class whose score is explained; by default the positive class, else the predicted class of the row. */
   readonly label?: string | number | boolean;
   /** Maximum number of columns to show, most important first; default 20. */
   readonly show?: number;

@@ -103,11 +103,17 @@ function planTrials(model: AnyEstimator, X: Data, trials: number, options: AnyOp
   const threads = checkThreads(options.threads ?? own ?? defaultThreads());
   const { lanes, threadsPerLane } = planLanes(threads, trials, estimateBytes(X));
   const { signal } = options;
-  const settings = prefixes.flatMap<readonly [string, unknown]>((prefix) => [
-    [`${prefix}threads`, threadsPerLane] as const,
-    ...(signal === undefined ? [] : [[`${prefix}signal`, signal] as const]),
-  ]);
-  return { lanes: prefixes.length === 0 ? 1 : lanes, settings: Object.fromEntries(settings) };
+  const setInAllSteps = (values: object): Record<string, unknown> =>
+    Object.fromEntries(
+      Object.entries(values).flatMap(([name, value]: [string, unknown]) =>
+        value === undefined ? [] : prefixes.map((prefix) => [prefix + name, value] as const),
+      ),
+    );
+  return {
+    lanes: prefixes.length === 0 ? 1 : lanes,
+    settings: setInAllSteps({ threads: threadsPerLane, signal }),
+    refitSettings: setInAllSteps({ threads: options.threads, signal }),
+  };
 }
 
 async function scoreTrial(
@@ -155,7 +161,8 @@ async function searchRows<Params, Fitted>(
   const sampling = { method, trials, seed, budgetSeconds: parseBudget('budget', options.budget) };
   const candidates = listSearchCandidates(space, sampling);
   const folds = createFolds(model.params, { X, y }, options);
-  const { lanes, settings } = planTrials(model, X, candidates.length * folds.count, options);
+  const trialCount = candidates.length * folds.count;
+  const { lanes, settings, refitSettings } = planTrials(model, X, trialCount, options);
   const register = createInputCache();
   const selected: ReturnType<typeof folds.select>[] = [];
   const summary = await tune(candidates, {
@@ -181,7 +188,8 @@ async function searchRows<Params, Fitted>(
   });
   // Frees the copies of the folds for the final fit.
   selected.length = 0;
-  const best = await model.clone(summary.params).fit(folds.features as never, y as never);
+  const winner = model.clone({ ...refitSettings, ...summary.params });
+  const best = await winner.fit(folds.features as never, y as never);
   return { model: best, ...summary } as SearchResult<Params, Fitted>;
 }
 

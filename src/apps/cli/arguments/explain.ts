@@ -16,7 +16,7 @@ import { usageError } from './values.ts';
 const options = {
   row: integer('show the SHAP values of this row of FILE, numbered from 1', { min: 1 }),
   class: text('LABEL', 'the class to explain', {
-    defaultText: 'the second of two classes, else the prediction for --row',
+    defaultText: 'the positive class, else the prediction for --row',
   }),
   show: integer('number of features to show, most important first; includes negligible ones', {
     default: 20,
