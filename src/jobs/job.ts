@@ -104,7 +104,7 @@ export type TrainJob = {
   readonly warmStart?: string | undefined;
   /** The job continues a checkpoint from before sample weights were taken out of the data: see `WeightRules`. */
   readonly legacyWeights?: true;
-  /** The job continues a checkpoint from before columns with many categories were used. */
+  /** Leave out columns with many categories: a resumed checkpoint lacks them, or a candidate of a search cannot take them. */
   readonly fewCategories?: true;
   /** Why this training fits no column offsets, although its model allows them. */
   readonly needsOrigin?: string | undefined;

@@ -42,6 +42,19 @@ test('search: a grid finds the depth, reads the file once, and gives the model o
   );
 });
 
+test('search: a column with many categories is left out if any candidate cannot take it', async () => {
+  const path = join(folder, 'shops.csv');
+  const spell = (n: number) => Array.from(`${n}`, (digit) => 'abcdefghij'[Number(digit)]).join('');
+  const rows = Array.from({ length: 5500 }, (_, i) => `x${spell(i % 1100)},${i % 7},${i % 7 > 3}`);
+  writeFileSync(path, `shop,size,kind\n${rows.join('\n')}\n`);
+  const notes: string[] = [];
+  await run(
+    `svm ${path} --search kernel=linear,rbf --search-folds 2 --search-budget 0.001s`,
+    (event) => 'text' in event && notes.push(event.text),
+  );
+  assert.match(notes.join('\n'), /shop: too many categories for this model/);
+});
+
 test('search: the rows of --test N% take no part in it', async () => {
   const job = parseTrainJob(`${boosting} --search depth=1,2 --search-folds 2`);
   const heldBack = { share: 0.25, asked: true };

@@ -148,8 +148,12 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
   const needsOrigin = candidates
     .map((candidate) => explainOrigin(model, applyCandidate(job, candidate).options))
     .find((reason) => reason !== undefined);
+  const takesMany = candidates.every((candidate) =>
+    model.takesManyCategories?.(applyCandidate(job, candidate).options),
+  );
+  const reading = { needsOrigin, ...(!takesMany && { fewCategories: true as const }) };
   const search = async () => {
-    const first = { ...applyCandidate(job, candidates[0]!), needsOrigin };
+    const first = { ...applyCandidate(job, candidates[0]!), ...reading };
     const loaded = await collective(world, 'search data', () => load(first));
     return { loaded, summary: await searchLoaded(context, loaded, candidates) };
   };
