@@ -81,7 +81,13 @@ function short(fields: Readonly<Record<string, string | undefined>>): string {
 
 const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegExp)[]])[] = [
   // In the short form.
-  ['an async push', short({ push: 'async () => {}' }), 'ERR_CONFIG', 'push must be synchronous', /\nat /],
+  [
+    'an async push',
+    short({ push: 'async () => {}' }),
+    'ERR_CONFIG',
+    'push must be synchronous',
+    /\nat /,
+  ],
   ['no tables', short({ tables: undefined }), 'ERR_CONFIG', 'needs the function tables', /\nat /],
   ['a promised push', short({ push: '() => Promise.resolve()' }), 'ERR_PROGRAM', 'promise'],
   ['a sum of a number', short({ push: '(ctx) => ctx.sum(5)' }), 'ERR_PROGRAM', 'ctx.sum({ loss'],

@@ -141,7 +141,13 @@ test.after(close);
 test('the signal of a search also cancels its final fit', async () => {
   const controller = new AbortController();
   const options = { folds: 2, signal: controller.signal, onResult: () => controller.abort() };
-  const ending = await gridSearch(new Logistic(threads), { lambda: [0.1] }, rows, 'sick', options).then(
+  const ending = await gridSearch(
+    new Logistic(threads),
+    { lambda: [0.1] },
+    rows,
+    'sick',
+    options,
+  ).then(
     () => 'fitted',
     (error: unknown) => (error as { readonly code: string }).code,
   );
