@@ -406,7 +406,7 @@ try {
   if (numbers !== undefined) stalenessMap(numbers);
   else
     for (const picture of requested.length > 0 ? requested : all) {
-      console.log(picture.name, (await picture()) ?? '');
+      console.log(picture.name, (await Promise.resolve(picture())) ?? '');
     }
 } finally {
   await close();

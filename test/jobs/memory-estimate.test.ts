@@ -153,7 +153,7 @@ test('memory need: hosts keep their shares on disk where they have no addresses 
   const arena = openArena(createMemory(layout.bytes), layout, true);
   const choosePolicy = (model: string, memory?: number, spill?: string, hosts = 2) =>
     createSpillPolicy({
-      job: { data: ['rows'], options: { clusters: 3 }, memory, spill } as unknown as TrainJob,
+      job: { data: ['rows'], options: { clusters: 3 }, memory, spill },
       model: resolved(model),
       host: { arena, loaders: 0, threads: 1 } as unknown as JobHost,
       hooks: { signal: new AbortController().signal, onEvent: () => undefined },

@@ -52,7 +52,7 @@ test('search: a column with many categories is left out if any candidate cannot 
     `svm ${path} --search kernel=linear,rbf --search-folds 2 --search-budget 0.001s`,
     (event) => 'text' in event && notes.push(event.text),
   );
-  assert.match(notes.join('\n'), /shop: too many categories for this model/);
+  assert.match(notes.join('\n'), /dropped shop/);
 });
 
 test('search: the rows of --test N% take no part in it', async () => {

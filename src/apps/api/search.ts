@@ -1,6 +1,6 @@
 // Hyperparameter search with estimators. A trial is an ordinary `fit` and `score` on the rows of a fold, so pipelines
 // and users' estimators can be searched, too. src/models/search decides which trials run.
-import { configError } from '../../base/errors.ts';
+import { configError, SystemError } from '../../base/errors.ts';
 import { parseBudget } from '../../base/seconds.ts';
 import { checkThreads, defaultThreads } from '../../base/threads.ts';
 import { singleHostWorld } from '../../base/world.ts';
@@ -112,7 +112,7 @@ function planTrials(model: AnyEstimator, X: Data, trials: number, options: AnyOp
   return {
     lanes: prefixes.length === 0 ? 1 : lanes,
     settings: setInAllSteps({ threads: threadsPerLane, signal }),
-    refitSettings: setInAllSteps({ threads: options.threads, signal }),
+    refitSettings: setInAllSteps({ signal }),
   };
 }
 
@@ -174,7 +174,7 @@ async function searchRows<Params, Fitted>(
     world: singleHostWorld(lanes),
     lanes,
     async runTrial(params, fold) {
-      options.signal?.throwIfAborted();
+      if (options.signal?.aborted) throw new SystemError('ERR_ABORTED', 'the search was aborted');
       if (selected[fold] === undefined) {
         selected[fold] = folds.select(fold);
         Object.values(selected[fold]).forEach(register);

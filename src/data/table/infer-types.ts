@@ -175,10 +175,8 @@ export async function inferTable(
     profiled = await profileAll([...unlisted, ...long]);
     inferred = inferColumnTypes(profiled.columns, first, table, uses);
     for (const at of unlisted) {
-      inferred.judged.set(
-        at,
-        finalizeCategories(profiled.columns[at]!, uses, distinctMax - 1, first.path),
-      );
+      const type = finalizeCategories(profiled.columns[at]!, uses, distinctMax - 1, first.path);
+      inferred.judged.set(at, type);
     }
     for (const at of long)
       inferred.judged.set(at, inferLongCodes(profiled.columns[at]!) ?? inferred.judged.get(at)!);

@@ -140,7 +140,12 @@ test('pipeline: a saved one predicts the same, also if it is nested or replaces 
 test.after(close);
 test('the signal of a search also cancels its final fit', async () => {
   const controller = new AbortController();
-  const options = { folds: 2, signal: controller.signal, onResult: () => controller.abort() };
+  let scored = 0;
+  const scoring = () => {
+    if (++scored === 2) controller.abort();
+    return 1;
+  };
+  const options = { folds: 2, signal: controller.signal, scoring };
   const ending = await gridSearch(
     new Logistic(threads),
     { lambda: [0.1] },

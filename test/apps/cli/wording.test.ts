@@ -124,7 +124,7 @@ for (const { name } of trainable) {
       const text = await runOnTerminal(`train ${name} ${words} --out model`);
       const lines = text.split('\n');
       assert.ok(lines.length <= screenRows, `${lines.length} lines:\n${text}`);
-      assert.match(lines.at(-1)!, result, text);
+      assert.match(lines.at(-1) ?? '', result, text);
       assertStandardTerms(text, text);
     }));
 }

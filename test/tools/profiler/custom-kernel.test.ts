@@ -201,7 +201,7 @@ test('profile kernel: an unrolled loop reads in a row', () => {
   const hints = (seen: typeof accesses) =>
     suggestHints({ loops: [{ ...loop, accesses: seen }], limit });
   assert.equal(hints(accesses), []);
-  assert.match(hints(accesses.slice(0, 1))[0]?.text ?? '', /every 64 bytes/);
+  assert.match(hints(accesses.slice(0, 1))[0]?.text ?? '', /a stride of 64 bytes/);
 });
 
 longTest(
