@@ -16,7 +16,7 @@ export const wholeTable: Share = { index: 0, sliceCount: 1 };
 /** The error of an update that made `row` infinite or NaN. */
 export function notFiniteError(table: TablePlan, row: number, clock: number): SystemError {
   const what = `table "${table.name}", row ${row}, clock ${clock}: the update is not finite`;
-  const remedy = 'training diverged: take smaller steps';
+  const remedy = 'training diverged: reduce the step size';
   return new SystemError('ERR_NOT_FINITE', `${what}; ${remedy}`);
 }
 

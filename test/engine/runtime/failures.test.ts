@@ -60,7 +60,7 @@ const failures: readonly (readonly [string, ErrorCode, ...(string | RegExp)[]])[
   ],
   ['tables', 'ERR_PROGRAM', 'tables went wrong', 'tables of program "failing"'],
   ['columns', 'ERR_CONFIG', 'table "dense": columns must be at most'],
-  ['exit', 'ERR_PROGRAM', /worker 1 .*exit code 3 at clock 2/],
+  ['exit', 'ERR_PROGRAM', /worker 1 .*exited with code 3 at clock 2/],
   ['late', 'ERR_PROGRAM', /worker 1 .*at clock \d: later went wrong/],
   ['gather', 'ERR_PROGRAM', 'out of bounds', location],
   ['repack', 'ERR_PROGRAM', 'out of bounds', location],
@@ -77,7 +77,13 @@ const failures: readonly (readonly [string, ErrorCode, ...(string | RegExp)[]])[
   ['incRows', 'ERR_PROGRAM', 'table "dense" has rows 0 to 4, inc names 5', location],
   ['incCount', 'ERR_PROGRAM', 'table "dense"', 'inc gives -1', location],
   ['log', 'ERR_LIMIT', /at most \d+ bytes of deltas, table "dense"/, 'deltaBytes', location],
-  ['nan', 'ERR_NOT_FINITE', 'table "dense", row 3: the update is not finite', 'smaller', location],
+  [
+    'nan',
+    'ERR_NOT_FINITE',
+    'table "dense", row 3: the update is not finite',
+    'step size',
+    location,
+  ],
   ['infinite', 'ERR_NOT_FINITE', 'table "sparse", row 4: the update', location],
   ['overflow', 'ERR_NOT_FINITE', 'table "dense", row 2, clock 2'],
   ['allocate', 'ERR_LIMIT', 'memory is full', location],
@@ -93,7 +99,7 @@ for (const [way, code, ...words] of some(failures, 6)) {
 for (const [consistency, way, code, words] of [
   ['ssp', 'push', 'ERR_PROGRAM', 'push went wrong (worker 1 at clock 2)'],
   ['ssp', 'nan', 'ERR_NOT_FINITE', 'table "dense", row 3: the update'],
-  ['async', 'exit', 'ERR_PROGRAM', 'exit code 3 at clock 2'],
+  ['async', 'exit', 'ERR_PROGRAM', 'exited with code 3 at clock 2'],
 ] as const) {
   test(`failing program: the same without a gate, ${way} is ${code} (${consistency})`, async () => {
     const policy = { consistency, staleness: 1 };
