@@ -60,7 +60,8 @@ import { currentMachine, type Solution, type Solver, type State } from './state.
 import { sumCell } from '../../shared/sums.ts';
 import { loadWarmStart, writeWeights } from './weights.ts';
 import { viewIntercepts, computeMaxAbs, applyOps } from './vectors.ts';
-import { pushNewton, startNewtonWorker, type NewtonWorkerState } from './worker.ts';
+import type { NewtonWorkerState } from './partition.ts';
+import { pushNewton, startNewtonWorker } from './worker.ts';
 
 /** The class weights: as given, or balanced so that the rows of each class sum to n/2. */
 function computeClassCosts(ctx: Scheduler): ClassCosts {

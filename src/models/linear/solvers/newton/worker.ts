@@ -1,41 +1,25 @@
 // The workers' side of the Newton solver: each phase over one partition of the rows. The formulas are above the kernels
 // in assembly/logistic/.
-import { createPrng } from '../../../../base/prng.ts';
 import type { Range } from '../../../../base/ranges.ts';
-import { isInGroup } from '../../../../engine/collectives/sparse-operations.ts';
 import { gramWorkBytes } from '../../../core/work-sizes.ts';
-import type { Context, PushContext } from '../../../../engine/program/program.ts';
-import type { RowArguments } from '../../../core/parallel/map-rows.ts';
-import { drawOrder } from '../../../core/parallel/orders.ts';
+import type { Context } from '../../../../engine/program/program.ts';
 import { rangeItems, runPartitionTask } from '../../../core/parallel/phases.ts';
-import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import {
-  createRowReader,
-  visitRows,
-  type RowReader,
-} from '../../../../engine/dataset/rows/blocks.ts';
-import {
-  partitionRows,
-  storageCode,
-  unpackBytes,
-  weightsAddress,
-} from '../../../core/parallel/rows.ts';
+import { createRowReader } from '../../../../engine/dataset/rows/blocks.ts';
+import { partitionRows, unpackBytes, weightsAddress } from '../../../core/parallel/rows.ts';
 import { loadSweepColumns, runSweeps } from './sweeps.ts';
 import { pickFeatures, receiveSlots, receiveSteps } from './picks.ts';
 import { boundEntries, shiftFields, sumFields, usesFields } from './fields.ts';
 import { broadcastOutput, sendOwnedWeights, loadOwnedWeights } from './weights.ts';
 import { call } from '../../../core/parallel/call.ts';
 import { allocateShards, createColumnPattern } from '../../shared/sharded-vectors.ts';
-import { reduceVectors, runShardOps, type ShardState } from './exchange.ts';
+import { reduceVectors, runShardOps } from './exchange.ts';
 import { clearPart, sumsRecordBytes } from '../../shared/sums.ts';
-import { initDuals, probabilityBytes, ascendSoftmax } from './softmax-ascent.ts';
-import { losses } from './losses.ts';
+import { probabilityBytes } from './softmax-ascent.ts';
 import {
   usesDualAscent,
   balanceBytes,
   cell,
   countGradients,
-  isMarginLoss,
   isSharded,
   maxHessianSize,
   getShape,
@@ -43,24 +27,23 @@ import {
   type WorkerReply,
   type NewtonOptions,
   type MachineRef,
-  type Phase,
   type Work,
   triangleBytes,
 } from './layout.ts';
-
-export type NewtonWorkerState = ShardState & {
-  /** Scratch for kernels. With sharded vectors it is reallocated once the partitions' columns are counted. */
-  work: number;
-  readonly rows: RowReader;
-};
-type Push = PushContext<NewtonOptions, NewtonWorkerState>;
-type PhaseOfKind<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>;
-
-/** Rows per kernel call: about a millisecond of work. */
-const chunkRows = 2048;
-/** Rows per group in the dual ascent, as in assembly/logistic/ascent.ts, and groups per kernel call. */
-const groupRows = 32;
-const chunkGroups = chunkRows / groupRows;
+import {
+  type NewtonWorkerState,
+  type Push,
+  type PhaseOfKind,
+  chunkRows,
+  forEachSlice,
+  sumsAddress,
+  locateRowVectors,
+  beginSums,
+  endSums,
+  locateRows,
+  getLossArgs,
+} from './partition.ts';
+import { runRound } from './ascent-round.ts';
 
 /** Bytes of scratch for rows with `columns` columns. */
 function workBytes(ctx: Context<NewtonOptions>, columns: number): number {
@@ -78,80 +61,6 @@ export function startNewtonWorker(ctx: Context<NewtonOptions>): NewtonWorkerStat
     pattern: undefined,
     columns: new Map(),
   };
-}
-
-type Slice = {
-  readonly row: number;
-  readonly count: number;
-  readonly head: RowArguments;
-  readonly directory: number;
-  readonly z: number;
-  /** Address of the rows' curvatures, or of their probabilities for a softmax. */
-  readonly h: number;
-};
-
-/** Address of a row's curvature, or of its probabilities for a softmax. The row is in partition p. */
-function curvatureAddress(ctx: Push, p: number, row: number): number {
-  const { classes } = ctx.options;
-  if (classes === undefined) return ctx.buffer('h') + row * 8;
-  const { n, width } = getShape(ctx);
-  const { first } = partitionRows(n, ctx.partitions, p);
-  const probabilities = ctx.pieces('chances');
-  return probabilities.has(p) ? probabilities.at(p) + (row - first) * width * 4 : 0;
-}
-
-/** Calls `visit` with slices of partition p's rows, in order. */
-function forEachSlice(ctx: Push, p: number, visit: (slice: Slice) => void): void {
-  const { data } = getShape(ctx);
-  const { storage, columns, scale } = data;
-  const range = partitionRows(data.rows, ctx.partitions, p);
-  const usedColumns = ctx.state.columns.get(p)?.all ?? columns;
-  visitRows(ctx.state.rows, range, ({ first: row, last, directory }) => {
-    ctx.poll();
-    const count = last - row;
-    const head = [storageCode[storage], count, directory, usedColumns, scale] as const;
-    const z = ctx.buffer('z') + row * 8;
-    visit({ row, count, directory, head, z, h: curvatureAddress(ctx, p, row) });
-  });
-}
-
-const sumsAddress = (ctx: Push, p: number) => ctx.buffer('sums') + p * sumsRecordBytes;
-
-/** Addresses of partition p's input vector and of its partial sums. Each has `bytes` bytes; sums are `apart` bytes apart. */
-function locateRowVectors(ctx: Push, p: number, count = 1) {
-  const { bytes, width } = getShape(ctx);
-  const vector = ctx.buffer('vector');
-  const columns = ctx.state.columns.get(p);
-  if (columns === undefined) {
-    return { vector, parts: ctx.buffer('parts') + p * count * bytes, bytes, apart: bytes };
-  }
-  const { seen, summed, all, sumStride } = columns;
-  ctx.arena.copy(seen + all * width * 8, vector, bytes);
-  return { vector: seen, parts: summed, bytes: (all + 1) * width * 8, apart: sumStride };
-}
-
-function beginSums(ctx: Push, p: number, count = 1) {
-  const vectors = locateRowVectors(ctx, p, count);
-  for (let i = 0; i < count; i++) ctx.arena.wipe(vectors.parts + i * vectors.apart, vectors.bytes);
-  return vectors;
-}
-
-/** With sharded vectors, copies the intercept's sums to where the scheduler gets them from. */
-function endSums(ctx: Push, p: number, count = 1): void {
-  const columns = ctx.state.columns.get(p);
-  if (columns === undefined) return;
-  const { summed, all, width, sumStride } = columns;
-  const bytes = width * 8;
-  const intercepts = ctx.buffer('parts') + p * count * bytes;
-  for (let i = 0; i < count; i++) {
-    ctx.arena.copy(intercepts + i * bytes, summed + i * sumStride + all * bytes, bytes);
-  }
-}
-
-/** Address of partition p's row index, and its number of rows. */
-function locateRows(ctx: Push, p: number) {
-  const { first, last } = partitionRows(getShape(ctx).n, ctx.partitions, p);
-  return { directory: ctx.buffer('directory') + first * 16, count: last - first };
 }
 
 /** Requests the sparse pattern of the worker's rows. */
@@ -256,25 +165,6 @@ function sumInterceptHessian(ctx: Push, p: number): void {
   forEachSlice(ctx, p, ({ count, directory, h }) => {
     ctx.kernels.mlr_dual_balance(count, directory, classes, width * 4, h, sums, matrix);
   });
-}
-
-/**
- * Kernel arguments for a machine's loss, with the addresses of the row weights and offsets from `row` on. Undefined
- * for the logistic loss on unweighted rows.
- */
-function getLossArgs({ data, options }: Push, row: number, machine: number) {
-  const samples = data as Samples;
-  const { weights, offsets, first } = samples;
-  const { loss } = options;
-  if (loss === undefined && weights === undefined) return undefined;
-  const { code, shape } = loss ?? { code: losses.logistic, shape: 0 };
-  const added = offsets === undefined ? 0 : offsets + (row - first) * 8;
-  return {
-    loss: code,
-    shape: shape + machine,
-    weights: weightsAddress(samples, row),
-    offsets: added,
-  };
 }
 
 /** Loss, gradient and probabilities of a softmax at the weights. */
@@ -431,143 +321,6 @@ function sumGram(ctx: Push, p: number, { k, spacing }: PhaseOfKind<'gram'>): voi
       work: ctx.state.work,
     }),
   );
-}
-
-type Replica = {
-  /** Rows [first, last). Their groups are visited in the shuffled order (a·j + c) mod `groups`. */
-  readonly first: number;
-  readonly last: number;
-  readonly groups: number;
-  readonly a: number;
-  readonly c: number;
-  /** `w`: address of the replica's copy of the weights. `d`: their count, without the intercept. */
-  readonly w: number;
-  readonly d: number;
-  readonly sums: number;
-};
-type AscentArgs = Omit<PhaseOfKind<'round'>, 'pass' | 'round' | 'rounds'>;
-
-/** Addresses of a replica's row index, norms and duals. */
-const locateReplicaRows = ({ buffer }: Push, { first }: Replica) => ({
-  directory: buffer('directory') + first * 16,
-  norms: buffer('norms') + first * 8,
-  alpha: buffer('alpha') + first * 8,
-});
-
-/** Ascends over groups [from, to) of a replica, with the logistic loss. */
-function ascendLogistic(
-  ctx: Push,
-  replica: Replica,
-  args: AscentArgs,
-  from: number,
-  to: number,
-): void {
-  const steps = { first: from, last: to, count: replica.last - replica.first };
-  call(ctx, 'logistic_ascent', {
-    ...args,
-    ...replica,
-    ...locateReplicaRows(ctx, replica),
-    ...steps,
-  });
-}
-
-/** f64 cells of a replica in assembly/margin/ascent.ts. */
-const marginCell = { size: 0, limit: 3, gapEstimate: 4, loss: 8, length: 9 } as const;
-
-/**
- * Ascends over groups [from, to) of a replica, with a margin loss. The list of rows stays in file order; only rows with
- * weight 0 are removed from it.
- */
-function ascendMargin(
-  ctx: Push,
-  replica: Replica,
-  args: AscentArgs,
-  from: number,
-  to: number,
-): void {
-  const { arena, state } = ctx;
-  const { first, last, sums, a, c } = replica;
-  const { loss, shape, weights } = getLossArgs(ctx, first, args.machine)!;
-  const isHinge = loss === losses.hinge;
-  const record = state.work / 8;
-  arena.f64.fill(0, record, record + marginCell.length);
-  arena.f64[record + marginCell.size] = last - first;
-  arena.f64[record + marginCell.limit] = Infinity;
-  const rows = locateReplicaRows(ctx, replica);
-  call(ctx, 'margin_ascent', {
-    ...args,
-    ...replica,
-    ...rows,
-    first: from,
-    last: to,
-    group: groupRows,
-    hop: a,
-    start: c,
-    mixed: 0,
-    storage: storageCode.csr,
-    scale: 1,
-    wanted: isHinge ? shape : -1,
-    squared: 1,
-    epsilon: isHinge ? 0 : shape,
-    costs: weights,
-    list: ctx.buffer('order') + first * 4,
-    beta: rows.alpha,
-    line: state.work,
-    work: state.work,
-  });
-  arena.f64[sums / 8]! += arena.f64[record + marginCell.gapEstimate]!;
-  arena.f64[sums / 8 + 1]! += arena.f64[record + marginCell.loss]!;
-}
-
-function listRows(ctx: Push, { first, last }: Range): void {
-  const order = ctx.buffer('order') / 4;
-  for (let row = first; row < last; row++) ctx.arena.i32[order + row] = row - first;
-}
-
-/** Runs one round of dual ascent on a copy of the weights. Stores the copy's change as the partition's partial sum. */
-function runRound(
-  ctx: Push,
-  p: number,
-  { pass, round: roundIndex, rounds, ...args }: PhaseOfKind<'round'>,
-): void {
-  if (!isInGroup(args.turn, p)) return;
-  const { arena, seed, partitions, options } = ctx;
-  const { data } = getShape(ctx);
-  const { first, last } = partitionRows(data.rows, partitions, p);
-  const { vector, parts: w, bytes } = locateRowVectors(ctx, p);
-  const sums = sumsAddress(ctx, p) + cell.gapEstimate * 8;
-  if (roundIndex === 0) arena.f64.fill(0, sums / 8, sums / 8 + 2);
-  if (ctx.options.classes !== undefined) {
-    const { work } = ctx.state;
-    const columns = ctx.state.columns.get(p)!;
-    const rows = { ...locateRows(ctx, p), duals: ctx.pieces('chances').at(p) };
-    if (pass === 1 && roundIndex === 0) initDuals(ctx, rows, columns, work);
-    const order = drawOrder(createPrng(seed, pass * partitions + p), rows.count);
-    const roundStart = (round: number) => Math.floor((rows.count * round) / rounds);
-    ascendSoftmax(ctx, rows, columns, {
-      from: roundStart(roundIndex),
-      to: roundStart(roundIndex + 1),
-      ...order,
-      of: args,
-      sums,
-      work,
-    });
-    return endSums(ctx, p);
-  }
-  arena.copy(w, vector, bytes);
-  const groups = Math.ceil((last - first) / groupRows);
-  const { a, c } = drawOrder(createPrng(seed, pass * partitions + p), groups);
-  const end = Math.floor((groups * (roundIndex + 1)) / rounds);
-  const replica = { first, last, groups, a, c, w, d: bytes / 8 - 1, sums };
-  const ascendGroups = isMarginLoss(options.loss) ? ascendMargin : ascendLogistic;
-  // Rebuild the list: the previous pass removed the rows with weight 0.
-  if (roundIndex === 0 && isMarginLoss(options.loss)) listRows(ctx, replica);
-  for (let from = Math.floor((groups * roundIndex) / rounds); from < end; from += chunkGroups) {
-    ctx.poll();
-    ascendGroups(ctx, replica, args, from, Math.min(from + chunkGroups, end));
-  }
-  ctx.kernels.f64_axpy(bytes / 8, -1, vector, w);
-  endSums(ctx, p);
 }
 
 const phases = {
