@@ -122,7 +122,7 @@ const ROW_BYTES: usize = 32;
 
 // @ts-ignore: decorator
 @inline
-function vectorOf(row: Row): usize {
+function locateQuantizedRow(row: Row): usize {
   return changetype<usize>(row) + ROW_BYTES;
 }
 
@@ -149,7 +149,7 @@ function lowerBound(search: Search, row: Row, group: i32, square: f32): void {
 function tryCentre(search: Search, row: Row, k: i32): void {
   const bytes = search.bytes, index = search.offset + k;
   if (index == row.nearest || k >= search.K) return;
-  let other = index, distance = paddedDistance(bytes, vectorOf(row) + bytes, search.centres + <usize>k * 2 * bytes);
+  let other = index, distance = paddedDistance(bytes, locateQuantizedRow(row) + bytes, search.centres + <usize>k * 2 * bytes);
   if (distance < row.near || (distance == row.near && index < row.nearest)) {
     const previous = row.near;
     other = row.nearest;
@@ -233,7 +233,7 @@ function searchSpan(search: Search, group: i32, first: i32, panels: i32): void {
     const a = load<Row>(list), b = load<Row>(min(list + 4, last));
     const c = load<Row>(min(list + 8, last)), d = load<Row>(min(list + 12, last));
     const span = search.panels + <usize>first * bytes;
-    multiplyPanels(bytes, vectorOf(a), vectorOf(b), vectorOf(c), vectorOf(d), panels, span, stride, out);
+    multiplyPanels(bytes, locateQuantizedRow(a), locateQuantizedRow(b), locateQuantizedRow(c), locateQuantizedRow(d), panels, span, stride, out);
     const errors = f32x4.splat(search.error);
     const least = minima4(
       boundDistances(a, index, errors, norms, steps, width, out),
@@ -298,7 +298,7 @@ function enlistRow(search: Search, row: Row, norm: f32, selected: u64): void {
   const bytes = search.bytes, step = quantizationStep(norm);
   row.norm = normDiscount(bytes) * norm;
   row.doubleStep = 2 * step;
-  quantize(bytes, step, vectorOf(row) + bytes, vectorOf(row));
+  quantize(bytes, step, locateQuantizedRow(row) + bytes, locateQuantizedRow(row));
   for (; selected; selected &= selected - 1) {
     const at = <usize>ctz(selected) << 2, end = load<usize>(search.listEnds + at);
     store<Row>(end, row);
@@ -379,7 +379,7 @@ export function kmeans_assign_dense(
   for (let at: usize = 0; at < end; ) {
     let free = block;
     for (; at < end && free < blockEnd; at += 4) {
-      const row = changetype<Row>(free), y = vectorOf(row) + bytes;
+      const row = changetype<Row>(free), y = locateQuantizedRow(row) + bytes;
       standardizeRow(storage, d, scale, load<usize>(directory + (at << 2)), s, m, y);
       row.at = at;
       row.bounds = lower + at * <usize>groups;

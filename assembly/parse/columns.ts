@@ -79,7 +79,7 @@ export function column_from_values(n: i32, areDates: i32, x: usize): i32 {
       store<u64>(cell, TEXT_CELL);
       missing++;
     } else if (areDates != 0) {
-      // The same operations as for the text of a date (dates.ts), so that both give the same bits.
+      // The same operations as for the text of a date (dates.ts), so that both are bit-identical.
       const day = floor(value / 86400000);
       store<f64>(cell, day + (value - day * 86400000) / 86400000);
     } else if (reinterpret<u64>(value) == <u64>1 << 63) store<u64>(cell, 0);

@@ -266,7 +266,7 @@ function logPair(x: v128): v128 {
 }
 
 /**
- * Does the work of addLosses, to the same bits, until it meets a row that is held out or needs a logarithm. Returns the
+ * Does the work of addLosses, with bit-identical results, until it meets a row that is held out or needs a logarithm. Returns the
  * number of rows done. Without calls, the sums stay in registers.
  */
 function addTrainingLosses(count: i32, weights: usize, work: usize): i32 {

@@ -1,4 +1,4 @@
-// Scores many rows with compiled trees (compile.ts), to the same bits as walk.ts. The rows descend a tree together, a
+// Scores many rows with compiled trees (compile.ts), bit-identical to walk.ts. The rows descend a tree together, a
 // level at a time. Their steps have no branches and do not depend on each other, so the processor overlaps them.
 //
 // Rows are converted to keys a tile at a time, and every tree then scores the whole tile:

@@ -62,7 +62,7 @@ function sumElementwise(lists: Answers): Float64Array {
 
 /**
  * Builds a program whose schedule needs only sums over all rows. `sums` has a function for each kind of sum. The
- * result has the same bits on any number of threads and hosts.
+ * result is bit-identical on any number of threads and hosts.
  *
  *     ...sumwise({
  *       sums: { column: (rows, j: number) => [rows.count, …] },

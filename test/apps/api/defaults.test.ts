@@ -47,7 +47,7 @@ function readModel(directory: string) {
   return { options, weights: readFileSync(join(directory, 'weights.safetensors')).toString('hex') };
 }
 
-/** Lock-step gives the same bits with and without threads. */
+/** Lock-step is bit-identical with and without threads. */
 const run = { threads: 1, consistency: 'bsp' } as const;
 
 type Estimator = new (options: object) => {

@@ -95,7 +95,7 @@ function runForTables(seed: number, threads: readonly number[], options: FuzzOpt
   return tables;
 }
 
-test('simulated cluster: bulk-synchronous runs give the same bits on 1 to 5 hosts', () => {
+test('simulated cluster: bulk-synchronous runs are bit-identical on 1 to 5 hosts', () => {
   for (let seed = 1; seed <= (all ? 8 : 2); seed++) {
     const [expected] = runForTables(seed, [2]);
     assert.ok(expected?.every((table) => table.some((byte) => byte !== 0)));

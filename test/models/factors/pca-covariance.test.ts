@@ -89,7 +89,7 @@ test('directions far below the largest are refined by more passes', async () => 
   });
 });
 
-test('bytes and floats give the same bits on threads and hosts', async () => {
+test('bytes and floats are bit-identical on threads and hosts', async () => {
   await withFolder(async (folder) => {
     for (const unit of [1, 0.25]) {
       const X = drawRows((x) => unit * x);

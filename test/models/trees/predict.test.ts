@@ -1,4 +1,4 @@
-// Many rows are scored with compiled trees, few with the stored ones. Both get the same bits.
+// Many rows are scored with compiled trees, few with the stored ones. The scores are bit-identical.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
