@@ -1,7 +1,7 @@
 // Small jobs run in the process of the command, with the same results and exit codes as other jobs.
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
@@ -14,6 +14,7 @@ import { limits } from '../../../src/base/limits.ts';
 import { isInputSmall } from '../../../src/base/small-files.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { isSmallJob } from '../../../src/apps/cli/small-job.ts';
+import { packageFolder } from '../../helpers/command.ts';
 import { models } from '../../helpers/registry.ts';
 import { some } from '../../helpers/long.ts';
 
@@ -144,8 +145,12 @@ test('small: a command loads the code of its own model alone', () => {
     files.filter((name) => others.test(name)),
     [],
   );
-  // All models have some 350.
-  assert.ok(files.length <= 145, `${files.length} files of models`);
+  const source = join(packageFolder, 'src/models');
+  const countBytes = (names: readonly string[]) =>
+    names.reduce((sum, name) => sum + statSync(join(source, name)).size, 0);
+  const all = readdirSync(source, { recursive: true, encoding: 'utf8' });
+  const share = countBytes(files) / countBytes(all.filter((name) => name.endsWith('.ts')));
+  assert.ok(share <= 0.3, `${share} of the source of all models`);
   assert.ok(listLoadedModelFiles('train', '--help').length <= 15, 'help trains nothing');
 });
 
