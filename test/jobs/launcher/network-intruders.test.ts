@@ -90,12 +90,13 @@ test('network: unauthenticated peers are refused with a reason, and the run cont
       const running = [
         join(`--secret ${wrong}`),
         join(''),
-        join('--insecure --deadline 4'),
+        join('--insecure --join-timeout 3'),
+        join('--insecure --deadline 2'),
         join(`--secret ${secret} --join-timeout 3`),
         intrude({ kind: 'mesh', version: '0.0.7' }),
         intrude({ kind: 'mesh', runId: 'other' }),
       ] as const;
-      const [other, none, open, twice, version, run] = await Promise.all(running);
+      const [other, none, open, late, twice, version, run] = await Promise.all(running);
       // Many new connections push out those that have not authenticated yet.
       const garbage = await intrude({ kind: 'garbage' });
       const silence = await intrude({ kind: 'silence' });
@@ -103,8 +104,9 @@ test('network: unauthenticated peers are refused with a reason, and the run cont
       assert.match(other.err, /ERR_CONFIG rank 1 cannot join rank 0 .* the same secret and run\?/);
       assert.is(none.code, 2, none.err);
       assert.match(none.err, /ERR_CONFIG a run of 2 hosts \(options\) needs --secret FILE/);
-      assert.is(open.code, 124, open.err);
-      assert.match(open.err, /does it have a secret that this host lacks\?/);
+      assert.is(open.code, 4, open.err);
+      assert.match(open.err, /does it have a secret that this host lacks\?/, open.err);
+      assert.is(late.code, 124, late.err);
       assert.is(twice.code, 4, twice.err);
       assert.match(
         twice.err,
