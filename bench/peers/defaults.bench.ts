@@ -1,5 +1,5 @@
-// Scores of all models with their defaults, on sixty public tables, beside scikit-learn's and XGBoost's defaults: means
-// of five folds, the same for all.
+// Scores of all models with their defaults, on sixty public tables, beside those of scikit-learn, XGBoost and LightGBM:
+// means of five folds, the same for all.
 //
 //   score      accuracy of classes, R² of numbers
 //   mean rank  among all programs of a table, 1 is best
@@ -27,7 +27,7 @@ const folds = smoke ? 2 : 5;
 
 /** Models with the peers that are of their kind. */
 const kinds = {
-  boosting: ['XGBoost', 'HistGradientBoosting'],
+  boosting: ['XGBoost', 'LightGBM', 'HistGradientBoosting'],
   'random-forest': ['RandomForest'],
   neighbours: ['KNeighbors'],
   dnn: ['MLP'],

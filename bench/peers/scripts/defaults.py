@@ -1,4 +1,5 @@
-# Scores of scikit-learn's and XGBoost's defaults: python3 defaults.py peers|MLP LABEL class|number TRAIN.csv TEST.csv …
+# Scores of the defaults of scikit-learn, XGBoost and LightGBM:
+# python3 defaults.py peers|MLP LABEL class|number TRAIN.csv TEST.csv …
 # Prints by program the scores of each pair of files: accuracy or R², and log loss. Texts become a column for each of
 # their values, gaps the median; linear models, neighbours and nets see columns of deviation 1.
 # MLP takes as long as all other peers together, and so is measured apart.
@@ -6,8 +7,10 @@ import json
 import os
 import sys
 import warnings
+from functools import partial
 
 os.environ['OMP_NUM_THREADS'] = '1'
+import lightgbm
 import numpy
 import pandas
 import xgboost
@@ -31,6 +34,7 @@ def columns(*more):
 
 programs = {
     'XGBoost': (xgboost.XGBRegressor if numbers else xgboost.XGBClassifier, False),
+    'LightGBM': (partial(lightgbm.LGBMRegressor if numbers else lightgbm.LGBMClassifier, verbose=-1, n_jobs=1), False),
     'HistGradientBoosting': (
         ensemble.HistGradientBoostingRegressor if numbers else ensemble.HistGradientBoostingClassifier, False),
     'RandomForest': (ensemble.RandomForestRegressor if numbers else ensemble.RandomForestClassifier, False),
@@ -43,7 +47,7 @@ scores = {name: [] for name in programs}
 for train, test in zip(files[::2], files[1::2]):
     rows, others = (pandas.read_csv(path) for path in (train, test))
     # A column with a rare text may have only numbers in one of the files.
-    texts = {name: str for data in (rows, others) for name in data.select_dtypes(object)}
+    texts = {name: str for data in (rows, others) for name in data.select_dtypes(exclude='number')}
     rows, others = (pandas.read_csv(path, dtype=texts) for path in (train, test))
     y, z = (data.pop(label) for data in (rows, others))
     if not numbers:
