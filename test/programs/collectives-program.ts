@@ -14,9 +14,11 @@ export type CollectivesOptions = {
   /** Makes only this call. */
   readonly only?: 'allReduce';
   /** A mistake of the last worker at clock 1, or of the schedule. */
-  readonly mistake?: 'skips' | 'shorter' | 'idle' | 'overflows' | 'nests' | 'finishesTwice';
+  readonly mistake?: 'skips' | 'shorter' | 'idle' | 'overflows' | 'stopsShort' | 'finishesTwice';
   /** Checks the results in `afterCollectives`, and the schedule checks what that returns. */
   readonly finishes?: boolean;
+  /** After that, gathers a word of each host in this many further stages of the clock. */
+  readonly relays?: number;
   /** Number of workers that get work. */
   readonly active?: number;
 };
@@ -125,13 +127,30 @@ function requestCollectives(ctx: Context): void {
   });
 }
 
+/** Gathers a word of each host in each further stage. */
+function relayWords(ctx: Context, stage: number): number | void {
+  const { arena, hosts, options, worker } = ctx;
+  const stopsShort = options.mistake === 'stopsShort' && worker === ctx.workers - 1;
+  if (stage === (options.relays ?? 0) - Number(stopsShort)) return worker + 1;
+  const rank = findRank(ctx);
+  const at = ctx.buffer('words') + (stage % 2) * 4 * hosts.length;
+  const words = arena.i32.subarray(at / 4, at / 4 + hosts.length);
+  if (worker === hosts[rank]!.first) words.fill(-1)[rank] = 100 * stage + rank;
+  ctx.allGather({ at, shards: [0, ...hosts.map((_, host) => 4 * (host + 1))] });
+  ctx.afterCollectives(() => {
+    words.forEach((word, host) =>
+      expect(`word ${host}`, word, 100 * stage + host),
+    );
+    return relayWords(ctx, stage + 1);
+  });
+}
+
 function requestFinish(ctx: Context): void {
   const { mistake } = ctx.options;
   if (mistake === 'finishesTwice') ctx.afterCollectives(() => 0);
   ctx.afterCollectives(() => {
     checkResults(ctx, ctx.clock + 1);
-    if (mistake === 'nests') requestCollectives(ctx);
-    return ctx.worker + 1;
+    return relayWords(ctx, 0);
   });
 }
 
@@ -141,6 +160,7 @@ export const program = defineProgram({
   buffers: ({ options: { length }, hosts }) => [
     { name: 'sum', bytes: 8 * length },
     { name: 'counts', bytes: 4 * length },
+    { name: 'words', bytes: 8 * hosts.length },
     { name: 'inbox', bytes: 2 * length * hosts.length },
   ],
   start: () => undefined,

@@ -79,7 +79,7 @@ export type Collectives = SparseCollectives & {
   /**
    * Continues the push when all workers of this host have returned from theirs, and their collectives are complete. This
    * saves the clock that would use the results. What `finish` returns replaces the push's result. It may use buffers and
-   * `share`, but no tables and no further collectives.
+   * `share`, but no tables. It may call further collectives, and then `afterCollectives` again.
    *
    *     ctx.reduceScatter({ type: 'i64', length, terms, into });
    *     ctx.afterCollectives(() => findLargest(into));

@@ -43,6 +43,12 @@ test('afterCollectives sees the results in the same clock, and answers for the p
   }
 });
 
+test('afterCollectives may call further collectives in the same clock', () => {
+  for (const threads of [[1], [3], [2, 1, 3]]) {
+    succeed({ length: 10, clocks: 2, finishes: true, relays: 5 }, { threads });
+  }
+});
+
 test('an all-reduce sends less than two vectors a host, whatever the partitions and hosts', () => {
   const options = { length: 40_000, clocks: 1, only: 'allReduce' } as const;
   for (const [hosts, partitions] of [
@@ -65,14 +71,16 @@ const misuses = [
   ['shorter', [1, 1, 1], /same collectives.*clock 1/],
   ['idle', [1, 2], /work for all 3 workers.*2/],
   ['overflows', [1, 1], /20 bytes from rank 1, got 21/],
-  ['nests', [2], /afterCollectives must not call collectives/],
+  ['stopsShort', [2], /same collectives.*clock 0/],
+  ['stopsShort', [1, 1], /same collectives.*clock 0/],
   ['finishesTwice', [1], /one function for each push/],
 ] as const;
 
 for (const [mistake, threads, message] of misuses) {
   test(`a mistake ends the run: ${mistake}, threads ${threads.join('+')}`, () => {
-    const finishes = mistake === 'nests' || mistake === 'finishesTwice';
-    const { fault } = simulate({ length: 10, clocks: 2, mistake, finishes }, { threads });
+    const finishes = mistake === 'stopsShort' || mistake === 'finishesTwice';
+    const options = { length: 10, clocks: 2, mistake, finishes, relays: 2 };
+    const { fault } = simulate(options, { threads });
     assert.is(fault?.code, 'ERR_PROGRAM');
     assert.match(fault!.message, message);
   });
@@ -82,7 +90,7 @@ test('collectives on real threads and sockets', async () => {
   const real = await importProgram('collectives-program');
   for (const options of [
     { length: 50, clocks: 200 },
-    { length: 50, clocks: 20, finishes: true },
+    { length: 50, clocks: 20, finishes: true, relays: 8 },
     { length: 400_000, clocks: 1, sparse: true },
   ]) {
     const run = request('collectives-program', options, { partitions: 7 });

@@ -35,7 +35,7 @@ export type CollectiveClock = {
 
 export type CollectiveQueue = {
   readonly calls: Collectives;
-  /** Carries out the calls of the last push. Returns the rest of the push, if it has one. */
+  /** Carries out the queued calls. Returns the rest of the push, if it has one, which may queue further calls. */
   run(clock: CollectiveClock): Generator<Step, (() => unknown) | undefined>;
 };
 
@@ -122,47 +122,41 @@ function createCalls(actor: ActorContext, queue: Call[]): Collectives {
 const flatten = (transfers: readonly Transfer[]) =>
   transfers.flatMap(({ host, at, bytes }) => [host, at, bytes]);
 
-/** Runs the function of `afterCollectives`. @throws ERR_PROGRAM if it calls a collective */
-function finishPush(finish: () => unknown, queue: readonly Call[]): unknown {
-  const result = requireSync(finish(), 'afterCollectives');
-  if (queue.length === 0) return result;
-  const rule = 'the function of afterCollectives must not call collectives';
-  throw new SystemError('ERR_PROGRAM', `${rule}\ncall them in the push of the next clock`);
-}
-
 export function createCollectiveQueue(actor: ActorContext, bounds: BoundsChecker): CollectiveQueue {
   const { arena, kernels, control, plan, thread: member } = actor;
   const queue: Call[] = [];
   const board = openBoard(arena, plan.board, member);
   const reserve = createReserve(arena);
-  const fixed = { arena, kernels, member, reserve, hosts: listHostWorkers(plan) };
+  /** The clock whose calls are being carried out, the number of its workers, and the calls' signature. */
+  let current: CollectiveClock & Readonly<Record<'members' | 'signature', number>>;
+  // These generator functions are made only once: V8 gives each new one a prototype of its own, which is slow.
   function* wait(isReady: () => boolean): Generator<Step, void> {
     yield { kind: 'wait', activity: 'waitingForWork', isReady };
     control.setActivity(member, 'folding');
   }
-  function createGroup({ clock, active, send }: CollectiveClock, signature: number): Group<Step> {
-    const members = active ?? plan.workers;
-    function* publish(words: readonly number[]) {
-      if (members === 1) return [words];
-      board.arrive(words);
-      control.wakeWorkers();
-      yield* wait(() => board.haveArrived(members));
-      return Array.from({ length: members }, (_, worker) => board.read(worker));
-    }
-    function* barrier() {
-      yield* publish([]);
-    }
-    function* exchange(sends: readonly Transfer[], receives: readonly Transfer[]) {
-      const reply = reserve('reply', 4 * (1 + receives.length)) / 4;
-      Atomics.store(arena.u32, reply, 0);
-      const transfers = { sends: flatten(sends), receives: flatten(receives) };
-      yield send({ kind: 'exchange', clock, signature, ...transfers, replyAt: 4 * reply });
-      control.callMailbox();
-      yield* wait(() => Atomics.load(arena.u32, reply) === 1);
-      return [...arena.u32.subarray(reply + 1, reply + 1 + receives.length)];
-    }
-    return { ...fixed, rank: plan.cluster?.rank ?? 0, members, publish, barrier, exchange };
+  function* barrier(words: readonly number[] = []) {
+    if (current.members === 1) return;
+    board.arrive(words);
+    control.wakeWorkers();
+    yield* wait(() => board.haveArrived(current.members));
   }
+  function* publish(words: readonly number[]) {
+    if (current.members === 1) return [words];
+    yield* barrier(words);
+    return Array.from({ length: current.members }, (_, worker) => board.read(worker));
+  }
+  function* exchange(sends: readonly Transfer[], receives: readonly Transfer[]) {
+    const { clock, signature, send } = current;
+    const reply = reserve('reply', 4 * (1 + receives.length)) / 4;
+    Atomics.store(arena.u32, reply, 0);
+    const transfers = { sends: flatten(sends), receives: flatten(receives) };
+    yield send({ kind: 'exchange', clock, signature, ...transfers, replyAt: 4 * reply });
+    control.callMailbox();
+    yield* wait(() => Atomics.load(arena.u32, reply) === 1);
+    return [...arena.u32.subarray(reply + 1, reply + 1 + receives.length)];
+  }
+  const place = { member, rank: plan.cluster?.rank ?? 0, hosts: listHostWorkers(plan) };
+  const fixed = { ...place, arena, kernels, reserve, publish, barrier, exchange };
   return {
     calls: createCalls(actor, queue),
     *run(step) {
@@ -174,14 +168,17 @@ export function createCollectiveQueue(actor: ActorContext, bounds: BoundsChecker
       const calls = queue.splice(0);
       const signature = hashText(calls.map(({ shape }) => shape).join(';'));
       board.begin(step.clock, hashText(`${signature} ${calls.map(({ at }) => at).join()}`));
-      const group = createGroup(step, signature);
+      const { clock, active, send } = step;
+      current = { clock, active, send, signature, members: active ?? plan.workers };
+      const group: Group<Step> = { ...fixed, members: current.members };
       // No result is written while another push still runs, and no worker goes on before all have compared calls.
       yield* group.barrier();
       for (const call of calls) yield* call.run(group);
       const finish = calls.find((call) => call.finish !== undefined)?.finish;
       // Without results to wait for, and without a pipeline that could bring the next clock early, one barrier is enough.
       if (finish === undefined || calls.length > 1 || plan.pipeline > 0) yield* group.barrier();
-      return finish && (() => bounds.runChecked('pushing', () => finishPush(finish, queue)));
+      if (finish === undefined) return undefined;
+      return () => bounds.runChecked('pushing', () => requireSync(finish(), 'afterCollectives'));
     },
   };
 }

@@ -63,9 +63,10 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       let partial = pieceTask ? undefined : pusher.push(work);
       yield { kind: 'pushed', clock, partition };
       let pushMs = nowMs() - sinceMs;
-      if (backlog.length > 0) yield wait(drainBacklog);
-      const finish = yield* pusher.runCollectives({ clock, active, send });
-      if (finish !== undefined) {
+      for (;;) {
+        if (backlog.length > 0) yield wait(drainBacklog);
+        const finish = yield* pusher.runCollectives({ clock, active, send });
+        if (finish === undefined) break;
         control.setActivity(worker, 'pushing');
         const resumedMs = nowMs();
         partial = finish();
