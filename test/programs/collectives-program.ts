@@ -138,9 +138,7 @@ function relayWords(ctx: Context, stage: number): number | void {
   if (worker === hosts[rank]!.first) words.fill(-1)[rank] = 100 * stage + rank;
   ctx.allGather({ at, shards: [0, ...hosts.map((_, host) => 4 * (host + 1))] });
   ctx.afterCollectives(() => {
-    words.forEach((word, host) =>
-      expect(`word ${host}`, word, 100 * stage + host),
-    );
+    words.forEach((word, host) => expect(`word ${host}`, word, 100 * stage + host));
     return relayWords(ctx, stage + 1);
   });
 }

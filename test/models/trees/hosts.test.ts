@@ -168,7 +168,7 @@ test('boosting: the threads of one host share the columns of wide sparse data', 
   const one = await trainOn('boosting', { data, threads: 1, options });
   const three = await trainOn('boosting', { data, threads: 3, options });
   assert.is(three.modelHash, one.modelHash);
-  assert.is(three.clocks, 2 + 2 * 7 + 1);
+  assert.is(three.clocks, 2 + 2 + 1);
 });
 
 /** Trains on hosts of one thread. Returns each host's rows, the bytes of its buffers, and the last run. */
@@ -206,8 +206,8 @@ test('boosting: four hosts hold four times the rows, and send no more for more r
   // A row has an index entry, a weight, 4 bins, a score, a gradient with its hessian, and a place in the order.
   const added = many.shares.map(({ bytes }, rank) => bytes - few.shares[rank]!.bytes);
   assert.equal(added, new Array(4).fill(5000 * (16 + 4 + 4 + 4 + 8 + 4)));
-  // One clock registers the scores, and one sums the classes. A level takes one, and so does the last round.
-  assert.is(many.run.clocks, 2 + 3 * 3 + 1);
+  // One clock registers the scores, and one sums the classes. A tree takes one, and so does the last evaluation.
+  assert.is(many.run.clocks, 2 + 3 + 1);
   assert.ok(many.run.bytesSent < 1.05 * few.run.bytesSent, `${many.run.bytesSent} bytes`);
 });
 

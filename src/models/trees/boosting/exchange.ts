@@ -8,25 +8,22 @@
 // On one host nothing is moved: the search reads the workers' histograms where they were filled. If histograms are
 // large and rows sparse, the workers only say where their rows are, and each fills its own columns from all of them.
 import { upTo } from '../../../base/lists.ts';
-import type { PushContext } from '../../../engine/program/program.ts';
-import { locateWorker } from '../shards.ts';
-import { fillHistogram, fillSparseColumns, type FillContext, type Segment } from './fill.ts';
-import type { ColumnSlice } from './layout.ts';
+import { addDenseRows, fillSparseColumns, packColumns } from './fill.ts';
+import { sliceColumns, type ColumnSlice } from './layout.ts';
+import { openSegmentLists, type Segment } from './segments.ts';
 import {
-  countActiveWorkers,
+  fillsByColumn,
   histogramBytes,
   listHostColumns,
+  locateInGroup,
   planHistograms,
-  fillsByColumn,
-  segmentBytes,
 } from './worker-group.ts';
+import type { WorkerContext } from './worker.ts';
 
-/** How a worker contributes to the `count` histograms of a phase, and how their sums reach the search. */
+/** How a worker contributes to the histograms of a level, and how their sums reach the search. */
 export type HistogramExchange = {
-  /** Contributes the worker's rows of histogram `part`. */
-  add(segment: Segment, part: number, count: number): void;
-  /** Called after the last one. */
-  reduce(ctx: Pick<PushContext<unknown, unknown>, 'reduceScatter'>, count: number): void;
+  /** Contributes the worker's rows of each histogram. The sums are ready after the next `yield`. */
+  contribute(segments: readonly Segment[]): void;
   /** Writes the sum of histogram `part` over all workers to `to`, and subtracts it from `parent`, unless that is 0. */
   merge(
     part: number,
@@ -35,70 +32,96 @@ export type HistogramExchange = {
   ): void;
 };
 
-const workerBytes = (ctx: FillContext) => planHistograms(ctx).parts * histogramBytes(ctx);
+const workerBytes = (ctx: WorkerContext) => planHistograms(ctx).parts * histogramBytes(ctx);
 
-function createLocalExchange(ctx: FillContext): HistogramExchange {
+/** Returns a function that fills a histogram for each segment, and writes them to `terms` in the order drawn above. */
+function createFiller(ctx: WorkerContext, terms: number): HistogramExchange['contribute'] {
+  const { arena, kernels, options } = ctx;
+  const [shards, lists] = [listHostColumns(ctx), openSegmentLists(ctx)];
+  const columns = sliceColumns(options, { first: 0, last: 1 }, 1);
+  let spare: number | undefined;
+  const getSpare = () => (spare ??= arena.allocate(columns.bytes));
+  const locate = ({ offset, bytes }: ColumnSlice, part: number, count: number) =>
+    terms + count * offset + part * bytes;
+
+  function fillSparse(segment: Segment, part: number, { length }: readonly Segment[]): void {
+    const cells = shards.length > 1 ? getSpare() : locate(columns, part, length);
+    fillSparseColumns(ctx, [segment], { columns, cells });
+    if (shards.length === 1) return;
+    for (const shard of shards) {
+      arena.copy(locate(shard, part, length), cells + shard.offset, shard.bytes);
+    }
+  }
+
+  function fillDense(segments: readonly Segment[]): void {
+    const isWritten = segments.map(() => false);
+    /** The histogram whose rows are being added up. */
+    let open = -1;
+    const close = (part: number) => {
+      for (const shard of shards) {
+        const to = locate(shard, part, segments.length);
+        packColumns(ctx, shard, isWritten[part]! ? getSpare() : to);
+        if (isWritten[part]!) kernels.i64_add(shard.bytes / 8, getSpare(), to);
+      }
+      isWritten[part] = true;
+    };
+    lists.publish(segments);
+    lists.takeChunks((part, chunk) => {
+      if (open >= 0 && open !== part) close(open);
+      open = part;
+      addDenseRows(ctx, chunk);
+    });
+    if (open >= 0) close(open);
+    for (const part of segments.keys()) if (!isWritten[part]!) close(part);
+  }
+
+  return options.sparse === undefined ? fillDense : (segments) => segments.forEach(fillSparse);
+}
+
+function createLocalExchange(ctx: WorkerContext): HistogramExchange {
   const [parts, size, stride] = [ctx.buffer('parts'), histogramBytes(ctx), workerBytes(ctx)];
-  const workers = countActiveWorkers(ctx);
+  const { index, count } = locateInGroup(ctx);
   return {
-    add: (segment, part) => fillHistogram(ctx, segment, parts + ctx.worker * stride + part * size),
-    reduce: () => undefined,
+    contribute: createFiller(ctx, parts + index * stride),
     merge: (part, { offset, bytes }, { to, parent }) =>
-      ctx.kernels.boost_merge(bytes / 8, workers, parts + part * size + offset, stride, to, parent),
+      ctx.kernels.boost_merge(bytes / 8, count, parts + part * size + offset, stride, to, parent),
   };
 }
 
-function createSegmentExchange(ctx: FillContext): HistogramExchange {
-  const { i32 } = ctx.arena;
-  const workers = upTo(countActiveWorkers(ctx));
-  const locate = (part: number, worker: number) =>
-    (ctx.buffer('parts') + (part * workers.length + worker) * segmentBytes) / 4;
-  const read = (at: number): Segment => ({ k: i32[at]!, first: i32[at + 1]!, last: i32[at + 2]! });
+function createSegmentExchange(ctx: WorkerContext): HistogramExchange {
+  const lists = openSegmentLists(ctx);
+  const workers = upTo(locateInGroup(ctx).count);
   return {
-    add: ({ k, first, last }, part) => i32.set([k, first, last], locate(part, ctx.worker)),
-    reduce: () => undefined,
+    contribute: (segments) => lists.publish(segments),
     merge(part, columns, { to, parent }) {
-      const segments = workers.map((worker) => read(locate(part, worker)));
+      const segments = workers.map((worker) => lists.read(worker, part));
       fillSparseColumns(ctx, segments, { columns, cells: to });
       if (parent !== 0) ctx.kernels.boost_merge(columns.bytes / 8, 1, to, 0, to, parent);
     },
   };
 }
 
-function createShardedExchange(ctx: FillContext): HistogramExchange {
-  const { arena, kernels, options } = ctx;
-  const { host, index } = locateWorker(ctx);
-  const shards = listHostColumns(ctx);
-  const filled = arena.allocate(histogramBytes(ctx));
+function createShardedExchange(ctx: WorkerContext): HistogramExchange {
+  const { host, index } = locateInGroup(ctx);
+  const columns = listHostColumns(ctx);
   const [terms, into] = [ctx.buffer('parts') + index * workerBytes(ctx), ctx.buffer('reduced')];
-  const own = shards[host]!;
+  const [own, fill] = [columns[host]!, createFiller(ctx, terms)];
+  const sparse = ctx.options.sparse !== undefined;
   return {
-    add(segment, part, count) {
-      fillHistogram(ctx, segment, filled);
-      for (const { offset, bytes } of shards) {
-        arena.copy(terms + count * offset + part * bytes, filled + offset, bytes);
-      }
-    },
-    reduce(push, count) {
-      const bounds = [0, ...shards.map(({ offset, bytes }) => (count * (offset + bytes)) / 8)];
-      const sparse = options.sparse !== undefined;
-      push.reduceScatter({
-        type: 'i64',
-        length: bounds.at(-1)!,
-        terms,
-        into,
-        shards: bounds,
-        sparse,
-      });
+    contribute(segments) {
+      fill(segments);
+      const ends = columns.map(({ offset, bytes }) => (segments.length * (offset + bytes)) / 8);
+      const [length, shards] = [ends.at(-1)!, [0, ...ends]];
+      ctx.reduceScatter({ type: 'i64', length, terms, into, shards, sparse });
     },
     merge(part, { offset, bytes }, { to, parent }) {
       const from = into + part * own.bytes + offset - own.offset;
-      kernels.boost_merge(bytes / 8, 1, from, 0, to, parent);
+      ctx.kernels.boost_merge(bytes / 8, 1, from, 0, to, parent);
     },
   };
 }
 
-export function createHistogramExchange(ctx: FillContext): HistogramExchange {
+export function createHistogramExchange(ctx: WorkerContext): HistogramExchange {
   if (ctx.hosts.length > 1) return createShardedExchange(ctx);
   return fillsByColumn(ctx) ? createSegmentExchange(ctx) : createLocalExchange(ctx);
 }

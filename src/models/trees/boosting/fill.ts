@@ -1,8 +1,8 @@
 // Fills the histogram of a node from its rows.
-import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { call } from '../../core/parallel/call.ts';
 import type { ColumnSlice } from './layout.ts';
+import { chunkRows, type Segment } from './segments.ts';
 import type { GroupContext } from './worker-group.ts';
 
 /** `state`: the number of rows on this host, the worker's work memory, and its padded histogram. */
@@ -12,15 +12,9 @@ export type FillContext = GroupContext & {
   poll(): void;
 };
 
-/** Rows of a node of tree k, as a range of that tree's part of the buffer `order`. */
-export type Segment = Range & { readonly k: number };
-
 /** Address of position `at` in tree k's row order. */
 export const orderAddress = (ctx: FillContext, k: number, at: number): number =>
   ctx.buffer('order') + (k * ctx.state.rows + at) * 4;
-
-/** Rows per kernel call, which then takes a few milliseconds. */
-const chunkRows = 32_768;
 
 type Chunk = readonly [count: number, rows: number, gradients: number];
 
@@ -69,18 +63,30 @@ export function fillSparseColumns(
   kernels.sparse_rest(last - first, offsets + 4 * first, usual + first, cells, total);
 }
 
-/** Writes the histogram of some rows to `cells`. */
-export function fillHistogram(ctx: FillContext, segment: Segment, cells: number): void {
-  const { kernels, options } = ctx;
-  const d = (ctx.data as Samples).columns;
-  if (options.sparse !== undefined) {
-    const columns = { first: 0, last: d, offset: 0, bytes: options.offsets[d]! };
-    return fillSparseColumns(ctx, [segment], { columns, cells });
-  }
+/** Adds dense rows to the worker's padded histogram. */
+export function addDenseRows(ctx: FillContext, segment: Segment): void {
+  const { columns } = ctx.data as Samples;
   const { rows: n, padded, spare } = ctx.state;
-  const { width, bins, paddedCells: size } = options;
-  forEachChunk(ctx, segment, (...chunk) =>
-    kernels.boost_fill(...chunk, d, n, width, bins, size, padded, spare),
+  const { width, bins, paddedCells } = ctx.options;
+  forEachChunk(ctx, segment, (count, rows, gradients) =>
+    ctx.kernels.boost_fill(
+      count,
+      rows,
+      gradients,
+      columns,
+      n,
+      width,
+      bins,
+      paddedCells,
+      padded,
+      spare,
+    ),
   );
-  kernels.boost_pack(d, options.offsetsAt, size, padded, cells);
+}
+
+/** Moves some columns of the worker's padded histogram to `cells`. */
+export function packColumns(ctx: FillContext, { first, last }: ColumnSlice, cells: number): void {
+  const { offsetsAt, paddedCells } = ctx.options;
+  const padded = ctx.state.padded + first * paddedCells * 8;
+  ctx.kernels.boost_pack(last - first, offsetsAt + 4 * first, paddedCells, padded, cells);
 }

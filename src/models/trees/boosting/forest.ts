@@ -3,8 +3,8 @@
 // their order.
 import type { ScheduleContext } from '../../../engine/program/program.ts';
 import { nodeFlags } from '../stored.ts';
-import { selectSplits, type Node } from './tree.ts';
-import { type BoostOptions, leafLimit, type GroupContext } from './worker-group.ts';
+import type { Node } from './tree.ts';
+import type { BoostOptions, GroupContext } from './worker-group.ts';
 
 export type ForestSizes = {
   readonly trees: number;
@@ -50,30 +50,27 @@ export function forestBuffers(options: BoostOptions) {
   ];
 }
 
-/** Writes the best tree with the allowed number of leaves. Returns (node id, value) for each leaf. */
+/** Writes a tree down to the nodes that have `values`, which become its leaves. */
 export function writeTree(
   ctx: GroupContext,
   root: Node,
   {
     k,
     prior,
-    leafValue,
-  }: { readonly k: number; readonly prior: number; leafValue(leaf: Node): number },
-): readonly (readonly [node: number, value: number])[] {
+    values,
+  }: { readonly k: number; readonly prior: number; readonly values: ReadonlyMap<Node, number> },
+): void {
   const { options, arena } = ctx;
   const { i32, f32 } = arena;
   const { at, nodes, notes, words } = locateGrownTree(ctx, k);
-  const splits = new Set(selectSplits(root, leafLimit(ctx)).done);
-  const values: (readonly [number, number])[] = [];
   const list = [root];
   let used = 0;
   for (let i = 0; i < list.length; i++) {
     const node = list[i]!;
     const cell = nodes + 4 * i;
     f32[notes + 2 * i + 1] = node.sums.H;
-    if (!splits.has(node)) {
-      const value = Math.fround(options.rate * leafValue(node));
-      values.push([node.id, value]);
+    const value = values.get(node);
+    if (value !== undefined) {
       i32[cell] = -1;
       f32[cell + 1] = value + prior;
       i32[cell + 2] = 0;
@@ -96,7 +93,6 @@ export function writeTree(
   }
   i32[at] = list.length;
   i32[at + 1] = used;
-  return values;
 }
 
 type Ctx = Pick<ScheduleContext<BoostOptions, unknown>, 'arena' | 'options' | 'buffer' | 'share'>;

@@ -1,81 +1,135 @@
-// Grows some trees of a round: splits their roots and leaves, and adds the values of the leaves to the scores. Leaves
-// are split best first; all splits that are certain to be needed are made at once (tree.ts).
+// Grows the trees of a round, and adds the values of their leaves to the scores. Leaves are split best first; all splits
+// that are certain to be needed are made at once (tree.ts).
+//
+// Every worker of the group takes these steps on its own rows, which it keeps sorted by leaf. All workers learn the same
+// splits, so they build the same trees without a schedule.
+import { upTo } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { createChildren, selectSplits, newNode, type Node, leafValue } from './tree.ts';
+import { orderAddress } from './fill.ts';
 import { writeTree } from './forest.ts';
-import type { HistogramPool } from './histograms.ts';
-import type { PhaseSteps, Query, RoundParams } from './phases.ts';
-import type { Schedule, Search, SplitOrder } from './phases.ts';
+import type { GrowSteps, RoundParams } from './phases.ts';
 import { computeLeafQuantiles } from './quantiles.ts';
-import { leafBounds, leafLimit, type GroupContext } from './worker-group.ts';
+import { createSplitSearch, type Search } from './search.ts';
+import type { Segment } from './segments.ts';
+import { createChildren, selectSplits, newNode, leafValue } from './tree.ts';
+import type { Node, Split } from './tree.ts';
+import { leafBounds, leafLimit, planHistograms } from './worker-group.ts';
+import type { WorkerContext } from './worker.ts';
 
-/** A growing tree: its index in the round, its root, and its number of nodes. */
-export type Tree = { readonly k: number; readonly root: Node; nodes: number };
+/** A growing tree: its index in the round, its root, and this worker's rows of each node, by id. */
+type Tree = { readonly k: number; readonly root: Node; readonly segments: Segment[] };
 type SplitTask = { readonly tree: Tree; readonly node: Node };
+type Growth = { readonly trees: readonly Tree[]; readonly round: RoundParams };
 
-/** Gives a node its children, and returns the order for the workers. */
-function orderSplit(
-  { options }: GroupContext,
-  histograms: HistogramPool,
-  { tree, node }: SplitTask,
-): SplitOrder {
-  const split = node.split!;
-  const { column, bin, missingLeft, set = [] } = split;
-  const id = tree.nodes;
-  const children = createChildren(
-    node,
-    { split, id, sign: histograms.monotoneSign(column) },
-    options,
-  );
-  const [a, b] = [children[0].sums.H, children[1].sums.H];
-  const canSplitFurther = node.depth + 1 < options.depth && Math.max(a, b) >= 2 * options.minLeaf;
-  // Fill only the smaller child's histogram, or both if the parent's histogram was released.
-  const fills = !canSplitFurther ? 0 : node.histogram < 0 ? 3 : a <= b ? 1 : 2;
-  tree.nodes += 2;
-  node.children = children;
-  return [tree.k, node.id, id, fills, column, bin, Number(missingLeft), ...set];
+type NodeSearch = Omit<Search, 'nodes'> & { readonly nodes: readonly Node[] };
+
+export type Grower = ReturnType<typeof createGrower>;
+
+/** `rows`: those of this worker. */
+export function createGrower(ctx: WorkerContext, rows: Range) {
+  const budget = planHistograms(ctx);
+  return {
+    ctx,
+    rows,
+    budget,
+    /** The places in the pool of histograms that no node has. */
+    free: upTo(budget.poolSize),
+    signs: new Map(ctx.options.signs),
+    search: createSplitSearch(ctx),
+    /** Address of the categories that go left at a split. */
+    set: ctx.arena.allocate(32),
+  };
 }
 
-/** Splits nodes on all workers, and finds the next splits below them. */
-function* splitNodes(
-  ctx: Schedule,
-  histograms: HistogramPool,
-  { tasks, round }: { readonly tasks: readonly SplitTask[]; readonly round: RoundParams },
-): PhaseSteps<void> {
-  const splits = tasks.map((task) => orderSplit(ctx, histograms, task));
-  const [searches, children, queried]: [Search[], Node[], Node[]] = [[], [], []];
-  const ask = (k: number, child: Node): Query[] => {
-    children.push(child);
-    if (child.sums.H < 2 * ctx.options.minLeaf) return [];
-    queried.push(child);
-    return [[k, child.histogram, ...child.bounds, ...(child.groups ?? [])]];
+function releaseHistogram({ free }: Grower, node: Node): void {
+  if (node.histogram >= 0) free.push(node.histogram);
+  node.histogram = -1;
+}
+
+/** Address and row stride of a column's bins. For sparse rows, first unpacks the bins of the given rows. */
+function locateBins(ctx: WorkerContext, column: number, count: number, rows: number) {
+  const { width, bins, columnBins, sparse } = ctx.options;
+  const n = ctx.state.rows;
+  if (columnBins !== 0) return { bins: columnBins + column * n, stride: 1 };
+  if (sparse === undefined) {
+    return {
+      bins: bins + Math.floor(column / width) * n * width + (column % width),
+      stride: width,
+    };
+  }
+  const { starts, entries, usual: zeroBins } = sparse;
+  ctx.kernels.sparse_column(count, rows, starts, entries, column, zeroBins, ctx.state.codes);
+  return { bins: ctx.state.codes, stride: 1 };
+}
+
+/** Sorts the rows of a segment by their side of a split. Returns the two sides. */
+function partitionRows(grower: Grower, { k, first, last }: Segment, split: Split): Segment[] {
+  const { ctx } = grower;
+  const [count, rows] = [last - first, orderAddress(ctx, k, first)];
+  const { bins, stride } = locateBins(ctx, split.column, count, rows);
+  if (split.set !== undefined) ctx.arena.i32.set(split.set, grower.set / 4);
+  const [missingLeft, set] = [Number(split.missingLeft), split.set === undefined ? 0 : grower.set];
+  const { spare } = ctx.state;
+  const left = ctx.kernels.boost_part(
+    count,
+    rows,
+    bins,
+    stride,
+    split.bin,
+    missingLeft,
+    set,
+    spare,
+  );
+  return [
+    { k, first, last: first + left },
+    { k, first: first + left, last },
+  ];
+}
+
+/** Gives a node its children. Returns the searches for their splits. */
+function splitNode(grower: Grower, { tree: { segments }, node }: SplitTask): NodeSearch[] {
+  const { options } = grower.ctx;
+  const split = node.split!;
+  const sign = grower.signs.get(split.column) ?? 0;
+  const children = createChildren(node, { split, id: segments.length, sign }, options);
+  node.children = children;
+  segments.push(...partitionRows(grower, segments[node.id]!, split));
+  const nodes = children.filter(({ sums }) => sums.H >= 2 * options.minLeaf);
+  if (node.depth + 1 >= options.depth || nodes.length === 0) {
+    releaseHistogram(grower, node);
+    return [];
+  }
+  const fill = (child: Node, parent: number, searched: readonly Node[]): NodeSearch => {
+    child.histogram = grower.free.pop()!;
+    return { segment: segments[child.id]!, histogram: child.histogram, parent, nodes: searched };
   };
-  tasks.forEach(({ tree: { k }, node }, i) => {
-    const fills = splits[i]![3];
-    if (fills === 0) return histograms.release(node);
-    const [filled, sibling] = [
-      node.children![fills === 2 ? 1 : 0],
-      node.children![fills === 2 ? 0 : 1],
-    ];
-    filled.histogram = histograms.take();
-    sibling.histogram = fills === 3 ? histograms.take() : node.histogram;
-    node.histogram = -1;
-    if (fills === 3) {
-      for (const child of [filled, sibling]) searches.push([child.histogram, -1, ...ask(k, child)]);
-    } else
-      searches.push([filled.histogram, sibling.histogram, ...ask(k, filled), ...ask(k, sibling)]);
-  });
-  ctx.deferred.push({ kind: 'grow', splits });
+  // Fills only the smaller child's histogram, unless the parent's histogram was released.
+  if (node.histogram < 0) return nodes.map((child) => fill(child, -1, [child]));
+  const smaller = children[0].sums.H <= children[1].sums.H ? 0 : 1;
+  const parent = node.histogram;
+  children[1 - smaller]!.histogram = parent;
+  node.histogram = -1;
+  return [fill(children[smaller], parent, nodes)];
+}
+
+/** Splits nodes, and finds the next splits below them. */
+function* splitNodes(
+  grower: Grower,
+  tasks: readonly SplitTask[],
+  round: RoundParams,
+): GrowSteps<void> {
+  const searches = tasks.flatMap((task) => splitNode(grower, task));
   if (searches.length === 0) return;
-  const results = yield* histograms.search(round, searches);
-  queried.forEach((child, i) => (child.split = results[i]!.split));
-  for (const child of children) if (child.split === undefined) histograms.release(child);
+  const results = yield* grower.search(round, searches);
+  searches.flatMap(({ nodes }) => nodes).forEach((node, i) => (node.split = results[i]!.split));
+  for (const child of tasks.flatMap(({ node }) => node.children!)) {
+    if (child.split === undefined) releaseHistogram(grower, child);
+  }
 }
 
 /** The next splits that fit into memory: each needs one more histogram, or two if the node's histogram was released. */
 function selectFittingTasks(
-  { options }: GroupContext,
-  { free, budget }: HistogramPool,
+  { ctx: { options }, free, budget }: Grower,
   next: readonly SplitTask[],
 ): readonly SplitTask[] {
   let available = Math.min(free.length, budget.parts);
@@ -89,85 +143,81 @@ function selectFittingTasks(
   return tasks.slice(0, budget.poolSize);
 }
 
-function releaseAll(histograms: HistogramPool, node: Node): void {
-  histograms.release(node);
-  node.children?.forEach((child) => releaseAll(histograms, child));
+function releaseAll(grower: Grower, node: Node): void {
+  releaseHistogram(grower, node);
+  node.children?.forEach((child) => releaseAll(grower, child));
 }
 
-/** Begins trees, and finds their first splits. A deferred phase must fill the histograms of their roots. */
-export function* searchRoots(
-  ctx: Schedule,
-  histograms: HistogramPool,
-  { trees: { first, last }, round }: { readonly trees: Range; readonly round: RoundParams },
-): PhaseSteps<readonly Tree[]> {
+/** Begins some trees, and finds their first splits. */
+function* beginTrees(grower: Grower, trees: Range, round: RoundParams): GrowSteps<readonly Tree[]> {
+  const { ctx, free } = grower;
+  const { first, last } = grower.rows;
   const bounds = leafBounds(ctx.options);
-  const searches = Array.from({ length: last - first }, (_, i): Search => {
-    const histogram = histograms.take();
-    return [histogram, -1, [first + i, histogram, ...bounds]];
+  const searches = upTo(trees.last - trees.first).map((i): Search => {
+    const [k, histogram] = [trees.first + i, free.pop()!];
+    ctx.kernels.boost_rows(first, last, orderAddress(ctx, k, first));
+    const nodes = [{ histogram, bounds, groups: undefined }];
+    return { segment: { k, first, last }, histogram, parent: -1, nodes };
   });
-  return (yield* histograms.search(round, searches)).map(({ sums, split }, i): Tree => {
+  return (yield* grower.search(round, searches)).map(({ sums, split }, i): Tree => {
+    const { segment, histogram } = searches[i]!;
     const root = newNode({ id: 0, depth: 0, sums, bounds, groups: undefined });
     root.split = split;
-    root.histogram = searches[i]![0];
-    return { k: first + i, root, nodes: 1 };
+    root.histogram = histogram;
+    return { k: segment.k, root, segments: [segment] };
   });
 }
 
-type Growth = { readonly trees: readonly Tree[]; readonly round: RoundParams };
-
 /** Splits trees until none can be split further. */
-function* splitTrees(
-  ctx: Schedule,
-  histograms: HistogramPool,
-  { trees, round }: Growth,
-): PhaseSteps<void> {
-  const leaves = leafLimit(ctx);
+function* splitTrees(grower: Grower, { trees, round }: Growth): GrowSteps<void> {
+  const leaves = leafLimit(grower.ctx);
   while (true) {
     const next = trees.flatMap((tree) =>
       selectSplits(tree.root, leaves).next.map((node) => ({ tree, node })),
     );
     if (next.length === 0) break;
-    const tasks = selectFittingTasks(ctx, histograms, next);
-    if (tasks.length > 0) yield* splitNodes(ctx, histograms, { tasks, round });
+    const tasks = selectFittingTasks(grower, next);
+    if (tasks.length > 0) yield* splitNodes(grower, tasks, round);
     // No split fits into memory, so free all histograms. Workers can refill them from the rows.
-    else for (const { root } of trees) releaseAll(histograms, root);
+    else for (const { root } of trees) releaseAll(grower, root);
   }
-  for (const { root } of trees) releaseAll(histograms, root);
+  for (const { root } of trees) releaseAll(grower, root);
 }
 
-/** Grows trees from their roots; writes the trees, and defers adding them to the scores. */
-export function* growTrees(
-  ctx: Schedule,
-  histograms: HistogramPool,
-  { trees, round }: Growth,
-): PhaseSteps<void> {
-  const { arena, options } = ctx;
-  const leaves: (readonly [number, number, number])[] = [];
-  yield* splitTrees(ctx, histograms, { trees, round });
-  for (const { k, root } of trees) {
-    const quantiles =
-      options.loss.kind === 'quantile'
-        ? yield* computeLeafQuantiles(ctx, selectSplits(root, leafLimit(ctx)).leaves, round.offset)
-        : undefined;
-    const values = writeTree(ctx, root, {
-      k,
-      prior: round.turn === 0 ? arena.f32[ctx.buffer('prior') / 4 + k]! : 0,
-      leafValue: (leaf) => quantiles?.get(leaf) ?? leafValue(leaf, options.lambda),
-    });
-    for (const [node, value] of values) leaves.push([k, node, value]);
-  }
-  ctx.deferred.push({ kind: 'settle', leaves });
-}
-
-/** Fills the roots of some trees of a round whose gradients are computed, and grows the trees. */
-export function* growNewTrees(
-  ctx: Schedule,
-  histograms: HistogramPool,
-  { trees, round }: { readonly trees: Range; readonly round: RoundParams },
-): PhaseSteps<void> {
-  ctx.deferred.push({ kind: 'roots', trees });
-  yield* growTrees(ctx, histograms, {
-    trees: yield* searchRoots(ctx, histograms, { trees, round }),
-    round,
+/** Adds the values of a tree's leaves to the scores. The group's first worker also writes the tree. */
+function* finishTree(
+  ctx: WorkerContext,
+  { k, root, segments }: Tree,
+  round: RoundParams,
+): GrowSteps<void> {
+  const { arena, kernels, options } = ctx;
+  const { leaves } = selectSplits(root, leafLimit(ctx));
+  const rows = leaves.map(({ id }) => segments[id]!);
+  const fitted =
+    options.loss.kind === 'quantile'
+      ? yield* computeLeafQuantiles(ctx, rows, round)
+      : leaves.map((leaf) => leafValue(leaf, options.lambda));
+  const [values, scores] = [new Map<Node, number>(), ctx.buffer('scores')];
+  rows.forEach(({ first, last }, i) => {
+    const value = Math.fround(options.rate * fitted[i]!);
+    values.set(leaves[i]!, value);
+    kernels.boost_add(last - first, orderAddress(ctx, k, first), value, options.outputs, k, scores);
   });
+  if (ctx.worker > 0) return;
+  const prior = round.turn === 0 ? arena.f32[ctx.buffer('prior') / 4 + k]! : 0;
+  writeTree(ctx, root, { k, prior, values });
+}
+
+/** Grows the trees [first, last) of a round whose gradients are computed, as many at once as the memory allows. */
+export function* growTrees(
+  grower: Grower,
+  { first, last }: Range,
+  round: RoundParams,
+): GrowSteps<void> {
+  for (let k = first; k < last; k += grower.budget.trees) {
+    const batch = { first: k, last: Math.min(last, k + grower.budget.trees) };
+    const trees = yield* beginTrees(grower, batch, round);
+    yield* splitTrees(grower, { trees, round });
+    for (const tree of trees) yield* finishTree(grower.ctx, tree, round);
+  }
 }

@@ -1,10 +1,9 @@
-// Lets a worker grow whole trees by itself: with a single kernel if possible, otherwise by running the steps of the
-// usual schedule locally. No worker waits for another, so small trees grow several times as fast.
+// Lets a worker grow whole trees by itself: with a single kernel if possible, otherwise by the steps of grow.ts, as
+// a group of one. No worker waits for another, so small trees grow several times as fast.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import { locateGrownTree } from './forest.ts';
-import { growNewTrees } from './grow.ts';
-import { createHistogramPool } from './histograms.ts';
+import { createGrower, growTrees } from './grow.ts';
 import type { Phase, RoundParams } from './phases.ts';
 import { writeMonotoneSigns } from './search.ts';
 import {
@@ -17,25 +16,19 @@ import {
   type BoostOptions,
 } from './worker-group.ts';
 import { sampleColumns } from './tree.ts';
-import { runWorkerPhases, type WorkerContext, type WorkerState } from './worker.ts';
+import { runWorkerPhase, type WorkerContext, type WorkerState } from './worker.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { getCategorySmoothing, getMinGain } from './loss.ts';
 
 /** Trees [first, last) of a round. */
 export type TreesWork = RoundParams & Range & { readonly kind: 'trees' };
 
-/** Returns a function that grows tree k of a round by the steps of its schedule. */
+/** Returns a function that grows tree k of a round step by step. */
 function createSteppedGrower(group: WorkerContext): (k: number, round: RoundParams) => void {
-  const schedule = { ...group, deferred: [] as Phase[] };
-  const histograms = createHistogramPool(schedule);
-  const run = (phases: readonly Phase[]) =>
-    runWorkerPhases(group, { phases, first: 0, last: group.partitions })?.();
+  const grower = createGrower(group, { first: 0, last: group.state.rows });
   return (k, round) => {
-    const steps = growNewTrees(schedule, histograms, { trees: { first: k, last: k + 1 }, round });
-    for (let step = steps.next([]); step.done !== true;) {
-      step = steps.next([run(step.value[0]!.phases)]);
-    }
-    run(schedule.deferred.splice(0));
+    const steps = growTrees(grower, { first: k, last: k + 1 }, round);
+    while (steps.next().done !== true);
   };
 }
 
@@ -53,7 +46,7 @@ const addressesAt = 304;
 
 /**
  * Returns a function that grows tree k of a round, and adds it to the scores. One kernel takes all steps of a tree
- * (assembly/trees/grow-local.ts), with the same bits as the schedule in grow.ts.
+ * (assembly/trees/grow-local.ts), with the same bits as grow.ts.
  */
 function createKernelGrower(ctx: WorkerContext): (k: number, round: RoundParams) => void {
   const { arena, kernels, options, seed, state } = ctx;
@@ -149,13 +142,13 @@ export function createLocalGrower(
     // This worker has all rows.
     share: () => {},
     reduceScatter: () => {},
+    allGather: () => {},
     allReduce: ({ length, terms, into }) => arena.copy(into, terms as number, length * 8),
   };
   const growOne = growsInKernel(group) ? createKernelGrower(group) : createSteppedGrower(group);
   return {
     /** Carries out a phase for all partitions. */
-    run: (phase: Phase): void =>
-      void runWorkerPhases(group, { phases: [phase], first: 0, last: partitions }),
+    run: (phase: Phase): void => runWorkerPhase(group, phase, { first: 0, last: partitions }),
     /** Grows trees, one after the other. */
     grow({ first, last, ...round }: Omit<TreesWork, 'kind'>): void {
       for (let k = first; k < last; k++) growOne(k, round);

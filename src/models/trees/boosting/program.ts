@@ -1,15 +1,17 @@
 // Boosting (Friedman 2001) as a schedule: each round computes gradients and grows trees, until the loss of held-out
 // rows stops falling. All sums are of integers, so the model has the same bits on any number of threads and hosts.
 //
-// It is data-parallel. A level of a tree takes one clock, and only histograms and splits travel:
+// It is data-parallel. The workers grow a round's trees in one clock (grow.ts), and only histograms and splits travel:
 //
-//   splits ─▶ workers partition their rows, fill histograms ─▶ reduce-scatter by column ─▶ workers search ─▶ candidates
+//   partition the rows ─▶ fill histograms ─▶ reduce-scatter by column ─▶ search ─▶ the best splits, to all ─▶ next level
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
   defineProgram,
+  type PushContext,
   type ScheduleContext,
   type Setup,
 } from '../../../engine/program/program.ts';
+import { upTo } from '../../../base/lists.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
@@ -28,8 +30,7 @@ import {
   forestBytes,
   type ForestSizes,
 } from './forest.ts';
-import { growNewTrees, growTrees, searchRoots, type Tree } from './grow.ts';
-import { createHistogramPool, type HistogramPool } from './histograms.ts';
+import { createGrower, growTrees, type Grower } from './grow.ts';
 import { maxLogStep } from './loss.ts';
 import {
   type BoostOptions,
@@ -38,19 +39,21 @@ import {
   growerBuffers,
   roundsPerBatch,
 } from './worker-group.ts';
-import { runPhases, type Answer, type Phase, type PhasesWork, type RoundParams } from './phases.ts';
+import type { GrowPhase, Phase, RoundParams } from './phases.ts';
 import { describeScores, registerScores } from './scores.ts';
 import { createHoldoutMetric, sendHoldout } from './stop-by.ts';
 import type { HeldRows, HoldoutMetric, HoldoutWork } from './stop-by.ts';
-import { runWorkerPhases, startWorker, sumCells } from './worker.ts';
+import { rowRange, runWorkerPhase, startWorker, sumCells, type WorkerState } from './worker.ts';
 
-type Work = PhasesWork | TreesWork | HoldoutWork | PartitionTask<{ readonly kind: 'register' }>;
-type Ctx = ScheduleContext<BoostOptions, StepState<Work, Answer>> & {
-  readonly deferred: Phase[];
+type Work =
+  | PartitionTask<Phase | GrowPhase | { readonly kind: 'register' }>
+  | TreesWork
+  | HoldoutWork;
+type Ctx = ScheduleContext<BoostOptions, StepState<Work, void>> & {
   /** Set if the scheduler thread does the work itself. On small tables the work is cheaper than a message. */
   readonly inline?: LocalGrower;
 };
-type Steps<T> = ScheduleSteps<Work, Answer, T>;
+type Steps<T> = ScheduleSteps<Work, void, T>;
 
 /** State carried from round to round, apart from the scores and the trees. */
 type State = {
@@ -72,7 +75,7 @@ type State = {
 
 function* runPhase(ctx: Ctx, phase: Phase): Steps<void> {
   if (ctx.inline) ctx.inline.run(phase);
-  else yield* runPhases(ctx, phase);
+  else yield* onEveryPartition(ctx, phase);
 }
 
 /** Adds up each cell of `sums` over the partitions, in partition order. */
@@ -146,8 +149,14 @@ function* computeScales(ctx: Ctx, state: State): Steps<RoundParams['scales']> {
       // A dry round, without trees, measures the initial sums. After that, a tree changes a log-scale score by at most
       // `maxLogStep`, which bounds how fast the sums grow.
       if (turn === 0) {
-        const roots = { first: 0, last: 0 };
-        yield* runPhase(ctx, { kind: 'turn', turn, offset, scales: [0, 0], noise: 0, roots });
+        yield* runPhase(ctx, {
+          kind: 'turn',
+          turn,
+          offset,
+          scales: [0, 0],
+          noise: 0,
+          grows: false,
+        });
         yield* evaluateRound(ctx, state, undefined);
       }
       const growth = turn === 0 ? 1 : Math.exp(maxLogStep);
@@ -196,69 +205,46 @@ function* evaluateRound(ctx: Ctx, state: State, metric: HoldoutMetric | undefine
   if (score < state.best.score) state.best = { turn, score, objective };
 }
 
-/** Computes a round's gradients. If all workers grow trees together, begins the first trees in the same clock. */
-function* beginRound(
-  ctx: Ctx,
-  histograms: HistogramPool | undefined,
-  round: RoundParams,
-): Steps<readonly Tree[]> {
-  const roots = { first: 0, last: histograms?.budget.trees ?? 0 };
-  const phase = { kind: 'turn' as const, ...round, roots };
-  if (histograms === undefined) {
-    yield* runPhase(ctx, phase);
-    return [];
-  }
-  ctx.deferred.push(phase);
-  return yield* searchRoots(ctx, histograms, { trees: roots, round });
+/** The range of the residuals of all rows, which the phase `turn` has measured for each partition. */
+function readResidualRange({ arena, data, partitions, buffer }: Ctx): readonly [number, number] {
+  const cells = sumCells(data as Samples);
+  const read = (cell: number) =>
+    upTo(partitions).map((p) => arena.f64[buffer('sums') / 8 + p * cells + cell]!);
+  return [Math.min(...read(4)), Math.max(...read(5))];
 }
 
-/** Grows a tree for each output: either each tree on one worker, or on all workers together, first those of `begun`. */
-function* growAll(
-  ctx: Ctx,
-  histograms: HistogramPool | undefined,
-  { begun, round }: { readonly begun: readonly Tree[]; readonly round: RoundParams },
-): Steps<void> {
-  const { outputs } = ctx.options;
-  if (ctx.inline) return ctx.inline.grow({ ...round, first: 0, last: outputs });
-  if (histograms === undefined) {
+/** Grows a tree for each output: either each tree on one worker, or on all workers together. */
+function* growAll(ctx: Ctx, given: RoundParams): Steps<void> {
+  const { outputs, loss } = ctx.options;
+  const round = loss.kind === 'quantile' ? { ...given, residuals: readResidualRange(ctx) } : given;
+  if (ctx.inline) ctx.inline.grow({ ...round, first: 0, last: outputs });
+  else if (growsLocally(ctx)) {
     const treeRanges = ranges(outputs, countGrowers(ctx));
     yield treeRanges.map((trees) => ({ kind: 'trees' as const, ...round, ...trees }));
-    return;
-  }
-  yield* growTrees(ctx, histograms, { trees: begun, round });
-  for (let first = begun.length; first < outputs; first += histograms.budget.trees) {
-    const trees = { first, last: Math.min(outputs, first + histograms.budget.trees) };
-    yield* growNewTrees(ctx, histograms, { trees, round });
-  }
+  } else yield* onEveryPartition(ctx, { kind: 'grow' as const, ...round });
 }
 
 /** Computes a round; returns true after the last one. */
-function* runRound(
-  ctx: Ctx,
-  {
-    histograms,
-    metric,
-  }: { histograms: HistogramPool | undefined; metric: HoldoutMetric | undefined },
-  state: State,
-): Steps<boolean> {
-  const { turns, patience, sample, held } = ctx.options;
+function* runRound(ctx: Ctx, metric: HoldoutMetric | undefined, state: State): Steps<boolean> {
+  const { turns, patience, sample, held, loss } = ctx.options;
   const { turn, offset } = state;
   const scales = yield* computeScales(ctx, state);
   const isLast = turn === turns || !state.grows || (turn > 0 && ctx.ending);
   const round = { turn, offset, scales, noise: estimateNoise(ctx, state) };
-  const begun = yield* beginRound(ctx, isLast ? undefined : histograms, round);
+  const stops = () => isLast || (held > 0 && turn - state.best.turn >= patience);
+  // The trees share the clock of the gradients, unless the evaluation of the round must come first.
+  const grows = !stops() && metric === undefined && loss.kind !== 'quantile' && !growsLocally(ctx);
+  yield* runPhase(ctx, { kind: 'turn', ...round, grows });
   yield* evaluateRound(ctx, state, metric);
   const trainLoss = state.loss / Math.max(state.weight, 1e-10);
   const curves = held > 0 && { trainLoss, heldOutLoss: state.objective };
   ctx.report({ pass: turn, passes: turns, objective: state.objective, ...curves });
-  if (isLast || (held > 0 && turn - state.best.turn >= patience)) return true;
-  yield* growAll(ctx, histograms, { begun, round });
+  if (stops()) return true;
+  if (!grows) yield* growAll(ctx, round);
   const { sizes, grew } = addTrees(ctx, state.forest);
   state.forest = sizes;
   state.grows = grew || sample < 1;
   state.turn += 1;
-  // A checkpoint needs the scores with these trees.
-  if (ctx.saving) yield* runPhases(ctx);
   return false;
 }
 
@@ -301,6 +287,18 @@ function buffers(setup: Setup<BoostOptions>) {
   ];
 }
 
+type GrowerContext = PushContext<BoostOptions, WorkerState & { grower: Grower | undefined }>;
+
+/** Grows a round's trees together with the other workers, in as many stages of this push as that takes. */
+function growTogether(ctx: GrowerContext, work: PartitionTask<RoundParams>): void {
+  const grower = (ctx.state.grower ??= createGrower(ctx, rowRange(ctx, work)));
+  const steps = growTrees(grower, { first: 0, last: ctx.options.outputs }, work);
+  const resume = () => {
+    if (steps.next().done !== true) ctx.afterCollectives(resume);
+  };
+  resume();
+}
+
 export const boostGrow = defineProgram({
   name: 'boost-grow',
   endsEarly: true,
@@ -313,28 +311,28 @@ export const boostGrow = defineProgram({
     const localGrower = isGrower
       ? createLocalGrower(ctx, { worker: ctx.worker, state })
       : undefined;
-    return { ...state, localGrower, held: undefined as HeldRows | undefined };
+    const grower = undefined as Grower | undefined;
+    return { ...state, localGrower, grower, held: undefined as HeldRows | undefined };
   },
-  push(ctx, work: Work): Answer {
-    if (work.kind === 'phases') {
-      const search = runWorkerPhases(ctx, work);
-      if (search !== undefined) ctx.afterCollectives(search);
-    } else if (work.kind === 'trees') ctx.state.localGrower!.grow(work);
+  push(ctx, work: Work): void {
+    if (work.kind === 'trees') ctx.state.localGrower!.grow(work);
     else if (work.kind === 'holdout') sendHoldout(ctx, work);
-    else registerScores(ctx, work);
-    return undefined;
+    else if (work.kind === 'register') registerScores(ctx, work);
+    else if (work.kind === 'grow') growTogether(ctx, work);
+    else {
+      runWorkerPhase(ctx, work, work);
+      if (work.kind === 'turn' && work.grows) growTogether(ctx, work);
+    }
   },
-  ...stepwise<BoostOptions, Work, Answer>(function* (scheduleCtx) {
-    const ctx: Ctx = Object.assign(scheduleCtx, { deferred: [] });
-    yield* onEveryPartition<{ kind: 'register' }, Answer>(ctx, { kind: 'register' });
-    const histograms = growsLocally(ctx) ? undefined : createHistogramPool(ctx);
+  ...stepwise<BoostOptions, Work, void>(function* (ctx: Ctx) {
+    yield* onEveryPartition(ctx, { kind: 'register' as const });
     const { stopBy, held } = ctx.options;
     const metric =
       stopBy === undefined || held === 0 ? undefined : createHoldoutMetric(ctx, stopBy);
     const pickContext = createContextPicker(ctx);
-    const last = yield* walkPasses<BoostOptions, Work, Answer, State>(ctx, {
+    const last = yield* walkPasses<BoostOptions, Work, void, State>(ctx, {
       begin: () => initState(ctx),
-      pass: (state) => runRound(pickContext(state.turn), { histograms, metric }, state),
+      pass: (state) => runRound(pickContext(state.turn), metric, state),
       keeps: ({ forest }) => forestBytes(forest),
       spread: describeScores(ctx),
     });

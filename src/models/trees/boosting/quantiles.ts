@@ -1,11 +1,11 @@
 // Leaf values for quantile regression: the quantile of the residuals in each leaf. Workers count the residuals in 256
 // buckets. The bucket that holds the quantile is then split into 256 buckets, and so on. Counts are integers, so
 // their sums do not depend on the workers.
-import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { runPhases, type PhaseSteps, type Schedule } from './phases.ts';
-import { residualCells, type GroupContext } from './worker-group.ts';
-import type { Node } from './tree.ts';
-import { sumCells } from './worker.ts';
+import { orderAddress } from './fill.ts';
+import type { GrowSteps, RoundParams } from './phases.ts';
+import type { Segment } from './segments.ts';
+import { locateInGroup, residualCells } from './worker-group.ts';
+import type { WorkerContext } from './worker.ts';
 
 /** Number of refinement passes. Three reach float32 precision, unless outliers have widened the initial range. */
 function countRefinements(
@@ -27,30 +27,36 @@ function findQuantileBucket(counts: Float64Array, quantile: number): number {
   return 0;
 }
 
-function residualRange(ctx: GroupContext): { readonly least: number; readonly most: number } {
-  const cells = sumCells(ctx.data as Samples);
-  const readCells = (cell: number) =>
-    Array.from({ length: ctx.partitions }, (_, p) => {
-      return ctx.arena.f64[ctx.buffer('sums') / 8 + p * cells + cell]!;
-    });
-  return { least: Math.min(...readCells(4)), most: Math.max(...readCells(5)) };
-}
-
-/** The quantile of the residuals in each leaf. */
+/** The quantile of the residuals in each leaf. `leaves`: this worker's rows of them. */
 export function* computeLeafQuantiles(
-  ctx: Schedule,
-  leaves: readonly Node[],
-  offset: number,
-): PhaseSteps<ReadonlyMap<Node, number>> {
-  const { arena, options } = ctx;
-  const { least: min, most: max } = residualRange(ctx);
+  ctx: WorkerContext,
+  leaves: readonly Segment[],
+  { offset, residuals }: RoundParams,
+): GrowSteps<readonly number[]> {
+  const { arena, kernels, options } = ctx;
+  const [min, max] = residuals!;
+  const [leafBytes, length] = [residualCells * 8, leaves.length * residualCells];
+  const terms =
+    ctx.buffer('workerResiduals') + locateInGroup(ctx).index * options.leaves * leafBytes;
+  const addresses = [ctx.buffer('gradients'), options.directory, ctx.buffer('scores')] as const;
   const step = (max - min) / 255 || Number.MIN_VALUE;
   const ranges = leaves.map(() => ({ from: min, step }));
   const counts = new Float64Array(residualCells);
   const passes = countRefinements(max - min, options.loss.usual!);
   for (let pass = 0; pass < passes; pass++) {
-    const buckets = ranges.map((range, i) => [leaves[i]!.id, range.from, range.step] as const);
-    yield* runPhases(ctx, { kind: 'residuals', leaves: buckets, offset });
+    leaves.forEach(({ first, last }, leaf) => {
+      ctx.poll();
+      const rows = [last - first, orderAddress(ctx, 0, first)] as const;
+      const { from, step: width } = ranges[leaf]!;
+      kernels.boost_spread(...rows, ...addresses, offset, from, width, terms + leaf * leafBytes);
+    });
+    yield ctx.allReduce({
+      type: 'i64',
+      length,
+      terms,
+      into: ctx.buffer('residuals'),
+      sparse: true,
+    });
     ranges.forEach((range, leaf) => {
       // The counts have 64 bits, but they add up hessians, whose sum fits into the lower word.
       const at = ctx.buffer('residuals') / 4 + 2 * leaf * residualCells;
@@ -60,5 +66,5 @@ export function* computeLeafQuantiles(
       range.step /= 256;
     });
   }
-  return new Map(leaves.map((leaf, i) => [leaf, ranges[i]!.from]));
+  return ranges.map(({ from }) => from);
 }

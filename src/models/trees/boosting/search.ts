@@ -1,55 +1,32 @@
-// Searches some columns of histograms for the best splits, and picks the best of the candidates of all columns. A host
-// keeps only its own columns of each histogram, in the buffer `histograms`.
+// Finds the best splits of nodes: fills their histograms, searches this worker's columns, and compares the candidates of
+// all workers. A host keeps only its own columns of each histogram, in the buffer `histograms`.
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Arena } from '../../../engine/memory/arena.ts';
-import { locateWorker } from '../shards.ts';
-import type { HistogramExchange } from './exchange.ts';
-import type { ColumnSlice } from './layout.ts';
+import { openCandidates, type SplitResult } from './candidates.ts';
+import { createHistogramExchange } from './exchange.ts';
+import { sliceColumns } from './layout.ts';
 import { getCategorySmoothing, getMinGain } from './loss.ts';
-import type { Candidate, Query, RoundParams, Search } from './phases.ts';
-import { sampleColumns, type Split, type Sums } from './tree.ts';
-import { listHostColumns, type GroupContext } from './worker-group.ts';
+import type { GrowSteps, RoundParams } from './phases.ts';
+import type { Segment } from './segments.ts';
+import { sampleColumns, type Node } from './tree.ts';
+import {
+  countActiveWorkers,
+  listHostColumns,
+  locateInGroup,
+  type GroupContext,
+} from './worker-group.ts';
+import type { WorkerContext } from './worker.ts';
 
-type Ctx = GroupContext & { readonly worker: number };
+type Query = Pick<Node, 'histogram' | 'bounds' | 'groups'>;
 
-/** What `boost_find` has written after its arguments at `job`. `score`: its result. `first`: the number of column 0. */
-function readCandidate(
-  { f64, i32 }: Arena,
-  job: number,
-  { score, first }: Readonly<Record<'score' | 'first', number>>,
-): Candidate {
-  const [job64, job32] = [job / 8, job / 4];
-  const [G, H, column] = [f64[job64 + 7]!, f64[job64 + 8]!, i32[job32 + 22]!];
-  if (column < 0) return [G, H];
-  const [gain, leftG, leftH] = [f64[job64 + 6]!, f64[job64 + 9]!, f64[job64 + 10]!];
-  const missingSide = i32[job32 + 24]!;
-  // If no training row has a missing value here, missing values go to the heavier child.
-  const missingLeft = Number(missingSide === 2 ? 2 * leftH > H : missingSide === 1);
-  const found = [G, H, score, gain, first + column, i32[job32 + 23]!, missingLeft, leftG, leftH];
-  if (i32[job32 + 25] !== 0) found.push(...i32.subarray(job32 + 26, job32 + 34));
-  return found;
-}
-
-export type SplitResult = { readonly sums: Sums; readonly split: Split | undefined };
-
-/** The best of a node's candidates, which are in the order of their columns. Of equal ones the first wins. */
-export function pickBestSplit(candidates: readonly Candidate[]): SplitResult {
-  const best = candidates.reduce((a, b) =>
-    a.length === 0 || (b[2] ?? -Infinity) > (a[2] ?? -Infinity) ? b : a,
-  );
-  const sums = { G: best[0]!, H: best[1]! };
-  if (best.length === 2) return { sums, split: undefined };
-  const split = {
-    gain: best[3]!,
-    column: best[4]!,
-    bin: best[5]!,
-    missingLeft: best[6] === 1,
-    left: { G: best[7]!, H: best[8]! },
-    set: best.length > 9 ? best.slice(9) : undefined,
-  };
-  return { sums, split };
-}
+/**
+ * Stores the sum of all workers' `segment` as `histogram`, and subtracts it from `parent`, unless that is −1. Then
+ * searches the `nodes`.
+ */
+export type Search = Readonly<Record<'histogram' | 'parent', number>> & {
+  readonly segment: Segment;
+  readonly nodes: readonly Query[];
+};
 
 /** Writes each column's monotone constraint for boost_find. Returns the address, or 0 if there are no constraints. */
 export function writeMonotoneSigns({ arena, data, options: { signs } }: GroupContext): number {
@@ -62,36 +39,37 @@ export function writeMonotoneSigns({ arena, data, options: { signs } }: GroupCon
 }
 
 /** Returns a function that lists the columns within a range that a node may split on, counted from the range's first. */
-function createColumnLister({ options, seed }: Ctx, { first, last }: Range) {
+function createColumnLister({ options, seed }: GroupContext, { first, last }: Range) {
   const { outputs, columnSample, together } = options;
   const drawn = new Map<number, { readonly tree: number; readonly columns: readonly number[] }>();
-  return (turn: number, query: Query): readonly number[] => {
+  return (turn: number, output: number, { groups }: Query): readonly number[] => {
     // Without sampling, all trees have the same columns.
-    const [k, tree] = columnSample === 1 ? [0, 0] : [query[0], turn * outputs + query[0]];
+    const [k, tree] = columnSample === 1 ? [0, 0] : [output, turn * outputs + output];
     if (drawn.get(k)?.tree !== tree) {
       const inRange = sampleColumns(options, seed, tree).filter((j) => j >= first && j < last);
       drawn.set(k, { tree, columns: inRange.map((j) => j - first) });
     }
     const { columns } = drawn.get(k)!;
-    if (query.length === 4) return columns;
-    const allowed = new Set(query.slice(4).flatMap((group) => together![group]!));
+    if (groups === undefined || groups.length === 0) return columns;
+    const allowed = new Set(groups.flatMap((group) => together![group]!));
     return columns.filter((j) => allowed.has(first + j));
   };
 }
 
-export type SplitSearch = (round: RoundParams, searches: readonly Search[]) => readonly Candidate[];
+/** Returns the best split of each node of the searches, in their order. All workers get the same. */
+export type SplitSearch = (
+  round: RoundParams,
+  searches: readonly Search[],
+) => GrowSteps<readonly SplitResult[]>;
 
-/** Returns a function that carries out searches on `range`, some of the columns of this host. */
-export function createSplitSearch(
-  ctx: Ctx,
-  exchange: HistogramExchange,
-  range: ColumnSlice,
-): SplitSearch {
-  const { arena, kernels, options } = ctx;
+export function createSplitSearch(ctx: WorkerContext): SplitSearch {
+  const { arena, kernels, options, worker } = ctx;
   const { f64, i32 } = arena;
   const { lambda, minLeaf, loss } = options;
+  const [exchange, candidates] = [createHistogramExchange(ctx), openCandidates(ctx)];
+  const range = sliceColumns(options, { first: worker, last: worker + 1 }, countActiveWorkers(ctx));
   const { first, last } = range;
-  const shard = listHostColumns(ctx)[locateWorker(ctx).host]!;
+  const shard = listHostColumns(ctx)[locateInGroup(ctx).host]!;
   const pool = ctx.buffer('histograms') + range.offset - shard.offset;
   const locate = (histogram: number) => pool + histogram * shard.bytes;
   const [job, work] = [arena.allocate(256), arena.allocate(4096)];
@@ -101,33 +79,40 @@ export function createSplitSearch(
   const offsets = options.offsetsAt + 4 * first;
   const listColumns = createColumnLister(ctx, range);
   let listed: readonly number[] = [];
-  const find = (turn: number, query: Query): Candidate => {
-    const columns = listColumns(turn, query);
-    if (columns.length === 0) return [];
+  const [minGain, smoothing] = [getMinGain(loss), getCategorySmoothing(loss)];
+  const find = (columns: readonly number[], { histogram, bounds }: Query): number => {
     if (columns !== listed) i32.set((listed = columns), list / 4);
-    f64[job / 8 + 4] = query[2];
-    f64[job / 8 + 5] = query[3];
-    const args = [columns.length, list, kinds, signs, offsets, locate(query[1])] as const;
-    const score = kernels.boost_find(
-      ...args,
-      getMinGain(loss),
-      getCategorySmoothing(loss),
+    f64.set(bounds, job / 8 + 4);
+    const [count, cells] = [columns.length, locate(histogram)];
+    return kernels.boost_find(
+      count,
+      list,
+      kinds,
+      signs,
+      offsets,
+      cells,
+      minGain,
+      smoothing,
       job,
       work,
     );
-    return readCandidate(arena, job, { score, first });
   };
-  return ({ turn, scales, noise }, searches) => {
+  return function* ({ turn, scales, noise }, searches) {
+    yield exchange.contribute(searches.map(({ segment }) => segment));
     f64.set([1 / scales[0], 1 / scales[1], lambda, minLeaf], job / 8);
     f64[job / 8 + 17] = noise;
-    const candidates: Candidate[] = [];
-    searches.forEach(([histogram, parent, ...queries], part) => {
+    let count = 0;
+    searches.forEach(({ segment, histogram, parent, nodes }, part) => {
       exchange.merge(part, range, {
         to: locate(histogram),
         parent: parent < 0 ? 0 : locate(parent),
       });
-      for (const query of queries) candidates.push(find(turn, query));
+      for (const node of nodes) {
+        const columns = listColumns(turn, segment.k, node);
+        if (columns.length === 0) candidates.skip(count++);
+        else candidates.offer(count++, job, { score: find(columns, node), first });
+      }
     });
-    return candidates;
+    return yield* candidates.selectBest(count);
   };
 }

@@ -1,4 +1,4 @@
-// The scheduler's representation of a growing tree. Leaves are split best first, by how much a split lowers the loss.
+// A growing tree. Leaves are split best first, by how much a split lowers the loss.
 // A child's gain is known only after its parent is split. So all leaves that qualify by the gains known so far are
 // split at once, speculatively. The finished tree keeps only the splits that strict best-first order would make.
 import { createPrng } from '../../../base/prng.ts';

@@ -1,4 +1,4 @@
-// The group that grows a tree. It is either the scheduler and all workers, each with a share of the rows, or a single
+// The group that grows a tree. It is either all workers, each with a share of the rows, or a single
 // worker with all rows and its own buffers (local-grower.ts).
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { maxBy } from '../../../base/lists.ts';
@@ -7,6 +7,7 @@ import type { ScheduleContext, Setup } from '../../../engine/program/program.ts'
 import type { Holdout } from '../../core/holdout.ts';
 import type { BinnedRows } from '../bins.ts';
 import type { Groups } from '../groups.ts';
+import { locateWorker } from '../shards.ts';
 import type { WarmStartTrees } from '../table.ts';
 import { sliceColumns, type ColumnSlice, type HistogramLayout } from './layout.ts';
 import { maxLogStep, type Loss } from './loss.ts';
@@ -120,20 +121,21 @@ export function growsInKernel(input: SizingInput): boolean {
   );
 }
 
-/** Bytes in which a worker says where its rows of a node are. */
-export const segmentBytes = 12;
+/** Bytes of a worker's list in segments.ts, in whole cache lines. */
+export const segmentListBytes = (input: SizingInput): number =>
+  align(8 + 12 * planHistograms(input).parts, 64);
 
-/**
- * The most workers that a host has, its largest share of a histogram, and what a worker writes for each histogram.
- * `isSharded`: there are several hosts.
- */
-type HostSize = Readonly<Record<'workers' | 'shardBytes' | 'partBytes', number>> & {
-  readonly isSharded: boolean;
-};
+/** Bytes of a record in candidates.ts, and of a slot: a filled histogram yields candidates for at most two nodes. */
+export const candidateBytes = 96;
+export const candidateSlotBytes = (input: SizingInput): number =>
+  2 * planHistograms(input).parts * candidateBytes;
+
+/** The most workers that a host has, its largest share of a histogram, and what a worker writes for each histogram. */
+type HostSize = Readonly<Record<'hosts' | 'workers' | 'shardBytes' | 'partBytes', number>>;
 
 function groupBuffers(
   input: SizingInput,
-  { workers, shardBytes, partBytes, isSharded }: HostSize,
+  { hosts, workers, shardBytes, partBytes }: HostSize,
 ): Readonly<Record<string, number>> {
   if (growsInKernel(input)) {
     const poolSize = kernelHistogramCount(input);
@@ -145,7 +147,9 @@ function groupBuffers(
   const residualBytes = loss.kind === 'quantile' ? leaves * residualCells * 8 : 0;
   return {
     parts: workers * budget.parts * partBytes,
-    reduced: isSharded ? budget.parts * shardBytes : 0,
+    segments: workers * segmentListBytes(input),
+    candidates: (workers + (hosts > 1 ? hosts : 0)) * candidateSlotBytes(input),
+    reduced: hosts > 1 ? budget.parts * shardBytes : 0,
     histograms: budget.poolSize * shardBytes,
     workerResiduals: workers * residualBytes,
     residuals: residualBytes,
@@ -157,7 +161,7 @@ export function localGrowerBuffers({ data, options }: Pick<GroupContext, 'data' 
   const bytes = histogramBytes({ options });
   return groupBuffers(
     { data, options, isLocal: true },
-    { workers: 1, shardBytes: bytes, partBytes: bytes, isSharded: false },
+    { hosts: 1, workers: 1, shardBytes: bytes, partBytes: bytes },
   );
 }
 
@@ -168,6 +172,12 @@ export const countActiveWorkers = ({
   partitions,
 }: Pick<GroupContext, 'hosts' | 'workers' | 'partitions'>): number =>
   hosts.length > 1 ? workers : Math.min(workers, partitions);
+
+/** A worker's host, its index there, and the number of that host's workers in its group. */
+export function locateInGroup(ctx: GroupContext & { readonly worker: number }) {
+  const place = locateWorker(ctx);
+  return { ...place, count: Math.min(place.count, countActiveWorkers(ctx)) };
+}
 
 /** Number of workers that grow trees when each grows whole trees alone. */
 export const countGrowers = ({
@@ -278,8 +288,8 @@ export function growerBuffers(setup: Setup<BoostOptions>) {
     : groupBuffers(setup, {
         workers: maxBy(hosts, ({ first, last }) => last - first, 0),
         shardBytes: maxBy(listHostColumns(setup), (shard) => shard.bytes, 0),
-        partBytes: fillsByColumn(setup) ? segmentBytes : histogramBytes(setup),
-        isSharded: hosts.length > 1,
+        partBytes: fillsByColumn(setup) ? 0 : histogramBytes(setup),
+        hosts: hosts.length,
       });
   const times = isLocal ? countGrowers(setup) : 1;
   return Object.entries(bytes).map(([name, size]) => ({ name, bytes: times * size }));
