@@ -101,12 +101,12 @@ const eagerLibraryPlugin = {
   },
 };
 
-/** Stubs out the Parquet page decoders that Node has built in: see src/data/convert/tables/parquet-pages.ts. */
-const nativeDecodersPlugin = {
-  name: 'decoders-of-node',
+/** Reduces hyparquet-compressors to LZ4, the only codec that src/data/convert/tables/parquet-pages.ts takes from it. */
+const onlyLz4Plugin = {
+  name: 'only-lz4',
   setup({ onLoad }) {
-    onLoad({ filter: /hyparquet-compressors.src.(brotli|gzip)\.js$/ }, () => ({
-      contents: 'export const decompressBrotli = undefined, gunzip = undefined;',
+    onLoad({ filter: /hyparquet-compressors.src.index\.js$/ }, () => ({
+      contents: "export * from './lz4.js';",
     }));
   },
 };
@@ -194,7 +194,7 @@ function nodeOptions(outdir, extraPlugins = []) {
       packedPageText,
       catalogueData,
       packedWasm,
-      nativeDecodersPlugin,
+      onlyLz4Plugin,
       parquetDeltaPlugin,
       ...extraPlugins,
     ],
@@ -343,7 +343,6 @@ function writeNotices() {
     'fzstd',
     'hyparquet',
     'hyparquet-compressors',
-    'hysnappy',
     'pngjs',
     '@jsquash/jpeg',
     '@jsquash/webp',

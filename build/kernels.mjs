@@ -27,8 +27,12 @@ export const compile = (source, output, flags) =>
 const out = join(root, 'build/wasm');
 const isNewer = (output, since) => existsSync(output) && statSync(output).mtimeMs > since;
 
-/** Kernel modules: one for training and prediction, one only for `perpetuum profile`. */
-const modules = { kernels: 'assembly/index.ts', limits: 'assembly/profile/limits.ts' };
+/** Kernel modules: for training and prediction, for `perpetuum profile`, and for Parquet files. */
+const modules = {
+  kernels: { file: 'assembly/index.ts', builds: Object.keys(variants) },
+  limits: { file: 'assembly/profile/limits.ts', builds: ['release', 'relaxed'] },
+  pages: { file: 'assembly/pages/index.ts', builds: ['release'] },
+};
 
 /** Files of the one variant that runs everywhere: without fused multiply-add, and without assertions. */
 export const isPlain = (file) => !/\.(relaxed|debug)\./.test(file);
@@ -43,7 +47,7 @@ export async function buildFirstKernels() {
   const releasePath = join(out, 'kernels.release.wasm');
   if (isNewer(releasePath, newestMtime(join(root, 'assembly')))) return;
   console.error('compiling the kernels …');
-  const source = join(root, modules.kernels);
+  const source = join(root, modules.kernels.file);
   const output = join(out, 'kernels.first.wasm');
   await compileUnchecked(asc, { source, output, flags: unoptimized, cwd: root });
   utimesSync(output, 0, 0);
@@ -60,10 +64,9 @@ export async function buildKernels(isSelected = () => true) {
   const jobs = [];
   const isDone = (output, since) => !isSelected(basename(output)) || isNewer(output, since);
   for (const [variant, flags] of Object.entries(variants)) {
-    for (const [name, file] of Object.entries(modules)) {
+    for (const [name, { file, builds }] of Object.entries(modules)) {
       const output = join(out, `${name}.${variant}.wasm`);
-      if (name === 'limits' && variant === 'debug') continue;
-      if (isDone(output, changed)) continue;
+      if (!builds.includes(variant) || isDone(output, changed)) continue;
       jobs.push(() => compile(join(root, file), output, flags));
     }
   }

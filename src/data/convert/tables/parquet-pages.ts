@@ -5,7 +5,7 @@ import type { ColumnMetaData, Compressors, SchemaTree } from 'hyparquet';
 import type { ByteReader } from '../../../base/files/bytes.ts';
 import { attempt } from '../../../base/attempt.ts';
 import type { Range } from '../../../base/ranges.ts';
-import type { AllocateArray } from '../../columns/buffers.ts';
+import { allocateNewArray } from '../../columns/buffers.ts';
 import {
   buildColumn,
   concatColumns,
@@ -15,9 +15,11 @@ import {
   type SimpleColumn,
 } from '../../columns/transform.ts';
 import type { Cell } from './cells.ts';
+import type { PageDecoder } from './parquet-decoder.ts';
 import {
-  compressors,
   convert,
+  decompressLz4,
+  decompressLz4Raw,
   decompressPage,
   DEFAULT_PARSERS,
   parquetHeader,
@@ -26,10 +28,8 @@ import {
 import type { ValueConverter } from './parquet-types.ts';
 import {
   CUT_PAGE,
-  decodeHybrid,
   toDataView,
   findPlainDecoder,
-  HYBRID_BITS_MAX,
   isInstantType,
   isRunOfOnes,
 } from './parquet-values.ts';
@@ -37,18 +37,16 @@ import {
 type Unpacker = (packed: Uint8Array, options: { maxOutputLength: number }) => Uint8Array;
 const limitOutput = (unpack: Unpacker) => (packed: Uint8Array, size: number) =>
   unpack(packed, { maxOutputLength: Math.max(size, 1) });
-/** Node has it from version 22.15 on. */
-const unpackZstd = Reflect.get(process.getBuiltinModule('node:zlib'), 'zstdDecompressSync') as
-  | Unpacker
-  | undefined;
 
-/** Node's own decompressors are faster. */
-export const unpackers: Compressors = {
-  ...compressors,
+/** The decompressors. By default each page gets its own buffer, against which hyparquet checks its bounds. */
+export const listUnpackers = (decoder: PageDecoder, allocate = allocateNewArray): Compressors => ({
+  SNAPPY: (packed, size) => decoder.unpack('SNAPPY', packed, allocate(Uint8Array, size)),
+  ZSTD: (packed, size) => decoder.unpack('ZSTD', packed, allocate(Uint8Array, size)),
   GZIP: limitOutput(gunzipSync),
   BROTLI: limitOutput(brotliDecompressSync),
-  ...(unpackZstd && { ZSTD: limitOutput(unpackZstd) }),
-};
+  LZ4: decompressLz4,
+  LZ4_RAW: decompressLz4Raw,
+});
 
 /** A column within a row group. `schemaPath`: the root and the column. */
 export type ColumnChunk = {
@@ -56,7 +54,7 @@ export type ColumnChunk = {
   readonly metadata: ColumnMetaData;
   readonly schemaPath: SchemaTree[];
   readonly converter: ValueConverter | undefined;
-  readonly allocate: AllocateArray;
+  readonly decoder: PageDecoder;
 };
 
 type PageHeader = ReturnType<typeof parquetHeader>;
@@ -84,8 +82,8 @@ function readHeader(file: ByteReader, at: number) {
   throw new RangeError('a page has no header');
 }
 
-function readPageBytes({ file, allocate }: ColumnChunk, start: number, size: number): Uint8Array {
-  const bytes = start + size <= file.size ? allocate(Uint8Array, size) : undefined;
+function readPageBytes({ file, decoder }: ColumnChunk, start: number, size: number): Uint8Array {
+  const bytes = start + size <= file.size ? decoder.allocate(Uint8Array, size) : undefined;
   if (bytes === undefined || file.copy(bytes, start) < size) throw new RangeError(CUT_PAGE);
   return bytes;
 }
@@ -95,7 +93,7 @@ function decodeRarePage(chunk: ColumnChunk, { header, bytes }: Page): SimpleColu
   const { metadata, schemaPath, converter } = chunk;
   const { element } = schemaPath.at(-1)!;
   const { type, codec, path_in_schema: pathInSchema } = metadata;
-  const options = { compressors: unpackers, parsers: DEFAULT_PARSERS };
+  const options = { compressors: listUnpackers(chunk.decoder), parsers: DEFAULT_PARSERS };
   const decoder = { pathInSchema, type, element, schemaPath, codec, ...options };
   // A copy, because hyparquet checks the bounds of a damaged page only against its buffer.
   const reader = toReader(bytes.slice());
@@ -110,7 +108,8 @@ function decodeRarePage(chunk: ColumnChunk, { header, bytes }: Page): SimpleColu
 }
 
 /** The definition levels and the values of a data page, decompressed. */
-function splitPage({ metadata: { codec } }: ColumnChunk, page: Page, isOptional: boolean) {
+function splitPage({ metadata: { codec }, decoder }: ColumnChunk, page: Page, isOptional: boolean) {
+  const unpackers = listUnpackers(decoder, decoder.allocate);
   const { uncompressed_page_size: size, data_page_header_v2: second } = page.header;
   if (second !== undefined) {
     const first = second.repetition_levels_byte_length;
@@ -125,33 +124,29 @@ function splitPage({ metadata: { codec } }: ColumnChunk, page: Page, isOptional:
   return { levels: bytes.subarray(4, last), values: bytes.subarray(last) };
 }
 
-/** For each row the index of its value, or −1 for a null; undefined if no row is null. */
-function locateValues(levels: Uint8Array, rows: number, allocate: AllocateArray) {
-  if (isRunOfOnes(levels, rows)) return { count: rows, places: undefined };
-  const places = decodeHybrid(levels, 1, 2, allocate(Int32Array, rows));
-  let count = 0;
-  for (let row = 0; row < rows; row++) places[row] = places[row] === 0 ? -1 : count++;
-  return { count, places: count === rows ? undefined : places };
+/** `takeRows`, by the decoder where that is faster. */
+function gatherRows(decoder: PageDecoder, column: SimpleColumn, rows: Int32Array): SimpleColumn {
+  const areFloats = column.type !== 'strings' && column.values instanceof Float64Array;
+  const values = areFloats && decoder.gatherNumbers(column.values, rows);
+  return values ? { ...column, values } : takeRows(column, rows, decoder.allocate);
 }
 
 /** Returns a function that decodes the pages of a column chunk in their order: at least the first `rows` of each. */
-function createPageDecoder(chunk: ColumnChunk) {
+function createPageReader(chunk: ColumnChunk) {
   const { element } = chunk.schemaPath.at(-1)!;
-  const { allocate } = chunk;
+  const { decoder } = chunk;
   const isOptional = element.repetition_type !== 'REQUIRED';
   const decodePlain =
-    chunk.converter === undefined ? findPlainDecoder(element, allocate) : undefined;
+    chunk.converter === undefined ? findPlainDecoder(element, decoder.allocate) : undefined;
   let dictionary: SimpleColumn | undefined;
   const lookUp = (bytes: Uint8Array, count: number) => {
     const [width = 0] = bytes;
     if (dictionary === undefined) throw new RangeError('a dictionary is missing');
-    if (width > HYBRID_BITS_MAX) throw new RangeError(`codes have ${width} bits`);
-    const codes = allocate(Int32Array, count);
-    if (width === 0 && countRows(dictionary) > 0) codes.fill(0);
-    else decodeHybrid(bytes.subarray(1), width, countRows(dictionary), codes);
+    const limit = countRows(dictionary);
+    const codes = decoder.decodeHybrid(bytes.subarray(1), { width, count, limit });
     // A code of the file is a code of its texts, unless they were decoded as cells.
     const areCodes = dictionary.type === 'strings' && element.type === 'BYTE_ARRAY' && decodePlain;
-    return areCodes ? { ...dictionary, codes } : takeRows(dictionary, codes, allocate);
+    return areCodes ? { ...dictionary, codes } : gatherRows(decoder, dictionary, codes);
   };
   return (page: Page, rows: number): SimpleColumn => {
     const { data_page_header: first, data_page_header_v2, dictionary_page_header } = page.header;
@@ -165,9 +160,10 @@ function createPageDecoder(chunk: ColumnChunk) {
     const decode = encoding.endsWith('_DICTIONARY') ? lookUp : plain;
     if (decode === undefined) return decodeRarePage(chunk, page);
     const { levels, values } = splitPage(chunk, page, isOptional);
-    const { count, places } = isOptional ? locateValues(levels, rows, allocate) : { count: rows };
+    const mayHaveNulls = isOptional && !isRunOfOnes(levels, rows);
+    const { count, places } = mayHaveNulls ? decoder.locateValues(levels, rows) : { count: rows };
     const column = decode(values, count);
-    return places === undefined ? column : takeRows(column, places, allocate);
+    return places === undefined ? column : gatherRows(decoder, column, places);
   };
 }
 
@@ -176,7 +172,7 @@ function createPageDecoder(chunk: ColumnChunk) {
  * @throws RangeError for a damaged page
  */
 export function createColumnCursor(chunk: ColumnChunk, end: number, groupRows: number) {
-  const decodePage = createPageDecoder(chunk);
+  const decodePage = createPageReader(chunk);
   const extent = locateChunk(chunk.metadata);
   let [at, first, last] = [extent.first, 0, 0];
   let current: SimpleColumn | undefined;

@@ -1,16 +1,12 @@
-// Decodes the two common encodings of Parquet pages into typed columns: PLAIN values, and the hybrid of run-length
-// encoding and bit-packing that levels and dictionary codes use. See Encodings.md of apache/parquet-format.
+// Decodes the PLAIN values of Parquet pages into typed columns. See Encodings.md of apache/parquet-format.
 import type { SchemaElement } from 'hyparquet';
 import { DAY_MS } from '../../../base/format-day.ts';
-import type { Range } from '../../../base/ranges.ts';
 import type { AllocateArray, ArrayType } from '../../columns/buffers.ts';
 import { simplifyColumn, type SimpleColumn } from '../../columns/transform.ts';
 
 /** Decodes the first `count` values of a page. */
 type PlainDecoder = (bytes: Uint8Array, count: number) => SimpleColumn;
 
-/** Wider codes do not fit the 32 bits in which they are collected. */
-export const HYBRID_BITS_MAX = 24;
 export const CUT_PAGE = 'a page ends before its values';
 const BOOLEANS = ['false', 'true'];
 const JULIAN_DAY_OF_1970 = 2_440_588;
@@ -19,88 +15,17 @@ function requireBytes(bytes: Uint8Array, size: number): void {
   if (size > bytes.length) throw new RangeError(CUT_PAGE);
 }
 
-/** Unpacks values of `width` bits from byte `at` on into to[first, last). */
-function unpackBits(
-  view: DataView,
-  at: number,
-  width: number,
-  to: Int32Array,
-  { first, last }: Range,
-): void {
-  if (at + ((last - first) * width) / 8 > view.byteLength) throw new RangeError(CUT_PAGE);
-  const mask = (1 << width) - 1;
-  const lastWord = view.byteLength - 4;
-  // A word has 25 bits or more after any bit of its first byte, so it holds two narrow values.
-  const hasPairs =
-    2 * width <= HYBRID_BITS_MAX && at + (((last - first) * width) >>> 3) <= lastWord;
-  let i = first;
-  let bit = 0;
-  for (const end = hasPairs ? last - 1 : first; i < end; i += 2, bit += 2 * width) {
-    const word = view.getInt32(at + (bit >>> 3), true) >> (bit & 7);
-    to[i] = word & mask;
-    to[i + 1] = (word >> width) & mask;
-  }
-  for (; i < last; i++, bit += width) {
-    const byte = at + (bit >>> 3);
-    const word = byte <= lastWord ? view.getInt32(byte, true) : readTail(view, byte);
-    to[i] = (word >> (bit & 7)) & mask;
-  }
-}
-
-function requireBelow(values: Int32Array, limit: number): void {
-  for (let i = 0; i < values.length; i++) {
-    if (values[i]! >= limit) throw new RangeError('a code is out of range');
-  }
-}
-
-/** Up to three bytes from `at` on, as an integer. */
-function readTail(view: DataView, at: number): number {
-  let word = 0;
-  for (let i = Math.min(at + 3, view.byteLength) - 1; i >= at; i--)
-    word = (word << 8) | view.getUint8(i);
-  return word;
-}
-
 export const toDataView = ({ buffer, byteOffset, length }: Uint8Array): DataView =>
   new DataView(buffer, byteOffset, length);
 
-/** Reads the header of the run at `cursor.at`, a variable-length integer, and moves behind it. */
-function readRunHeader(view: DataView, cursor: { at: number }): number {
-  let header = 0;
-  for (let shift = 0, byte = 128; byte >= 128; shift += 7) {
-    byte = view.getUint8(cursor.at++);
-    header |= (byte & 127) << shift;
-  }
-  return header;
-}
-
 /** True if runs of one bit begin with `count` repetitions of 1, as the levels of a page without nulls do. */
 export function isRunOfOnes(bytes: Uint8Array, count: number): boolean {
-  const cursor = { at: 0 };
-  const header = readRunHeader(toDataView(bytes), cursor);
-  return (header & 1) === 0 && header >>> 1 >= count && bytes[cursor.at] === 1;
-}
-
-/** Fills `values` from runs of `width` bits, and returns them. All must be below `limit`. */
-export function decodeHybrid(bytes: Uint8Array, width: number, limit: number, values: Int32Array) {
-  const view = toDataView(bytes);
-  const cursor = { at: 0 };
-  for (let first = 0; first < values.length;) {
-    const header = readRunHeader(view, cursor);
-    const length = header >>> 1;
-    const last = Math.min(first + (header & 1 ? 8 * length : length), values.length);
-    if (header & 1) {
-      unpackBits(view, cursor.at, width, values, { first, last });
-      cursor.at += length * width;
-    } else {
-      values.fill(readTail(view, cursor.at) & ((1 << width) - 1), first, last);
-      cursor.at += (width + 7) >> 3;
-      requireBytes(bytes, cursor.at);
-    }
-    first = last;
+  let [header, at] = [0, 0];
+  for (let byte = 128; byte >= 128; at++) {
+    byte = bytes[at] ?? 0;
+    header |= (byte & 127) << (7 * at);
   }
-  if (limit < 2 ** width) requireBelow(values, limit);
-  return values;
+  return (header & 1) === 0 && header >>> 1 >= count && bytes[at] === 1;
 }
 
 /** The bytes of a page's values, their number, and the memory for the results. */
@@ -116,7 +41,8 @@ function viewAs<T>(Type: ArrayType<T>, { bytes, count, allocate }: PlainValues, 
   requireBytes(bytes, size);
   const isAligned = bytes.byteOffset % Type.BYTES_PER_ELEMENT === 0;
   const aligned = isAligned ? bytes : allocate(Uint8Array, size);
-  if (!isAligned) aligned.set(bytes.subarray(0, size));
+  // `set` would copy unaligned shared memory a byte at a time.
+  if (!isAligned) Buffer.from(bytes.buffer, bytes.byteOffset, size).copy(aligned);
   return new Type(aligned.buffer as ArrayBuffer, aligned.byteOffset, stride * count);
 }
 
@@ -145,7 +71,7 @@ function decodeStrings(page: Uint8Array, count: number): SimpleColumn {
 function decodeBooleans(bytes: Uint8Array, count: number): SimpleColumn {
   requireBytes(bytes, count / 8);
   const codes = new Int32Array(count);
-  unpackBits(toDataView(bytes), 0, 1, codes, { first: 0, last: count });
+  for (let i = 0; i < count; i++) codes[i] = (bytes[i >> 3]! >> (i & 7)) & 1;
   return { type: 'strings', codes, dictionary: BOOLEANS };
 }
 

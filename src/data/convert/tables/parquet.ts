@@ -4,7 +4,6 @@ import type { FileMetaData, SchemaTree } from 'hyparquet';
 import { readExactly, type ByteReader } from '../../../base/files/bytes.ts';
 import { maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
-import { borrowBuffer, type AllocateArray } from '../../columns/buffers.ts';
 import {
   countBatchRows,
   type ColumnFile,
@@ -14,8 +13,9 @@ import {
 import { buildColumn } from '../../columns/transform.ts';
 import type { Cell } from './cells.ts';
 import { createColumnMerger } from './columns.ts';
+import { PageDecoder } from './parquet-decoder.ts';
 import { parquetMetadata, parquetRead, parquetSchema } from './parquet-packages.ts';
-import { createColumnCursor, locateChunk, unpackers } from './parquet-pages.ts';
+import { createColumnCursor, listUnpackers, locateChunk } from './parquet-pages.ts';
 import { assertShallow, createConverters, type ValueConverter } from './parquet-types.ts';
 import { chooseFlatteningRules, flattenValue, type FlatteningRules } from './rows.ts';
 
@@ -30,7 +30,7 @@ type Table = {
 };
 
 /** A table while one of its chunks is read. */
-type ChunkReader = Table & { readonly allocate: AllocateArray };
+type ChunkReader = Table & { readonly decoder: PageDecoder };
 
 /** A row group is cut into chunks of at least this many rows. Smaller ones would decode the same pages. */
 const CHUNK_ROWS = 200_000;
@@ -61,7 +61,7 @@ function readMetadata(file: ByteReader) {
 }
 
 /** The values of the nested columns in a row group, by name. */
-async function readNested({ file, metadata, root }: Table, { first, last }: Range) {
+async function readNested({ file, metadata, root, decoder }: ChunkReader, { first, last }: Range) {
   const columns = root.children.filter(isNested).map(({ element }) => element.name);
   const chunks = new Map(columns.map((name) => [name, [] as ArrayLike<unknown>[]]));
   const slice = (start: number, end = file.size) =>
@@ -70,7 +70,7 @@ async function readNested({ file, metadata, root }: Table, { first, last }: Rang
     file: { byteLength: file.size, slice },
     metadata,
     columns,
-    compressors: unpackers,
+    compressors: listUnpackers(decoder),
     rowStart: first,
     rowEnd: last,
     onChunk: ({ columnName, columnData }) => void chunks.get(columnName)!.push(columnData),
@@ -97,7 +97,8 @@ async function listNames(path: string, table: Table): Promise<readonly string[]>
   const groups = table.groups.filter(({ first, last }) => first < last);
   if (!table.root.children.some(isNested) || groups.length === 0) return [...new Set(names)];
   for (const group of groups) {
-    const nested = await readNested(table, group);
+    const decoder = PageDecoder.borrow();
+    const nested = await readNested({ ...table, decoder }, group).finally(() => decoder.release());
     for (let row = 0; row < group.last - group.first; row++) {
       merger.add((put) => {
         for (const name of names)
@@ -126,7 +127,7 @@ function listChunks({ metadata, root, groups }: Table): RowChunk[] {
 
 /** The cursors of a row group's flat columns among `names`, for its rows up to `end`. */
 function openCursors(table: ChunkReader, group: number, names: ReadonlySet<string>, end: number) {
-  const { file, root, converters, allocate } = table;
+  const { file, root, converters, decoder } = table;
   const { columns, num_rows } = table.metadata.row_groups[group]!;
   const chunks = new Map(columns.map(({ meta_data }) => [meta_data!.path_in_schema[0], meta_data]));
   const flat = root.children.filter(
@@ -141,7 +142,7 @@ function openCursors(table: ChunkReader, group: number, names: ReadonlySet<strin
         metadata,
         schemaPath: [root, column],
         converter: converters.get(name),
-        allocate,
+        decoder,
       };
       return [name, createColumnCursor(chunk, end, Number(num_rows))];
     }),
@@ -206,11 +207,11 @@ export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
     },
     async *read(chunk, isUsed) {
       const used = names.map((name, i) => (isUsed(i) ? name : undefined));
-      const buffer = borrowBuffer();
+      const decoder = PageDecoder.borrow();
       try {
-        yield* readChunk({ ...table, allocate: buffer.allocate }, used, chunk);
+        yield* readChunk({ ...table, decoder }, used, chunk);
       } finally {
-        buffer.release();
+        decoder.release();
       }
     },
   };
