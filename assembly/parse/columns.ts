@@ -8,6 +8,7 @@
 //   spellings a byte per row, for numbers from text: the bits of `classifySpelling`
 import { trimCellEnd, trimCellStart, trimmedEnd } from './cells';
 import { digitAfterZero } from './number';
+import { sumLanes } from './pairs';
 
 export const COLUMN_BYTES: usize = 32;
 /** Types of values. A column whose type is 0 has only texts. INSTANTS are dates in UTC. */
@@ -65,26 +66,65 @@ export function classifySpelling(at: usize, end: usize, isShort: bool): i32 {
   return hasZero | (isGrouped << 1) | (isShort || hasPoint(at, end) ? 0 : NO_POINT);
 }
 
+/** Turns two values into cells: see column_from_values. */
+@inline
+function toCells(values: v128, areDates: i32, isValid: v128): v128 {
+  let cells = f64x2.add(values, f64x2.splat(0));
+  if (areDates != 0) {
+    // The same operations as for the text of a date (dates.ts), so that both are bit-identical.
+    const dayMs = f64x2.splat(86400000), days = f64x2.floor(f64x2.div(values, dayMs));
+    cells = f64x2.add(days, f64x2.div(f64x2.sub(values, f64x2.mul(days, dayMs)), dayMs));
+  }
+  return v128.bitselect(cells, i64x2.splat(TEXT_CELL), isValid);
+}
+
 /**
  * Turns n f64 values into cells, in place: values that are not finite become entry 0, and −0 becomes 0. With
  * areDates = 1, milliseconds become days. Returns the number of missing values.
  */
 export function column_from_values(n: i32, areDates: i32, x: usize): i32 {
   // The limit of dates is that of JavaScript. Databases write "infinity" as a date beyond it.
-  const limit: f64 = areDates != 0 ? 8.64e15 : f64.MAX_VALUE;
-  let missing = 0;
-  for (let cell = x, end = x + (<usize>n << 3); cell < end; cell += 8) {
-    const value = load<f64>(cell);
-    if (!(abs(value) <= limit)) {
-      store<u64>(cell, TEXT_CELL);
-      missing++;
-    } else if (areDates != 0) {
-      // The same operations as for the text of a date (dates.ts), so that both are bit-identical.
-      const day = floor(value / 86400000);
-      store<f64>(cell, day + (value - day * 86400000) / 86400000);
-    } else if (reinterpret<u64>(value) == <u64>1 << 63) store<u64>(cell, 0);
+  const limit = f64x2.splat(areDates != 0 ? 8.64e15 : f64.MAX_VALUE);
+  // A valid value adds −1.
+  let missing = i64x2(n, 0);
+  for (const end = x + (<usize>(n & ~1) << 3); x < end; x += 16) {
+    const values = v128.load(x), isValid = f64x2.le(f64x2.abs(values), limit);
+    v128.store(x, toCells(values, areDates, isValid));
+    missing = i64x2.add(missing, isValid);
   }
-  return missing;
+  const count = sumLanes(missing);
+  if ((n & 1) == 0) return count;
+  const last = v128.load64_zero(x), isValid = f64x2.le(f64x2.abs(last), limit);
+  v128.store64_lane(x, toCells(last, areDates, isValid), 0);
+  return count + i32x4.extract_lane(isValid, 0);
+}
+
+/**
+ * Turns n dictionary codes (i32) into cells, with entries from 1 on in order of first use. Returns the number of these
+ * entries, whose codes replace the first codes. The code −1 gives entry 0, or with hasValues = 1 keeps its cell.
+ *
+ *   slots   a hash table of {code + 2, entry}: 8 · slotCount bytes, a power of two above the distinct codes
+ */
+export function column_from_codes(n: i32, hasValues: i32, codes: usize, slotCount: i32, slots: usize, cells: usize): i32 {
+  const mask = <u32>slotCount - 1, kept = <u32>hasValues;
+  let used = 0;
+  memory.fill(slots, 0, <usize>slotCount << 3);
+  store<u32>(slots, 1, 8);
+  for (let at = codes, end = codes + (<usize>n << 2); at < end; at += 4, cells += 8) {
+    const key = load<u32>(at) + 2;
+    let slot = slots + (<usize>(key & mask) << 3);
+    for (let probe = key; load<u32>(slot) != key; slot = slots + (<usize>(probe & mask) << 3)) {
+      if (load<u32>(slot) != 0) {
+        probe += key * 0x9e3779b1 >> 12 | 1;
+        continue;
+      }
+      store<u32>(codes + (<usize>(used++) << 2), key - 2);
+      store<u32>(slot, key);
+      store<i32>(slot, used, 4);
+    }
+    if (key != kept) store<u64>(cells, TEXT_CELL | <u64>load<u32>(slot, 4));
+  }
+  return used;
 }
 
 /** Trims the blanks around the texts of n entries. */

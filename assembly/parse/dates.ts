@@ -338,8 +338,8 @@ function digitBits(p: usize): i32 {
   return i8x16.bitmask(i8x16.le_u(i8x16.sub(v128.load(p), i8x16.splat(48)), i8x16.splat(9)));
 }
 
-/** Date parts for extractDatePart: weekday (Monday = 0) and month (January = 0). Any other value selects the hour. */
-export const WEEKDAY_PART: i32 = 1;
+/** Date parts for extractDateParts: weekday (Monday = 0) and month (January = 0). Any other value selects the hour. */
+const WEEKDAY_PART: i32 = 1;
 const MONTH_PART: i32 = 2;
 
 /** Offset from UTC in minutes of the time zone after the first colon of a date's text [p, end); NaN if it has none. */
@@ -362,18 +362,39 @@ export function toLocalDays(days: f64, p: usize, end: usize): f64 {
   return minutes == minutes ? days + minutes / 1440 : days;
 }
 
-export function extractDatePart(days: f64, part: i32): f64 {
-  const day = floor(days);
-  if (day != day) return NaN;
-  if (part == WEEKDAY_PART) return day + 3 - 7 * floor((day + 3) / 7);
-  if (part == MONTH_PART) {
-    // Years are counted from March, as in daysToYears. Adding 2,000 eras of 400 years keeps the day number positive.
-    const inEra = <u32>(<i32>day + 719468 + 2000 * 146097) % 146097;
-    const y = (inEra - inEra / 1460 + inEra / 36524 - inEra / 146096) / 365;
-    const month: u32 = ((5 * (inEra - (365 * y + y / 4 - y / 100)) + 2) / 153 + 2) % 12;
-    return <f64>month;
+/** ⌊n / divisor⌋ for integers below 2^40. Adding a half keeps the rounded product away from whole numbers. */
+@inline
+function divideWhole(n: v128, divisor: f64): v128 {
+  return f64x2.floor(f64x2.mul(f64x2.add(n, f64x2.splat(0.5)), f64x2.splat(1 / divisor)));
+}
+
+@inline
+function modulo(n: v128, divisor: f64): v128 {
+  return f64x2.sub(n, f64x2.mul(divideWhole(n, divisor), f64x2.splat(divisor)));
+}
+
+@inline
+function affine(x: v128, factor: f64, offset: f64): v128 {
+  return f64x2.add(f64x2.mul(x, f64x2.splat(factor)), f64x2.splat(offset));
+}
+
+/** Replaces n dates (f64 days) by one of their parts, two at a time: x has room for an even number. NaN stays NaN. */
+export function extractDateParts(n: i32, part: i32, x: usize): void {
+  const end = x + (<usize>n << 3);
+  if (part == WEEKDAY_PART) {
+    for (; x < end; x += 16) v128.store(x, modulo(f64x2.add(f64x2.floor(v128.load(x)), f64x2.splat(3)), 7));
+  } else if (part == MONTH_PART) {
+    // Years are counted from March, as in daysToYears. In quarters of a day, a century has 146,097 and a year 1,461.
+    // Short loops let the processor overlap their long chains of operations.
+    for (let at = x; at < end; at += 16) v128.store(at, divideWhole(modulo(affine(f64x2.floor(v128.load(at)), 4, 4 * 719468 + 3), 146097), 4));
+    for (let at = x; at < end; at += 16) v128.store(at, divideWhole(modulo(affine(v128.load(at), 4, 3), 1461), 4));
+    for (; x < end; x += 16) v128.store(x, modulo(divideWhole(affine(v128.load(x), 5, 2 + 2 * 153), 153), 12));
+  } else {
+    for (; x < end; x += 16) {
+      const days = v128.load(x);
+      v128.store(x, f64x2.pmin(f64x2.floor(affine(f64x2.sub(days, f64x2.floor(days)), 24, 1e-6)), f64x2.splat(23)));
+    }
   }
-  return min(floor((days - day) * 24 + 1e-6), 23);
 }
 
 /** Reads ` 12:30:05` or `T12:30:05` as a fraction of the day. Other texts give NaN. */

@@ -7,9 +7,10 @@
 import { EMPTY_FIELD, LARGE_NUMBER, NOTES, OUTPUT_FULL, fail, finish } from './codes';
 import { increment, isMissingLabel } from './cells';
 import { COLUMN_BYTES, INSTANT_VALUES, countEntries, findLine, loadCells, loadValueType, locateEntry, locateRowEntry } from './columns';
-import { toLocalDays, extractDatePart } from './dates';
+import { toLocalDays, extractDateParts } from './dates';
 import { storeLabel } from './labels';
 import { isFiniteF32, subtractOffset } from './number';
+import { loadPair, maxLane, minLane, sumLanes } from './pairs';
 import {
   AS_DATE, AS_ID, AS_LABEL, AS_NUMBER_LABEL, AS_PART, AS_ROW, AS_SINCE, AS_TEXT, AS_WORDS, INCOMPLETE, MEANING, NOT_DATA,
   ONE_HOT, ONLY_PLAIN, PLAN, SHIFTED, SKIP, UNLABELLED, UNREADABLE, ZONED, findZone, interpretText,
@@ -136,10 +137,13 @@ function readValues(
   store<u32>(tally, <u32>outputs, OUTPUTS);
 }
 
-/** The date that a record has read in a row; NaN if it reads no dates. */
-@inline
-function loadDays(days: usize, row: i32): f64 {
-  return days == 0 ? NaN : load<f64>(days + (<usize>row << 3));
+/** Converts the dates of a column's texts back to the time zones that they are written in. */
+function restoreLocalDays(rows: i32, column: usize, days: usize): void {
+  for (let row = 0; row < rows; row++, days += 8) {
+    if (isNaN(load<f64>(days)) || !isNaN(load<f64>(loadCells(column) + (<usize>row << 3)))) continue;
+    const entry = locateRowEntry(column, row);
+    store<f64>(days, toLocalDays(load<f64>(days), load<u32>(entry), load<u32>(entry, 4)));
+  }
 }
 
 /** Reads a record that is derived from dates: a part of one, or the days between two. */
@@ -149,21 +153,21 @@ function readDateFeature(rows: i32, column: usize, field: i32, step: usize, tall
   const since: usize = isDifference ? <usize>load<u32>(tallies + <usize>form * TALLY, DAYS) : 0;
   const isAsWritten = (load<i32>(step, 16) & ZONED) == 0;
   const outputs = (load<i32>(step, 16) & ONE_HOT) != 0 ? work + (<usize>rows << 4) : 0;
-  for (let row = 0; row < rows; row++) {
-    let value = loadDays(days, row);
-    if (isDifference) value -= loadDays(since, row);
-    else if (value == value) {
-      if (isAsWritten && isNaN(load<f64>(loadCells(column) + (<usize>row << 3)))) {
-        const entry = locateRowEntry(column, row);
-        value = toLocalDays(value, load<u32>(entry), load<u32>(entry, 4));
-      }
-      value = extractDatePart(value, form);
-    }
-    if (outputs != 0) {
-      store<i32>(outputs + (<usize>row << 2), value == value ? to + <i32>value : -1);
-      value = 1;
-    }
-    store<f64>(work + (<usize>row << 3), value);
+  const bytes = <usize>rows << 3;
+  // A record that reads no dates has no `days`.
+  if (days == 0 || (isDifference && since == 0)) {
+    for (let at: usize = 0; at < bytes; at += 8) store<f64>(work + at, NaN);
+  } else if (isDifference) {
+    for (let at: usize = 0; at < bytes; at += 8) store<f64>(work + at, load<f64>(days + at) - load<f64>(since + at));
+  } else {
+    memory.copy(work, days, bytes);
+    if (isAsWritten && countEntries(column) > 0) restoreLocalDays(rows, column, work);
+    extractDateParts(rows, form, work);
+  }
+  for (let row = 0; outputs != 0 && row < rows; row++) {
+    const value = load<f64>(work + (<usize>row << 3));
+    store<i32>(outputs + (<usize>row << 2), value == value ? to + <i32>value : -1);
+    store<f64>(work + (<usize>row << 3), 1);
   }
   store<u32>(tally, <u32>work, VALUES);
   store<u32>(tally, <u32>outputs, OUTPUTS);
@@ -241,6 +245,23 @@ function tallyValues(rows: i32, column: usize, field: i32, places: usize, state:
   store<f64>(tally, largest, 40);
 }
 
+/** `tallyValues` if all rows are kept, two at a time and without branches. Returns false if a value may be too large. */
+function tallyAllValues(rows: i32, tally: usize): bool {
+  let sum: f64 = 0, counts = i64x2.splat(0), least = f64x2.splat(Infinity), largest = f64x2.splat(-Infinity);
+  for (let at: usize = load<u32>(tally, VALUES), end = at + (<usize>rows << 3); at < end; at += 16) {
+    const x = loadPair(at, end), isPresent = f64x2.eq(x, x), terms = v128.and(x, isPresent);
+    sum = sum + f64x2.extract_lane(terms, 0) + f64x2.extract_lane(terms, 1);
+    counts = i64x2.sub(counts, isPresent);
+    least = f64x2.pmin(least, x);
+    largest = f64x2.pmax(largest, x);
+  }
+  store<f64>(tally, sum);
+  store<f64>(tally, sumLanes(counts), 8);
+  store<f64>(tally, minLane(least), 32);
+  store<f64>(tally, maxLane(largest), 40);
+  return minLane(least) > -3e38 && maxLane(largest) < 3e38;
+}
+
 function areBytes(rows: i32, values: usize): bool {
   for (let row = 0; row < rows; row++) {
     const v = <f32>load<f64>(values + (<usize>row << 3));
@@ -274,15 +295,46 @@ function writeTargets(rows: i32, places: usize, label: usize, target: usize): vo
   }
 }
 
-function writeDenseColumn(rows: i32, places: usize, step: usize, tally: usize, stride: i32, x: usize): void {
+/** Writes a record's values in rows [row, last). */
+function writeDenseColumn(row: i32, last: i32, places: usize, step: usize, tally: usize, stride: i32, x: usize): void {
   const values: usize = load<u32>(tally, VALUES), outputs: usize = load<u32>(tally, OUTPUTS);
-  const to = load<i32>(step, 4), indicator = load<i32>(step, 12);
-  for (let row = 0; row < rows; row++) {
+  const to = load<i32>(step, 4), indicator = load<i32>(step, 12), start = load<i32>(places + (<usize>row << 2));
+  const areAllKept = start >= 0 && load<i32>(places + (<usize>(last - 1) << 2)) - start == last - 1 - row;
+  if (areAllKept && indicator < 0) {
+    const rowBytes = <usize>stride << 2, end = values + (<usize>last << 3);
+    let from = values + (<usize>row << 3), at = x + <usize>start * rowBytes;
+    if (outputs != 0) {
+      for (let out = outputs + (<usize>row << 2); from < end; from += 8, out += 4, at += rowBytes) {
+        if (load<i32>(out) >= 0) store<f32>(at + (load<usize>(out) << 2), <f32>load<f64>(from));
+      }
+    } else if (to >= 0) {
+      for (at += <usize>to << 2; from < end; from += 8, at += rowBytes) store<f32>(at, <f32>load<f64>(from));
+    }
+    return;
+  }
+  for (; row < last; row++) {
     const place = load<i32>(places + (<usize>row << 2)), out = outputs == 0 ? to : load<i32>(outputs + (<usize>row << 2));
     if ((place | out) < 0) continue;
     const v = <f32>load<f64>(values + (<usize>row << 3)), first = x + (<usize>place * stride << 2);
     store<f32>(first + (<usize>out << 2), v);
     if (indicator >= 0 && v != v) store<f32>(first + (<usize>indicator << 2), 1);
+  }
+}
+
+/** Dense rows are written in blocks that stay in the cache while one column after the other is filled. */
+const BLOCK_ROWS: i32 = 256;
+
+function writeDenseRows(rows: i32, fields: i32, plan: usize, tallies: usize, places: usize, stride: i32, x: usize): void {
+  for (let first = 0; first < rows; first += BLOCK_ROWS) {
+    const last = min(first + BLOCK_ROWS, rows);
+    // No earlier row has its place here.
+    memory.fill(x + (<usize>first * stride << 2), 0, <usize>(last - first) * stride << 2);
+    for (let field = 0; field < fields; field++) {
+      for (let record = field; record >= 0; record = findNextRecord(plan, record)) {
+        const step = plan + <usize>record * PLAN, tally = tallies + <usize>record * TALLY;
+        if (load<u32>(tally, VALUES) != 0 && load<i32>(step) != AS_NUMBER_LABEL) writeDenseColumn(first, last, places, step, tally, stride, x);
+      }
+    }
   }
 }
 
@@ -388,7 +440,6 @@ export function table_encode(
   writeTargets(rows, places, label, target);
   for (let i = 0; i < exactCount * kept; i++) store<f64>(exact + (<usize>i << 3), NaN);
   if (label != 0 && exactCount != 0) copyKept(rows, places, label, exact);
-  memory.fill(x, 0, <usize>kept * stride << 2);
   for (let field = 0, column = columns; field < fields; field++, column += COLUMN_BYTES) {
     for (let record = field; record >= 0; record = findNextRecord(plan, record)) {
       const step = plan + <usize>record * PLAN, tally = tallies + <usize>record * TALLY, to = load<i32>(step, 4);
@@ -398,17 +449,18 @@ export function table_encode(
         if (load<i32>(step, 8) & 2) writeIds(rows, places, column, ids + (<usize>rows << 3));
       }
       if (values == 0) continue;
-      if (to >= 0 || values == label) tallyValues(rows, column, field, places, state, tally);
+      const isTallied = to >= 0 || values == label;
+      if (isTallied && (kept < rows || !tallyAllValues(rows, tally))) tallyValues(rows, column, field, places, state, tally);
       if (load<i32>(step) == AS_NUMBER_LABEL) continue;
       if (<u32>(to - exactFrom) < <u32>exactCount) copyKept(rows, places, values, exact + (<usize>((to - exactFrom) * kept) << 3));
       bytesOnly = bytesOnly && areBytes(rows, values);
-      if (stride != 0) writeDenseColumn(rows, places, step, tally, stride, x);
     }
   }
   if (load<i32>(state) != 0) {
     store<i32>(state, findLine(lines, load<i32>(state, 8)), 8);
     return load<i32>(state);
   }
+  if (stride != 0) writeDenseRows(rows, fields, plan, tallies, places, stride, x);
   const n = stride != 0 ? 0 : writeSparseRows(rows, fields, records, columns, plan, tallies, places, thread, state, entriesMax, rowStart, index, x);
   if (n < 0) return OUTPUT_FULL;
   store<i32>(state, i32(bytesOnly), 44);

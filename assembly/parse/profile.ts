@@ -20,6 +20,7 @@ import { COMPACT, MONTH_FIRST, SHORT_YEAR_FIRST, date_read } from './dates';
 import { parseFormattedNumber } from './formatted-number';
 import { UNIT_BYTES, matchApproxMarker, matchComparison, splitMeasure, parseMeasure, loadUnitStart, loadUnitEnd } from './measures';
 import { parseNumber } from './number';
+import { loadPair, maxLane, minLane, sumLanes } from './pairs';
 import { findKnownText } from './table';
 import { classifyTime, parseHours } from './times';
 import { toAscii, asciiBuffer } from './to-ascii';
@@ -222,8 +223,9 @@ function recordText(stats: usize, at: usize, end: usize, occurrences: i32, state
   }
 }
 
-/** Finds which entries of a column are missing, and which are plain numbers. */
-function classifyEntries(column: usize, field: i32, missing: usize, state: usize, entryFacts: usize): void {
+/** Finds which entries of a column are missing, and which are plain numbers. Returns true if any is a number. */
+function classifyEntries(column: usize, field: i32, missing: usize, state: usize, entryFacts: usize): bool {
+  let hasNumbers = false;
   for (let code = 0, count = countEntries(column); code < count; code++) {
     const entry = locateEntry(column, code), at: usize = load<u32>(entry), end: usize = load<u32>(entry, 4);
     const facts = entryFacts + <usize>code * ENTRY_FACTS;
@@ -233,7 +235,52 @@ function classifyEntries(column: usize, field: i32, missing: usize, state: usize
     store<f64>(facts, value);
     store<i32>(facts, 0, 8);
     store<i32>(facts, value == value ? classifySpelling(at, end, false) : isMark || isMissing(at, end) ? IS_MISSING : 0, 12);
+    if (value == value) hasNumbers = true;
   }
+  return hasNumbers;
+}
+
+/** Counts the occurrences of the entries of a column without numbers. */
+function countOccurrences(rows: i32, cell: usize, entryFacts: usize): void {
+  for (const end = cell + (<usize>rows << 3); cell < end; cell += 8) {
+    if (isNaN(load<f64>(cell))) increment(entryFacts + <usize>load<u32>(cell) * ENTRY_FACTS + 8);
+  }
+}
+
+/** Adds a plain number to the sketch and to the hash bitmap. */
+@inline
+function hashNumber(stats: usize, value: f64): void {
+  const hash = reinterpret<u64>(value) * 0x9e3779b97f4a7c15, bit = <u32>(hash >> 56), bits = stats + NUMBER_BITS + ((bit >> 5) << 2);
+  sketchValue(stats, hash);
+  if ((load<u32>(bits) >> bit & 1) == 0) store<u32>(bits, load<u32>(bits) | (<u32>1 << bit));
+}
+
+/** `recordNumbers` for a column without texts and spellings, two rows at a time. */
+function recordTypedNumbers(stats: usize, rows: i32, cells: usize): void {
+  const end = cells + (<usize>rows << 3), one = f64x2.splat(1);
+  let steps = i64x2.splat(0), rises = steps, fractions = steps, before = f64x2.splat(NaN);
+  let least = f64x2.splat(Infinity), largest = f64x2.splat(-Infinity), sum: f64 = 0;
+  for (let cell = cells; cell < end; cell += 16) {
+    // NaN fails every comparison below.
+    const x = loadPair(cell, end), last = v128.shuffle<f64>(before, x, 1, 2);
+    steps = i64x2.sub(steps, f64x2.eq(x, f64x2.add(last, one)));
+    rises = i64x2.sub(rises, f64x2.gt(x, last));
+    fractions = i64x2.sub(fractions, f64x2.gt(x, f64x2.floor(x)));
+    least = f64x2.pmin(least, x);
+    largest = f64x2.pmax(largest, x);
+    before = x;
+  }
+  for (let cell = cells; cell < end; cell += 8) {
+    sum += load<f64>(cell);
+    hashNumber(stats, load<f64>(cell));
+  }
+  store<i32>(stats + NUMBERS, rows);
+  store<i32>(stats + FRACTIONS, sumLanes(fractions));
+  store<i32>(stats + STEPS, sumLanes(steps));
+  store<i32>(stats + RISES, sumLanes(rises));
+  store<f64>(stats + FIRST, load<f64>(cells));
+  store<f64>(stats + LAST, load<f64>(end - 8));
+  storeRange(stats + PLAIN, sum, minLane(least), maxLane(largest));
 }
 
 /** Counts the occurrences of a column's entries, and records its plain numbers in the order of the rows. */
@@ -256,9 +303,7 @@ function recordNumbers(stats: usize, rows: i32, column: usize, entryFacts: usize
     steps += i32(value == last + 1);
     rises += i32(value > last);
     last = value;
-    const hash = reinterpret<u64>(value) * 0x9e3779b97f4a7c15, bit = <u32>(hash >> 56), bits = stats + NUMBER_BITS + ((bit >> 5) << 2);
-    sketchValue(stats, hash);
-    if ((load<u32>(bits) >> bit & 1) == 0) store<u32>(bits, load<u32>(bits) | (<u32>1 << bit));
+    hashNumber(stats, value);
     codes += spelling & LEADING_ZERO;
     if ((spelling & GROUPED_DIGITS) != 0) {
       updateRange(stats + GROUPED, value, 1);
@@ -348,6 +393,7 @@ function findFirstText(column: usize, entryFacts: usize): i32 {
 function clearStats(stats: usize): void {
   memory.fill(stats, 0, STATS_BYTES);
   store<f64>(stats + FIRST, NaN);
+  store<f64>(stats + LAST, NaN);
   for (let range = stats + PLAIN; range < stats + SKETCH; range += 24) storeRange(range, 0, Infinity, -Infinity);
 }
 
@@ -376,8 +422,10 @@ export function table_profile(
       store<i32>(stats + MISSING, rows);
       continue;
     }
-    classifyEntries(column, field, missing, state, entryFacts);
-    recordNumbers(stats, rows, column, entryFacts);
+    const hasNumbers = classifyEntries(column, field, missing, state, entryFacts) || type == NUMBER_VALUES;
+    if (!hasNumbers) countOccurrences(rows, loadCells(column), entryFacts);
+    else if (countEntries(column) == 0 && load<u32>(column, 16) == 0) recordTypedNumbers(stats, rows, loadCells(column));
+    else recordNumbers(stats, rows, column, entryFacts);
     if (type >= DATE_VALUES) recordDateValues(stats, rows, loadCells(column));
     if (type == INSTANT_VALUES) store<i32>(stats + ZONE_BITS, UTC_BITS);
     if (!listsValues && countEntries(column) == 0) continue;

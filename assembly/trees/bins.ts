@@ -24,8 +24,8 @@ function appendValue(x: f32, end: usize, values: usize): void {
   if (values) store<f32>(values + (<usize>at << 2), x == x ? x : f32.NaN);
 }
 
-/** Dense rows are sampled in blocks that stay in the cache while one column after the other is read. */
-const SAMPLE_BLOCK: i32 = 128;
+/** Dense rows are processed in blocks that stay in the cache while one column after the other is read. */
+const BLOCK_ROWS: i32 = 128;
 
 /** Does the work of trees_values for one column of dense rows. `cursor` is its cell in `ends`. */
 function appendColumn(
@@ -55,9 +55,9 @@ export function trees_values(
   ends: usize, values: usize,
 ): void {
   if (storage == STORAGE_U8 || storage == STORAGE_F32) {
-    for (; from < to; from += SAMPLE_BLOCK) {
+    for (; from < to; from += BLOCK_ROWS) {
       for (let j = first; j < last; j++) {
-        appendColumn(storage, n, sample, from, min(to, from + SAMPLE_BLOCK), directory, scale, j, ends + (<usize>(j - first) << 2), values);
+        appendColumn(storage, n, sample, from, min(to, from + BLOCK_ROWS), directory, scale, j, ends + (<usize>(j - first) << 2), values);
       }
     }
     return;
@@ -68,6 +68,21 @@ export function trees_values(
     for (let at: usize = 0; at < end; at += 4) {
       const j = load<i32>(row + at), x = scale * load<f32>(rowValues + at);
       if (j >= first && j < last && x != 0) appendValue(x, ends + (<usize>(j - first) << 2), values);
+    }
+  }
+}
+
+/**
+ * Like trees_values for all d columns of f32 rows, but it keeps the zeros, so nothing needs to be counted first. Sample
+ * `from` of column j goes to values[j · stride].
+ */
+export function trees_sample(n: i32, sample: i32, from: i32, to: i32, directory: usize, scale: f32, d: i32, stride: i32, values: usize): void {
+  for (; from < to; from++, values += 4) {
+    let at = load<usize>(directory + (<usize>(<u64>from * n / sample) << 4));
+    for (let cell = values, end = at + (<usize>d << 2); at < end; at += 4, cell += <usize>stride << 2) {
+      // Adding 0 turns −0 into 0.
+      const x = scale * load<f32>(at) + 0;
+      store<f32>(cell, x == x ? x : f32.NaN);
     }
   }
 }
@@ -105,6 +120,44 @@ function countDistinct(count: i32, keys: usize, zeros: i32, to: usize): i32 {
   return n;
 }
 
+/** A column with at most FEW_VALUES distinct values is counted in a hash table of {bits, count}, in place of sorting. */
+const FEW_VALUES: i32 = 4096, TABLE_BITS: u32 = 14, TABLE_BYTES: usize = 8 << TABLE_BITS;
+
+@inline
+function findSlot(table: usize, bits: u32): usize {
+  let at = <usize>((bits ^ bits >> 15) * 0x9e3779b1 >> 32 - TABLE_BITS) << 3;
+  while (load<u32>(table + at) != bits && load<i32>(table + at, 4) != 0) at = at + 8 & TABLE_BYTES - 1;
+  return table + at;
+}
+
+/** Counts values in `table`, and lists the distinct ones. Returns their number, or 0 if they are too many. */
+function hashValues(count: i32, values: usize, table: usize, list: usize): i32 {
+  let distinct = 0;
+  memory.fill(table, 0, TABLE_BYTES);
+  for (const end = values + (<usize>count << 2); values < end; values += 4) {
+    const bits = load<u32>(values), slot = findSlot(table, bits), seen = load<i32>(slot, 4);
+    store<i32>(slot, seen + 1, 4);
+    if (seen != 0) continue;
+    if (distinct == FEW_VALUES) return 0;
+    store<u32>(slot, bits);
+    store<u32>(list + (<usize>(distinct++) << 2), bits);
+  }
+  return distinct;
+}
+
+/** Like `countDistinct` for unsorted values, which it overwrites. work: 4 · count + 8192 bytes. */
+function countValues(count: i32, values: usize, zeros: i32, work: usize, pairs: usize): i32 {
+  const other = work + 8192, list = other + TABLE_BYTES;
+  const distinct = count < <i32>(TABLE_BYTES >> 2) + FEW_VALUES ? 0 : hashValues(count, values, other, list);
+  if (distinct == 0) return countDistinct(count, sortValues(count, values, other, work), zeros, pairs);
+  const n = countDistinct(distinct, sortValues(distinct, list, values, work), zeros, pairs);
+  for (const end = pairs + (<usize>n << 3); pairs < end; pairs += 8) {
+    const seen = load<i32>(findSlot(other, load<u32>(pairs)), 4);
+    if (seen != 0) store<i32>(pairs, seen, 4);
+  }
+  return n;
+}
+
 /** Tails get smaller bins only above this many rows. With fewer rows, all bins are small anyway. */
 const TAIL_MIN_ROWS: i32 = 10_000;
 /** Growth of bin sizes in the tails: a bin that is r rows away from the nearer end holds 1 + GROWTH × r rows. */
@@ -129,13 +182,12 @@ function weightTails(n: i32, total: i32, maxBins: i32, pairs: usize): f64 {
 }
 
 /**
- * Computes the cuts of a column with `count` nonzero values and `zeros` zeros. Returns the number of bins, at most
+ * Computes the cuts of a column with `count` values, which omit all its `zeros` or none. Returns the number of bins, at most
  * `most` ≤ 255, or 1 if there is nothing to split. A column with one distinct value and missing ones gets 2 bins; the
  * second stays empty. `values` is overwritten. work: 12 (count + 1) + 8192 bytes.
  */
 export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, cuts: usize, work: usize): i32 {
-  const other = work + 8192, pairs = other + (<usize>count << 2);
-  const n = countDistinct(count, sortValues(count, values, other, work), zeros, pairs);
+  const pairs = work + 8192 + (<usize>count << 2), n = countValues(count, values, zeros, work, pairs);
   for (let i: usize = 0; i < 1024; i += 4) store<f32>(cuts + i, f32.POSITIVE_INFINITY);
   let total = 0;
   for (let i = 0; i < n; i++) total += load<i32>(pairs + (<usize>i << 3), 4);
@@ -237,6 +289,10 @@ export function trees_bins(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, kinds: usize, cuts: usize,
   n: i32, first: i32, width: i32, bins: usize, work: usize,
 ): void {
+  // Reading a row once for each column is cheap only while the rows stay in the cache.
+  for (; storage == STORAGE_F32 && count > BLOCK_ROWS; count -= BLOCK_ROWS, first += BLOCK_ROWS, directory += <usize>BLOCK_ROWS << 4) {
+    trees_bins(storage, BLOCK_ROWS, directory, d, scale, kinds, cuts, n, first, width, bins, work);
+  }
   const groupBytes = <usize>n * <usize>width, isDense = storage == STORAGE_U8 || storage == STORAGE_F32;
   for (let j = 0; j < d; j++) {
     const to = bins + <usize>(j / width) * groupBytes + <usize>first * <usize>width + <usize>(j % width);

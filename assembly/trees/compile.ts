@@ -16,9 +16,9 @@ import { CATEGORY, CLASS, MISSING_LEFT, MIXTURE, SIZED, ZERO_MISSING } from './w
 const NUMBER: i32 = 0;
 /** A number, where 0 counts as missing. */
 const NONZERO: i32 = 2;
-const CODE: i32 = 4;
+export const CODE: i32 = 4;
 /** A code, where values up to −1 are in no set. */
-const SIZED_CODE: i32 = 6;
+export const SIZED_CODE: i32 = 6;
 
 /** Traits of a tree: it has categorical splits; it has leaves that vote. */
 export const HAS_SETS: i32 = 1;

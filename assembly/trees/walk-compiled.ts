@@ -6,6 +6,7 @@
 //   tile   │ rows 0 … 7: input 0 │ input 1 │ … │ rows 8 … 15: input 0 │ input 1 │ …
 import { STORAGE_F32, STORAGE_U8 } from '../data';
 import { HAS_SETS, INPUT_BYTES, toKeys } from './compile';
+import { scoreQuantizedTile } from './quantized';
 import { addLeaf } from './walk';
 
 /** Writes the keys of four dense rows. Beyond the directory's entry `last`, that row is repeated. */
@@ -155,22 +156,24 @@ function scoreTile(
       for (let at = leaves, to = scores + score; at < end; at += 4, to += stride) store<f32>(to, load<f32>(to) + load<f32>(load<usize>(at), 12));
     }
   }
-  for (let to = scores + stride - 4; rows > 0; rows--, to += stride) store<f32>(to, load<f32>(to) + <f32>count);
 }
 
 /**
  * Like trees_score without bags. `columns`, `inputs`, `trees` and `compiled` are those of trees_compile.
  *
- *   tileRows   rows of a tile, a multiple of 8
- *   work       scratch of 4 · tileRows · (inputCount + 3) + 32 bytes
+ *   quantized  the result of trees_quantize, or 0
+ *   tileRows   rows of a tile, a multiple of 8; 128 with `quantized`
+ *   work       scratch of 4 · tileRows · (inputCount + 3) + 32 bytes; with `quantized`, 256 more per input
  */
 export function trees_score_compiled(
   storage: i32, count: i32, directory: usize, scale: f32, K: i32, treeCount: i32, starts: usize, nodes: usize, words: usize,
-  columns: usize, inputCount: i32, inputs: usize, trees: usize, compiled: usize, tileRows: i32, scores: usize, work: usize,
+  columns: usize, inputCount: i32, inputs: usize, trees: usize, compiled: usize, quantized: usize, tileRows: i32, scores: usize,
+  work: usize,
 ): void {
   const tile = work + <usize>tileRows * 12 + 32, groupBytes = <usize>inputCount * INPUT_BYTES, isSparse = storage > STORAGE_F32;
+  const planes = tile + <usize>(tileRows >> 3) * groupBytes, stride = <usize>(K + 1) << 2;
   if (isSparse) clearTile(min(count, tileRows), inputCount, inputs, tile);
-  for (; count > 0; count -= tileRows, directory += <usize>tileRows << 4, scores += <usize>tileRows * <usize>(K + 1) << 2) {
+  for (; count > 0; count -= tileRows, directory += <usize>tileRows << 4, scores += <usize>tileRows * stride) {
     const rows = min(count, tileRows), last = directory + (<usize>(rows - 1) << 4);
     if (isSparse) convertSparseRows(rows, directory, scale, false, columns, groupBytes, tile);
     else {
@@ -179,7 +182,10 @@ export function trees_score_compiled(
         convertFourRows(storage, from + 64, last, scale, inputCount, inputs, to + 16);
       }
     }
-    scoreTile(rows, K, treeCount, starts, nodes, words, trees, compiled, groupBytes, tile, work, scores);
+    if (quantized == 0 || !scoreQuantizedTile(rows, K, treeCount, starts, inputCount, inputs, quantized, tile, planes, work, scores)) {
+      scoreTile(rows, K, treeCount, starts, nodes, words, trees, compiled, groupBytes, tile, work, scores);
+    }
+    for (let i = 0, to = scores + stride - 4; i < rows; i++, to += stride) store<f32>(to, load<f32>(to) + <f32>treeCount);
     if (isSparse && count > tileRows) convertSparseRows(rows, directory, scale, true, columns, groupBytes, tile);
   }
 }

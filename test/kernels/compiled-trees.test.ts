@@ -1,5 +1,5 @@
-// assembly/trees/compile.ts, walk-compiled.ts: random trees with every kind of node, against the same trees evaluated for
-// one row at a time in JavaScript.
+// assembly/trees/compile.ts, walk-compiled.ts, quantized.ts: random trees with every kind of node, against the same
+// trees evaluated for one row at a time in JavaScript.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
@@ -34,7 +34,7 @@ const storages = { u8: 0, f32: 1, csr: 2 };
 const pick = <T>(prng: Prng, list: readonly T[]): T => list[prng.below(list.length)]!;
 const toBits = (x: number) => new Int32Array(Float32Array.of(x).buffer)[0]!;
 
-/** A tree of one of four sorts: with or without sets, and with values or votes. */
+/** A tree of one of four sorts: with or without sets, and with values or votes. Sort −1 has only sets of a fixed size. */
 function createTree(prng: Prng, { depth, sort }: Readonly<Record<'depth' | 'sort', number>>) {
   const [nodes, words, levels]: [number[], number[], number[]] = [[], [], [0]];
   const append = (...list: number[]) => words.push(...list) - list.length;
@@ -48,7 +48,7 @@ function createTree(prng: Prng, { depth, sort }: Readonly<Record<'depth' | 'sort
     }
     const [child, column, side] = [levels.length, 1 + prng.below(5), prng.below(2)];
     levels.push(level + 1, level + 1);
-    const type = prng.below(sort % 2 === 1 ? 4 : 2);
+    const type = prng.below(sort < 0 ? 3 : sort % 2 === 1 ? 4 : 2);
     const size = 1 + prng.below(2);
     if (type < 2)
       nodes.push(column, toBits(pick(prng, numbers)), child, side + type * nodeFlags.zeroMissing);
@@ -64,10 +64,11 @@ function createTree(prng: Prng, { depth, sort }: Readonly<Record<'depth' | 'sort
   return { nodes, words };
 }
 
-function createForest(prng: Prng) {
+function createForest(prng: Prng, isSmall = false) {
   const [nodes, words, starts]: [number[], number[], number[]] = [[], [], [0, 0]];
   for (let t = 0; t < treeCount; t++) {
-    const tree = createTree(prng, { depth: [0, 1, 2, 5, 8, 9, 11, 14, 14][t >> 2]!, sort: t % 4 });
+    const depth = isSmall ? t % 8 : [0, 1, 2, 5, 8, 9, 11, 14, 14][t >> 2]!;
+    const tree = createTree(prng, { depth, sort: isSmall ? -1 : t % 4 });
     starts.push(nodes.push(...tree.nodes) / 4, words.push(...tree.words));
   }
   return {
@@ -89,61 +90,122 @@ function scoreRow(trees: readonly TreeView[], row: readonly number[]): number[] 
   return [...scores, trees.length];
 }
 
-function placeRow(lab: Lab, storage: string, row: readonly number[]): number[] {
-  if (storage !== 'csr')
-    return [lab.input(storage === 'u8' ? Uint8Array.from(row) : Float32Array.from(row)), 0, 0, 0];
+function placeRow(lab: Lab, storage: number, row: readonly number[]): number[] {
+  if (storage !== storages.csr)
+    return [
+      lab.input(storage === storages.u8 ? Uint8Array.from(row) : Float32Array.from(row)),
+      0,
+      0,
+      0,
+    ];
   const columns = upTo(d).filter((j) => row[j] !== 0);
   const values = Float32Array.from(columns, (j) => row[j]!);
   return [lab.input(Int32Array.from(columns)), lab.input(values), columns.length, 0];
 }
 
+type Forest = ReturnType<typeof createForest>;
+
+/** The arguments of trees_score_compiled that describe the trees. */
+function compileForest(lab: Lab, forest: Forest) {
+  const count = forest.starts.length / 2 - 1;
+  const stored = {
+    nodes: lab.input(forest.nodes),
+    words: lab.input(forest.words),
+    starts: lab.input(forest.starts),
+  };
+  const columns = lab.output(4 * d);
+  const inputCount = lab.kernels.trees_inputs(forest.nodes.length / 4, stored.nodes, d, columns);
+  const outputs = {
+    inputs: lab.output(4 * inputCount),
+    trees: lab.output(8 * count),
+    compiled: lab.output(forest.nodes.byteLength),
+    quantized: lab.output(1088 * inputCount + 2 * forest.nodes.byteLength),
+  };
+  const model = { ...stored, columns, inputCount, treeCount: count, ...outputs };
+  call(lab, 'trees_compile', { ...model, first: 5, last: count });
+  call(lab, 'trees_compile', { ...model, first: 0, last: 5 });
+  return call(lab, 'trees_quantize', model) === 0 ? { ...model, quantized: 0 } : model;
+}
+
+type Rows = Readonly<Record<'storage' | 'tileRows' | 'scale', number>> & {
+  readonly rows: number[][];
+};
+
+/** Returns the compiled trees. */
+function checkScores(lab: Lab, forest: Forest, { rows, ...sizes }: Rows) {
+  const { storage, tileRows, scale } = sizes;
+  const [model, count] = [compileForest(lab, forest), rows.length];
+  const directory = lab.input(Int32Array.from(rows.flatMap((row) => placeRow(lab, storage, row))));
+  const scores = lab.output(new Float32Array(count * (K + 1)));
+  const planes = model.quantized === 0 ? 0 : 256 * model.inputCount;
+  const work = lab.output(4 * tileRows * (model.inputCount + 3) + 32 + planes);
+  call(lab, 'trees_score_compiled', { ...model, ...sizes, count, K, directory, scores, work });
+  lab.check(`tiles of ${tileRows}`);
+  const trees = listTrees(forest, model.treeCount);
+  const scaled = rows.map((row) => row.map((x) => Math.fround(scale * Math.fround(x))));
+  const expected = scaled.flatMap((row) => scoreRow(trees, row));
+  assert.equal([...lab.f32(scores, count * (K + 1))], expected, `tiles of ${tileRows}`);
+  return model;
+}
+
 for (const [name, storage] of Object.entries(storages)) {
+  const isStored = (x: number) => name !== 'u8' || (Number.isInteger(x) && x >= 0);
+  const drawRows = (prng: Prng, count: number) =>
+    upTo(count).map(() =>
+      upTo(d).map((j) => pick(prng, (j === 0 ? codes : numbers).filter(isStored))),
+    );
+
   onEveryBuild(`compiled trees: ${name} rows get the scores of the stored trees`, (lab) => {
     const prng = createPrng(storage + 1);
     const forest = createForest(prng);
-    const isStored = (x: number) => name !== 'u8' || (Number.isInteger(x) && x >= 0);
-    const rows = upTo(n).map(() =>
-      upTo(d).map((j) => pick(prng, (j === 0 ? codes : numbers).filter(isStored))),
-    );
-    const directory = lab.input(Int32Array.from(rows.flatMap((row) => placeRow(lab, name, row))));
-    const stored = {
-      nodes: lab.input(forest.nodes),
-      words: lab.input(forest.words),
-      starts: lab.input(forest.starts),
-    };
-    const columns = lab.output(4 * d);
-    const inputCount = lab.kernels.trees_inputs(forest.nodes.length / 4, stored.nodes, d, columns);
-    // Column 0 has one kind of split and five columns have three, each with missing values on either side.
-    assert.is(inputCount, 2 * (1 + 5 * 3));
-    const outputs = {
-      inputs: lab.output(4 * inputCount),
-      trees: lab.output(8 * treeCount),
-      compiled: lab.output(forest.nodes.byteLength),
-    };
-    const model = { ...stored, columns, ...outputs };
-    call(lab, 'trees_compile', { ...model, first: 5, last: treeCount });
-    call(lab, 'trees_compile', { ...model, first: 0, last: 5 });
-    const trees = listTrees(forest, treeCount);
     for (const [tileRows, scale, count] of [
       [8, 1, n],
       [16, 0.5, n],
       [64, 1, n],
       [8, 1, 1],
     ] as const) {
-      const scores = lab.output(new Float32Array(count * (K + 1)));
-      const work = lab.output(4 * tileRows * (inputCount + 3) + 32);
-      const sizes = { storage, count, scale, K, treeCount, inputCount, tileRows };
-      call(lab, 'trees_score_compiled', { ...model, ...sizes, directory, scores, work });
-      lab.check(`tiles of ${tileRows}`);
-      const expected = rows.slice(0, count).flatMap((row) =>
-        scoreRow(
-          trees,
-          row.map((x) => Math.fround(scale * Math.fround(x))),
-        ),
-      );
-      assert.equal([...lab.f32(scores, count * (K + 1))], expected, `tiles of ${tileRows}`);
+      const model = checkScores(lab, forest, {
+        rows: drawRows(prng, count),
+        storage,
+        tileRows,
+        scale,
+      });
+      // Column 0 has one kind of split and five columns have three, each with missing values on either side.
+      assert.equal([model.inputCount, model.quantized], [2 * (1 + 5 * 3), 0]);
     }
   });
+
+  onEveryBuild(`quantized trees: ${name} rows get the scores of the stored trees`, (lab) => {
+    const prng = createPrng(storage + 1);
+    const rows = drawRows(prng, 2 * 128 + n);
+    // This code sends the second tile to the compiled trees.
+    rows[130]![0] = 255;
+    assert.ok(
+      checkScores(lab, createForest(prng, true), { rows, storage, tileRows: 128, scale: 1 })
+        .quantized,
+    );
+  });
 }
+
+onEveryBuild('quantized trees: an input has at most 255 thresholds', (lab) => {
+  const rows = upTo(259).map((i) => upTo(d).map(() => i - 1));
+  const leaves = [0, 1].flatMap((value) => [-1, toBits(value), 0, 0]);
+  for (const count of [255, 256]) {
+    const forest = {
+      nodes: Int32Array.from(
+        upTo(count).flatMap((t) => [1, toBits((37 * t) % 256), 1, 0, ...leaves]),
+      ),
+      words: new Int32Array(1),
+      starts: Int32Array.from(upTo(count + 1).flatMap((t) => [3 * t, 0])),
+    };
+    const { quantized } = checkScores(lab, forest, {
+      rows,
+      storage: storages.f32,
+      tileRows: 128,
+      scale: 1,
+    });
+    assert.is(quantized !== 0, count === 255);
+  }
+});
 
 test.run();

@@ -45,6 +45,19 @@ onEveryBuild('table: typed values become cells, and texts are trimmed', (lab) =>
   );
 });
 
+onEveryBuild('table: dictionary codes become entries in order of first use', (lab) => {
+  for (const hasValues of [0, 1]) {
+    // All of these codes want the same slot.
+    const codes = lab.output(Int32Array.of(15, -1, 7, 15, 1023, 7));
+    const cells = lab.output(new Int32Array(12).fill(-5));
+    assert.is(lab.kernels.column_from_codes(6, hasValues, codes, 8, lab.output(64), cells), 3);
+    assert.equal([...lab.i32(codes, 3)], [15, 7, 1023]);
+    const entries = lab.i32(cells, 12).filter((_, i) => i % 2 === 0);
+    assert.equal([...entries], [1, hasValues === 1 ? -5 : 0, 2, 1, 3, 2]);
+    lab.check('codes');
+  }
+});
+
 onEveryBuild('table: a profile counts numbers, texts, dates and missing cells', (lab) => {
   const text = '1,a,2020-01-02,"1,5"\n2,,2020-01-03,"2,5"\r\n3,a,?,x\n';
   const { facts, texts } = profileTable(lab, splitTable(lab, text, 4));

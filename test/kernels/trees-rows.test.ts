@@ -96,6 +96,41 @@ for (const [name, storage] of Object.entries(storages)) {
   });
 }
 
+onEveryBuild('trees: a sample of f32 rows keeps its zeros', (lab) => {
+  const values = lab.output(4 * 2 * d);
+  lab.kernels.trees_sample(n, 2, 0, 2, directory(lab, storages.dense), 2, d, 2, values);
+  assert.equal([...lab.f32(values, 2 * d)], [2, 8, 0, 0, 4, NaN]);
+  lab.check('sample');
+});
+
+onEveryBuild(
+  'trees: hashed and sorted values give the same cuts, with or without their zeros',
+  (lab) => {
+    const cut = (values: Float32Array, zeros: number) => {
+      lab.reset();
+      const [cuts, work] = [lab.output(1024), lab.output(12 * (values.length + 1) + 8192)];
+      const bins = lab.kernels.trees_cuts(
+        values.length,
+        lab.output(values),
+        zeros,
+        255,
+        cuts,
+        work,
+      );
+      lab.check('cuts');
+      return [bins, ...lab.f32(cuts, 256)];
+    };
+    const pad = (values: Float32Array, x: number) =>
+      Float32Array.from({ length: values.length + 20_000 }, (_, i) => values[i] ?? x);
+    for (const distinct of [7, 4095, 4096]) {
+      // Only the padded values are enough for the hash table.
+      const values = Float32Array.from({ length: 30_000 }, (_, i) => (i % distinct) - 2.5);
+      assert.equal(cut(pad(values, 0), 0), cut(values, 20_000));
+      assert.equal(cut(pad(values, NaN), 900), cut(values, 900));
+    }
+  },
+);
+
 onEveryBuild('trees: votes become classes, and scores numbers', (lab) => {
   const rows = directory(lab, storages.dense);
   const votes = [3, 1, 4, 1, 3, 4, 4, 0, 4, 2, 0, 2, 0, 0, 0];

@@ -31,8 +31,8 @@ type Job = Omit<LineBatch, 'begin' | 'end'> & { readonly rules: ColumnRules };
 /** The scratch for the texts of a batch: `at` is its next free address. */
 type TextRoom = { at: number; wordBytes: number; readonly end: number };
 
-/** Must match assembly/parse/columns.ts. */
-const TEXT_CELL_HIGH = 0x7ff80000;
+/** Scratch per row for `stageCodes`. It is free again when the pass runs. */
+const CODE_ROW_BYTES = 32;
 const [LINE_FEED, CARRIAGE_RETURN] = [10, 13];
 /** Kernels read this many bytes around a text. */
 const TEXT_MARGIN = 32;
@@ -98,50 +98,36 @@ function createTextWriter(job: Job, column: StringColumn, field: number, room: T
   };
 }
 
-/** For each code of a dictionary, its entry in the column being staged; all 0 between columns. */
-let entryByCode = new Int32Array(0);
-
-/** Writes cells from `first` on, and returns the first row whose text has no entry yet. */
-function stageKnownTexts(
-  codes: Int32Array,
-  first: number,
-  areAll: boolean,
-  cells: Uint32Array,
-): number {
-  const known = entryByCode;
-  for (let row = first; row < codes.length; row++) {
-    const code = codes[row]!;
-    if (code < 0 && !areAll) continue;
-    const entry = code < 0 ? 0 : known[code]!;
-    if (entry === 0 && code >= 0) return row;
-    cells[2 * row] = entry;
-    cells[2 * row + 1] = TEXT_CELL_HIGH;
-  }
-  return codes.length;
+/** Writes the cells that have a text. Returns the codes of their entries from 1 on, in the end of the scratch. */
+function stageCodes({ thread }: Job, column: StringColumn, cells: number): Int32Array {
+  const { arena, kernels } = thread;
+  const { codes, dictionary, numbers } = column;
+  const size = 'bytes' in dictionary ? dictionary.offsets.length : dictionary.length;
+  const slotCount = 2 ** Math.ceil(Math.log2(Math.min(size, 1.5 * codes.length) + 2));
+  const slots = thread.end - 8 * slotCount;
+  // Copies to shared memory are fast only between addresses of the same alignment.
+  const at = slots - 8 * Math.ceil(codes.length / 2) - (codes.byteOffset % 8);
+  arena.i32.set(codes, at / 4);
+  const hasValues = Number(numbers !== undefined);
+  const used = kernels.column_from_codes(codes.length, hasValues, at, slotCount, slots, cells);
+  return arena.i32.subarray(at / 4, at / 4 + used);
 }
 
 /** Writes the cells that have a text, and their entries from 1 on. Returns the number of entries; 0 if the texts are full. */
 function stageTexts(job: Job, column: StringColumn, field: number, to: ColumnPlace): number {
-  const { codes, dictionary, numbers } = column;
+  const { codes } = column;
   const { room } = to;
   const { u32 } = job.thread;
-  const size = 'bytes' in dictionary ? dictionary.offsets.length : dictionary.length;
-  if (entryByCode.length < size) entryByCode = new Int32Array(size);
   const cells = u32.subarray(to.cells / 4, to.cells / 4 + 2 * codes.length);
   const entries = u32.subarray(to.entries / 4);
   const write = createTextWriter(job, column, field, room);
-  const used: number[] = [];
-  let row = 0;
-  while ((row = stageKnownTexts(codes, row, numbers === undefined, cells)) < codes.length) {
-    const entry = used.push(codes[row]!);
-    entryByCode[codes[row]!] = entry;
+  const used = stageCodes(job, column, to.cells);
+  for (let entry = 1; entry <= used.length; entry++) {
     entries[2 * entry] = room.at;
-    if (!write(codes[row]!)) break;
+    if (!write(used[entry - 1]!)) return 0;
     entries[2 * entry + 1] = room.at - 1;
   }
-  for (const code of used) entryByCode[code] = 0;
-  if (row < codes.length) return 0;
-  for (row = 0; job.rules.needs[field]! & fieldNeed.words && row < codes.length; row++) {
+  for (let row = 0; job.rules.needs[field]! & fieldNeed.words && row < codes.length; row++) {
     const entry = 2 * cells[2 * row]!;
     room.wordBytes += entries[entry + 1]! - entries[entry]! + 1;
   }
@@ -207,7 +193,9 @@ function dropZeroWeights(batch: FieldRows, weights: SimpleColumn | undefined) {
 function feedBatch(job: Job, { rows, fields }: FieldRows, pass: TablePass): void {
   const { thread, rules, done } = job;
   const { needs, codes, weightField = -1 } = rules;
-  const fitting = countFittingRows(thread, rules, pass, hasWords(rules) ? limits.chunkBytes : 0);
+  const rowBytes = Math.max(pass.rowBytes, CODE_ROW_BYTES);
+  const wordBytes = hasWords(rules) ? limits.chunkBytes : 0;
+  const fitting = countFittingRows(thread, rules, { ...pass, rowBytes }, wordBytes);
   let step = Math.ceil(rows / Math.ceil(rows / fitting));
   for (let first = 0; first < rows && done.violation === undefined;) {
     const last = Math.min(first + step, rows);

@@ -262,7 +262,8 @@ export async function loadTable(
     ...local,
     blocks: blocks.filter((block, i) => block.rows > 0 && pieces[i]!.isLocal),
   };
-  if (form.storage !== 'u8' && !plain) await imputeMissing(session, resident, schema);
+  const hasMeans = schema.features.some((feature) => 'mean' in feature);
+  if (form.storage !== 'u8' && !plain && hasMeans) await imputeMissing(session, resident, schema);
   // Sort each row's entries: they come in the file's column order, which can differ between files.
   if (sparse && (known?.named === true || hasWords(training))) {
     await session.steps(resident.blocks.map((block) => ({ op: 'csr_sort_rows', ...block })));

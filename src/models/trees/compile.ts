@@ -3,6 +3,7 @@
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { arenaEnd } from '../../engine/memory/layout.ts';
 import type { Context, Setup } from '../../engine/program/program.ts';
+import { call } from '../core/parallel/call.ts';
 
 /** The number of stored trees and nodes, and the addresses of their tensors. */
 export type StoredTrees = Readonly<
@@ -10,13 +11,23 @@ export type StoredTrees = Readonly<
 >;
 
 /** Arguments of trees_score_compiled. */
-const fields = ['columns', 'inputCount', 'inputs', 'trees', 'compiled', 'tileRows'] as const;
+const fields = [
+  'columns',
+  'inputCount',
+  'inputs',
+  'trees',
+  'compiled',
+  'quantized',
+  'tileRows',
+] as const;
 export type CompiledTrees = Readonly<Record<(typeof fields)[number], number>>;
 
 export const compiledBuffer = { name: 'compiled', bytes: 4 * fields.length };
 
 /** With fewer rows, or fewer pairs of a row and a tree, the extra clock costs more than it saves. */
 const [minRows, minVisits] = [512, 20_000];
+/** The same for quantizing the trees. */
+const minQuantizedRows = 4096;
 
 /** True if compiling pays. One thread compiles a node in about the time that all save on a row in a tree. */
 export function isWorthCompiling({ data, options, workers }: Setup<StoredTrees>): boolean {
@@ -35,6 +46,10 @@ function chooseTileRows({ trees, nodeCount }: StoredTrees, inputs: number): numb
   return 8 * Math.ceil(Math.min(wanted, 1024, tileBytes.max / rowBytes) / 8);
 }
 
+/** True if `bytes` and the workers' tiles take at most half of the free memory. */
+const hasRoom = ({ arena, workers }: Context<StoredTrees>, bytes: number): boolean =>
+  2 * (bytes + workers * tileBytes.max) <= arenaEnd(arena.layout, workers) - arena.mark();
+
 /** Trees per kernel call. */
 const batchTrees = 16;
 
@@ -45,14 +60,35 @@ const batchTrees = 16;
 const countMaxInputs = ({ storage }: Samples, trees: number): number =>
   storage === 'csr' ? 16_384 : Math.min(32 * trees, tileBytes.max / 32);
 
+/** These sizes must match assembly/trees/quantized.ts. */
+const quantizedSizes = { tileRows: 128, inputBytes: 1088, nodeBytes: 32, planesBytes: 256 };
+
+/**
+ * Returns the address of the quantized trees, or 0 if they would be slower or cannot be made. They evaluate every
+ * split, which pays up to about depth 6. Quantizing an input costs what 64 nodes save.
+ */
+function quantizeTrees(
+  ctx: Context<StoredTrees>,
+  compiled: Omit<CompiledTrees, 'quantized' | 'tileRows'>,
+): number {
+  const { trees: treeCount, starts, nodes, nodeCount } = ctx.options;
+  const { inputCount } = compiled;
+  const { inputBytes, nodeBytes } = quantizedSizes;
+  const bytes = inputBytes * inputCount + nodeBytes * nodeCount;
+  const pays = nodeCount >= 64 * inputCount && nodeCount <= 160 * treeCount;
+  if (!pays || (ctx.data as Samples).rows < minQuantizedRows || !hasRoom(ctx, 2 * bytes)) return 0;
+  const quantized = ctx.arena.allocate(bytes);
+  const args = { ...compiled, treeCount, starts, nodes, quantized };
+  return call(ctx, 'trees_quantize', args) === 0 ? 0 : quantized;
+}
+
 /** Compiles the trees for rows like `data`, unless they have too many inputs, or take over half of the free memory. */
 export function compileTrees(ctx: Context<StoredTrees>, data: Samples): void {
-  const { arena, kernels, options, workers } = ctx;
+  const { arena, kernels, options } = ctx;
   const { starts, nodes, words, nodeCount } = options;
   const d = data.columns;
   arena.wipe(ctx.buffer('compiled'), compiledBuffer.bytes);
-  const bytes = 16 * nodeCount + 4 * d + workers * tileBytes.max;
-  if (2 * bytes > arenaEnd(arena.layout, workers) - arena.mark()) return;
+  if (!hasRoom(ctx, 16 * nodeCount + 4 * d)) return;
   const columns = arena.allocate(4 * d);
   const inputCount = kernels.trees_inputs(nodeCount, nodes, d, columns);
   if (inputCount > countMaxInputs(data, options.trees)) return;
@@ -63,8 +99,10 @@ export function compileTrees(ctx: Context<StoredTrees>, data: Samples): void {
     const last = Math.min(options.trees, first + batchTrees);
     kernels.trees_compile(first, last, starts, nodes, words, columns, inputs, trees, compiled);
   }
-  const tileRows = chooseTileRows(options, inputCount);
-  const result: CompiledTrees = { columns, inputCount, inputs, trees, compiled, tileRows };
+  const common = { columns, inputCount, inputs, trees, compiled };
+  const quantized = quantizeTrees(ctx, common);
+  const tileRows = quantized === 0 ? chooseTileRows(options, inputCount) : quantizedSizes.tileRows;
+  const result: CompiledTrees = { ...common, quantized, tileRows };
   arena.u32.set(
     fields.map((name) => result[name]),
     ctx.buffer('compiled') / 4,
@@ -76,5 +114,7 @@ export function openCompiledTrees({ arena, buffer }: Context<StoredTrees>) {
   const entries = fields.map((name, i) => [name, arena.u32[buffer('compiled') / 4 + i]!]);
   const trees = Object.fromEntries(entries) as CompiledTrees;
   if (trees.compiled === 0) return false;
-  return { ...trees, work: arena.allocate(4 * trees.tileRows * (trees.inputCount + 3) + 32) };
+  const { tileRows, inputCount, quantized } = trees;
+  const planes = quantized === 0 ? 0 : quantizedSizes.planesBytes * inputCount;
+  return { ...trees, work: arena.allocate(4 * tileRows * (inputCount + 3) + 32 + planes) };
 }

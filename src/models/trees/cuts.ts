@@ -2,7 +2,7 @@
 // global row numbers, so the cuts are the same on any number of threads and hosts. Each host reads its own rows of the
 // sample, and sorts the values of its own columns.
 //
-//   count      per column: the nonzero values in the host's rows      all-to-all: to the column's host
+//   count      per column: the sampled values in the host's rows      all-to-all: to the column's host
 //   allocate   memory for these values, and for those that arrive
 //   collect    the values, column by column                           all-to-all
 //   cut        per column of the host: sorts its values               all-gather: cuts and kinds
@@ -69,17 +69,27 @@ export function cutBuffers({ data, hosts }: Setup<CutOptions>) {
 
 type SampleVisitor = (range: Range, directory: number) => void;
 
-/** Passes this host's sampled rows to `visit`, as ranges of indices into the sample. */
-function forEachSampled(ctx: Context, visit: SampleVisitor): void {
+/** The number of this host's rows that are sampled from. */
+function countLocalTrainingRows(ctx: Context): number {
   const data = ctx.data as Samples;
-  const [rows, sample] = [ctx.options.trainingRows, countSample(ctx)];
-  const localRows = Math.max(0, Math.min(countLocalRows(data), rows - data.first));
-  const source = ctx.state.blocks({ first: 0, last: localRows });
-  const toSampleIndex = (row: number) => Math.ceil(((data.first + row) * sample) / rows);
+  return Math.max(0, Math.min(countLocalRows(data), ctx.options.trainingRows - data.first));
+}
+
+/** The index into the sample of the first sampled row from this host's `row` on. */
+const toSampleIndex = (ctx: Context, row: number): number =>
+  Math.ceil((((ctx.data as Samples).first + row) * countSample(ctx)) / ctx.options.trainingRows);
+
+const countLocalSample = (ctx: Context): number =>
+  toSampleIndex(ctx, countLocalTrainingRows(ctx)) - toSampleIndex(ctx, 0);
+
+/** Passes the sampled ones of this host's `rows` to `visit`, as ranges of indices into the sample. */
+function forEachSampled(ctx: Context, rows: Range, visit: SampleVisitor): void {
+  const data = ctx.data as Samples;
+  const source = ctx.state.blocks(rows);
   for (let i = 0; i < source.count; i++) {
     const block = source.lease(i);
-    const last = toSampleIndex(block.last);
-    for (let first = toSampleIndex(block.first); first < last; first += chunkRows) {
+    const last = toSampleIndex(ctx, block.last);
+    for (let first = toSampleIndex(ctx, block.first); first < last; first += chunkRows) {
       ctx.poll();
       // Shift the block's row index, so that kernels can address it by global row number.
       const directory = block.directory - (data.first + block.first) * 16;
@@ -125,7 +135,28 @@ function scanSample(ctx: Context, ends: number, values: number): void {
       values,
     });
   if (resampled) forEachResampled(ctx, resampled, visit);
-  else forEachSampled(ctx, visit);
+  else forEachSampled(ctx, { first: 0, last: countLocalTrainingRows(ctx) }, visit);
+}
+
+/**
+ * True if the sample keeps its zeros, of which narrow f32 tables have few. The place of each value is then known, so
+ * the workers divide the rows and read them once.
+ */
+function keepsZeros({ data, options }: Context): boolean {
+  const { storage, columns } = data as Samples;
+  return storage === 'f32' && columns <= 256 && options.resampled === undefined;
+}
+
+/** Copies all values of the worker's share of the sampled rows. */
+function copySample(ctx: Context, values: number): void {
+  const { scale, columns: d } = ctx.data as Samples;
+  const stride = countLocalSample(ctx);
+  const sizes = { n: ctx.options.trainingRows, sample: countSample(ctx), scale, d, stride };
+  const rows = splitOnHost(ctx, countLocalTrainingRows(ctx));
+  forEachSampled(ctx, rows, ({ first: from, last: to }, directory) => {
+    const at = values + 4 * (from - toSampleIndex(ctx, 0));
+    call(ctx, 'trees_sample', { ...sizes, from, to, directory, values: at });
+  });
 }
 
 /** The columns of this host, and the addresses of a host's counts and of the address of its values. */
@@ -151,8 +182,9 @@ const noMessage = { at: 0, bytes: 0 };
 function countValues(ctx: Context): void {
   const counts = ctx.buffer('counts');
   const { first, last } = splitOnHost(ctx, (ctx.data as Samples).columns);
-  ctx.arena.wipe(counts + first * 4, (last - first) * 4);
-  scanSample(ctx, counts, 0);
+  const known = keepsZeros(ctx) ? countLocalSample(ctx) : 0;
+  ctx.arena.i32.fill(known, counts / 4 + first, counts / 4 + last);
+  if (!keepsZeros(ctx)) scanSample(ctx, counts, 0);
   if (ctx.hosts.length === 1) return;
   const { host, shards, width, countsAt } = locateInbox(ctx);
   ctx.allToAll({
@@ -190,7 +222,8 @@ function collectValues(ctx: Context): void {
   const { arena, hosts } = ctx;
   const { host, shards, readCounts, slot } = locateInbox(ctx);
   let end = readAddress(arena, slot(hosts.length));
-  scanSample(ctx, ctx.buffer('ends'), end);
+  if (keepsZeros(ctx)) copySample(ctx, end);
+  else scanSample(ctx, ctx.buffer('ends'), end);
   if (hosts.length === 1) return;
   const counts = arena.i32.subarray(ctx.buffer('counts') / 4);
   const sends = shards.map(({ first, last }, to) => {
@@ -222,7 +255,7 @@ function cutColumns(ctx: Context): void {
   const sample = countSample(ctx);
   const binsMax = maxBins({ columns, rows: options.resampled?.repeated ?? options.trainingRows });
   const categories = new Map(options.categories);
-  totals.forEach((nonzeros, i) => {
+  totals.forEach((count, i) => {
     ctx.poll();
     let to = values;
     for (const source of sources) {
@@ -232,7 +265,7 @@ function cutColumns(ctx: Context): void {
       to += bytes;
     }
     const cuts = ctx.buffer('cuts') + (first + i) * cutBytes;
-    const bins = kernels.trees_cuts(nonzeros, values, sample - nonzeros, binsMax, cuts, work);
+    const bins = kernels.trees_cuts(count, values, sample - count, binsMax, cuts, work);
     const codes = categories.get(first + i);
     arena.i32[ctx.buffer('kinds') / 4 + first + i] =
       codes === undefined ? bins : -Math.max(codes, bins);
