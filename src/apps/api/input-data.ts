@@ -81,6 +81,8 @@ function withTableOnHost<T>(
   body: Body<T>,
 ): Promise<T> {
   return runOnSharedHost(job, options, undefined, async (_, session) => {
+    // The threads start while the rows are read.
+    session.host.wake();
     const collected = await table;
     const loaded = await loadCollected(session, collected, inputOptions);
     const { createSpillPolicy: _policy, ...inMemory } = inputOptions;

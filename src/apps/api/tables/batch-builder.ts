@@ -46,10 +46,6 @@ type Members = {
 
 const createMembers = (prefix: string): Members => ({ prefix, order: [], byKey: new Map() });
 
-// V8 drops this check from a for-in loop if it can prove it true; it does not do so for Object.hasOwn.
-// oxlint-disable-next-line typescript/unbound-method
-const { hasOwnProperty } = Object.prototype;
-
 /** The numbers of a string in a field of vectors; else the string. */
 function expandText(field: Field, text: string): unknown {
   if (text === '') return null;
@@ -178,7 +174,8 @@ export class BatchBuilder {
     const row = this.rows;
     let position = 0;
     for (const key in record) {
-      if (!hasOwnProperty.call(record, key)) continue;
+      // V8 drops this check from a for-in loop, but neither Object.hasOwn nor a call through a variable.
+      if (!Object.prototype.hasOwnProperty.call(record, key)) continue;
       let field = order[position];
       if (field === undefined || field.key !== key)
         field = order[position] = this.findField(key, members);
@@ -186,10 +183,12 @@ export class BatchBuilder {
       if (!field.isRead) continue;
       const value = record[key];
       const { column } = field;
-      if (column === undefined) this.putValue(field, value);
-      else if (typeof value === 'number') column.putNumber(row, value);
-      else if (typeof value === 'string' && field.isVector === false) column.put(row, value);
-      else this.putValue(field, value);
+      if (column !== undefined) {
+        if (typeof value === 'number' && column.tryNumber(row, value)) continue;
+        if (typeof value === 'string' && field.isVector === false && column.tryString(row, value))
+          continue;
+      }
+      this.putValue(field, value);
     }
   }
 

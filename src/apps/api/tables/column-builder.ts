@@ -20,6 +20,8 @@ export class ColumnBuilder {
   /** A number, a string's code, 0 or 1, or milliseconds since 1970. */
   #values = new Float64Array(0);
   #usedKinds = 0;
+  /** Below this row, `tryNumber` has nothing to prepare or note. */
+  #numberRows = 0;
   readonly #codes = new Map<string, number>();
   readonly #usage: BatchUsage;
   readonly #distinct: Set<Cell> | undefined;
@@ -42,6 +44,8 @@ export class ColumnBuilder {
     if (this.#usedKinds === 0) this.#usage.columns += 1;
     this.#usedKinds |= kind;
     this.#reserve(row + 1);
+    if ((this.#usedKinds & NUMBER) !== 0 && this.#distinct === undefined)
+      this.#numberRows = this.#kinds.length;
   }
 
   #reserve(rows: number): void {
@@ -64,10 +68,22 @@ export class ColumnBuilder {
     this.#convert(row, cell);
   }
 
-  /** `put` for the most frequent cells, small enough to be inlined. */
-  putNumber(row: number, value: number): void {
-    if (this.#distinct === undefined) this.#store(row, NUMBER, value);
-    else this.put(row, value);
+  /** `put` for the most frequent cells, without calls. False if the cell needs `put` itself. */
+  tryNumber(row: number, value: number): boolean {
+    if (row >= this.#numberRows) return false;
+    this.#kinds[row] = NUMBER;
+    this.#values[row] = value;
+    return true;
+  }
+
+  /** Like `tryNumber`, for a string that the batch already has. */
+  tryString(row: number, text: string): boolean {
+    const code = this.#codes.get(text);
+    if (code === undefined || row >= this.#kinds.length || this.#distinct !== undefined)
+      return false;
+    this.#kinds[row] = STRING;
+    this.#values[row] = code;
+    return true;
   }
 
   #noteLabel(distinct: Set<Cell>, cell: Cell): void {
@@ -95,8 +111,9 @@ export class ColumnBuilder {
   /** The values of the cells of one kind, and `missing` for the others. */
   #select<A extends Float64Array | Int32Array | Int8Array>(kind: number, out: A, missing: number) {
     const [kinds, values] = [this.#kinds, this.#values];
-    for (let row = 0; row < out.length; row++)
-      out[row] = kinds[row] === kind ? values[row]! : missing;
+    out.set(values.subarray(0, out.length));
+    for (let row = 0, rows = out.length; row < rows; row++)
+      if (kinds[row] !== kind) out[row] = missing;
     return out;
   }
 
@@ -160,6 +177,7 @@ export class ColumnBuilder {
     this.#kinds.fill(0);
     this.#codes.clear();
     this.#usedKinds = 0;
+    this.#numberRows = 0;
     return column;
   }
 }
