@@ -138,6 +138,15 @@ test('a model whose categories are lists with spaces, as earlier releases read t
   );
 });
 
+test('a model whose categories are lists in a CSV file takes arrays', async () => {
+  const lists = upTo(12).map((i) => [['next day', 'eco'], ['gift']][i % 2]!);
+  for (const format of [JSON.stringify, (list: string[]) => `{${list.join()}}`]) {
+    const trained = await load(writeCsv(lists.map((list) => format(list))), { header: true });
+    assert.equal(await apply(trained, writeJson(lists)), toDenseRows(trained));
+    assert.equal(encode(trained, lists), toDenseRows(trained));
+  }
+});
+
 test("a model whose columns are named after the fields of Spark's vectors finds them", async () => {
   const trained = await load(put(host, 'x.values.0,x.values.1,y\n1.5,2.5,a\n3.5,0.5,b\n'));
   const values = [

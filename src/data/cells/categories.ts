@@ -1,6 +1,7 @@
 // Finds a cell's category in any spelling of its value: 7 and 7.0, or true, True and 1. A category that is spelled
 // exactly like the cell comes first, so 1.1 and 1.10 stay two categories where the training data has both.
 import { TAG_SEPARATOR } from './lists.ts';
+import { splitChoices } from './multi-value.ts';
 
 const TRUE = ['1', 'true', 'True', 'TRUE'];
 const FALSE = ['0', 'false', 'False', 'FALSE'];
@@ -17,6 +18,8 @@ export const parseBoolean = (text: string): number =>
 
 /** Spellings of a category's value, apart from those with a zero fraction. The first is that of a JavaScript number. */
 export function listSpellings(category: string): readonly string[] {
+  // A CSV file has a list of strings as {a,b} or ["a", "b"].
+  if (/^[[{].+[\]}]$/.test(category)) return [splitChoices(category, ',').join(' ') || category];
   const short = /^-?\d+\.\d*0$/.test(category) ? category.replace(/\.?0+$/, '') : category;
   return [TRUE, FALSE].find((texts) => texts.includes(short)) ?? [short];
 }

@@ -27,7 +27,7 @@ const completeRow = { ...row, income: 3100 };
  */
 const files = [
   ['anywhere.js', 20.5 * 1024, 'neighbours'],
-  ['anywhere-nets.js', 16.75 * 1024, 'dnn'],
+  ['anywhere-nets.js', 17 * 1024, 'dnn'],
   ['anywhere-tables.js', 16 * 1024, 'logistic'],
 ] as const;
 
