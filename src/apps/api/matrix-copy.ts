@@ -33,7 +33,8 @@ function invalidNumberError(row: number, column: number, value: unknown) {
     typeof value === 'number'
       ? 'a finite number'
       : 'a number; for strings and null, pass rows as objects';
-  return configError(`X[${row}][${column}] must be ${rule}`, value);
+  const shown = typeof value === 'bigint' ? `${value}n` : value;
+  return configError(`X[${row}][${column}] must be ${rule}`, shown);
 }
 
 function* copyDense(arena: Arena, X: Matrix | FlatMatrix, { kept, offsets }: CopyPlan) {

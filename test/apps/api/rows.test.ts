@@ -93,6 +93,11 @@ const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] =
     /^ERR_CONFIG X\[0\]\[1\] must be a number; for strings and null, pass rows as objects, got null$/,
   ],
   [
+    'a BigInt among numbers',
+    () => new Mlr().fit([[1, 7n] as unknown as number[], [2, 3]], ['a', 'b']),
+    /must be a number; .* got 7n$/,
+  ],
+  [
     'a label that is none',
     () => new Mlr().fit(X, ['a', {} as string]),
     /^ERR_CONFIG y\[1\] must be a string, number or boolean, got {}$/,
