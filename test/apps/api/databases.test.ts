@@ -53,7 +53,10 @@ type PgClient = {
   end(): Promise<void>;
 };
 
-longTest('databases: pg, pg-cursor and pg-query-stream on PostgreSQL', () =>
+type Submittable = new (text: string) => object;
+
+/** Runs `body` with a client of an empty PostgreSQL server. */
+const withClient = (body: (client: PgClient) => Promise<void>) =>
   withFolder(async (folder) => {
     const bin = findPostgres(folder);
     if (bin === undefined) {
@@ -61,33 +64,47 @@ longTest('databases: pg, pg-cursor and pg-query-stream on PostgreSQL', () =>
       return;
     }
     const { Client } = requireDriver('pg') as { Client: new (settings: object) => PgClient };
-    const Cursor = requireDriver('pg-cursor') as new (text: string) => object;
-    const QueryStream = requireDriver('pg-query-stream') as new (text: string) => Readable;
     await withPostgres(bin, folder, async (settings) => {
       const client = new Client(settings);
       await client.connect();
-      try {
-        const query = selectCustomers(`generate_series(0, ${count - 1}) AS i`);
-        await checkSameModel(async () => (await client.query(query)).rows);
-        for (const Class of [Cursor, QueryStream]) {
-          await checkSameModel(() => client.query(new Class(query)));
-          const fit = (text: string) =>
-            logistic.fit(client.query(new Class(text)) as Readable, 'churned');
-          assert.match(
-            await captureRefusal(() => fit('SELECT generate_series(1, 1e12) AS i')),
-            'target must be a column',
-          );
-          const failure = await fit(
-            'SELECT 1 / (5000 - generate_series(1, 9000)) AS churned',
-          ).catch((error: Error) => error.message);
-          assert.is(failure, 'division by zero');
-          // An open cursor would block the connection.
-          assert.equal((await client.query('SELECT 1 AS one')).rows, [{ one: 1 }]);
-        }
-      } finally {
-        await client.end();
-      }
+      await body(client).finally(() => client.end());
     });
+  });
+
+longTest('databases: ten million rows from a cursor need less than 200 MB of heap', () =>
+  withClient(async (client) => {
+    const Cursor = requireDriver('pg-cursor') as Submittable;
+    const query = `SELECT i % 50 AS age, (ARRAY['free', 'pro'])[1 + i % 2] AS plan, i > 9e6 AS late
+      FROM (SELECT generate_series(1, 10000000) AS i) AS series`;
+    let peak = 0;
+    const timer = setInterval(() => (peak = Math.max(peak, process.memoryUsage().heapUsed)), 10);
+    const model = await logistic
+      .fit(client.query(new Cursor(query)) as Readable, 'late')
+      .finally(() => clearInterval(timer));
+    assert.equal(model.classes, [false, true]);
+    assert.ok(peak > 0 && peak < 200e6, `${peak} bytes`);
+  }),
+);
+
+longTest('databases: pg, pg-cursor and pg-query-stream on PostgreSQL', () =>
+  withClient(async (client) => {
+    const query = selectCustomers(`generate_series(0, ${count - 1}) AS i`);
+    await checkSameModel(async () => (await client.query(query)).rows);
+    for (const Class of ['pg-cursor', 'pg-query-stream'].map(requireDriver) as Submittable[]) {
+      await checkSameModel(() => client.query(new Class(query)));
+      const fit = (text: string) =>
+        logistic.fit(client.query(new Class(text)) as Readable, 'churned');
+      assert.match(
+        await captureRefusal(() => fit('SELECT generate_series(1, 1e12) AS i')),
+        'target must be a column',
+      );
+      const failure = await fit('SELECT 1 / (5000 - generate_series(1, 9000)) AS churned').catch(
+        (error: Error) => error.message,
+      );
+      assert.is(failure, 'division by zero');
+      // An open cursor would block the connection.
+      assert.equal((await client.query('SELECT 1 AS one')).rows, [{ one: 1 }]);
+    }
   }),
 );
 
