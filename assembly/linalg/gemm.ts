@@ -25,7 +25,7 @@ export const ROWS: i32 = 64;
  * offset (u32) of the panel row that they are multiplied by.
  */
 export const HEAD: usize = 16;
-const COLUMN: usize = 20;
+export const COLUMN: usize = 20;
 export const STRIP: usize = HEAD + COLUMN * DEPTH;
 /** Bytes of a tile of 4 × 8 elements. */
 export const TILE: usize = 128;
@@ -221,6 +221,17 @@ export function gemm_pack_rows(rows: i32, k: i32, n: i32, bBytes: i32, B: usize,
   for (; j < n; j += 8, B += 32, panels += panelBytes) gemm_pack(0, rows, min(8, n - j), bBytes, B, panels);
 }
 
+/** Packs `rows` rows of op(A) from `top` on, and `depth` columns from `first` on, as strips in `work`. */
+export function packStrips(transposed: i32, top: i32, rows: i32, first: i32, depth: i32, aBytes: i32, A: usize, work: usize): void {
+  const across = <usize>(transposed ? <i32>4 : aBytes), along = <usize>(transposed ? aBytes : <i32>4);
+  for (let i = 0, strip = work + TILE; i < rows; i += 4, strip += STRIP) {
+    const a = A + <usize>(top + i) * across + <usize>first * along;
+    if (rows - i < 4) packRest(rows - i, depth, across, along, a, strip);
+    else if (transposed) packColumns(depth, aBytes, a, strip);
+    else packRows(depth, aBytes, a, strip);
+  }
+}
+
 /** Multiplies the strips in `work` (some rows of op(A), from column `first` on) by the panels of op(B), k × n. */
 export function multiplyStrips(
   rows: i32, n: i32, k: i32, first: i32, add: i32, panels: usize, cBytes: usize, C: usize, work: usize,
@@ -240,18 +251,11 @@ export function gemm(
   transposed: i32, add: i32, m: i32, n: i32, k: i32, aBytes: i32, A: usize, panels: usize, cBytes: i32, C: usize,
   work: usize,
 ): void {
-  const across = <usize>(transposed ? <i32>4 : aBytes), along = <usize>(transposed ? aBytes : <i32>4);
   for (let first = 0; first == 0 || first < k; first += DEPTH) {
     const depth = min(DEPTH, k - first), adds = add | i32(first > 0);
     for (let top = 0; top < m; top += ROWS) {
       const rows = min(ROWS, m - top);
-      let strip = work + TILE;
-      for (let i = 0; i < rows; i += 4, strip += STRIP) {
-        const a = A + <usize>(top + i) * across + <usize>first * along;
-        if (rows - i < 4) packRest(rows - i, depth, across, along, a, strip);
-        else if (transposed) packColumns(depth, aBytes, a, strip);
-        else packRows(depth, aBytes, a, strip);
-      }
+      packStrips(transposed, top, rows, first, depth, aBytes, A, work);
       multiplyStrips(rows, n, k, first, adds, panels, cBytes, C + <usize>top * <usize>cBytes, work);
     }
   }

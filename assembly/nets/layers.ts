@@ -37,7 +37,7 @@ export function net_rows(
       let value: v128;
       if (storage == STORAGE_U8) {
         const pixels = i16x8.extend_low_i8x16_u(v128.load32_zero(x + (j >> 2)));
-        value = f32x4.convert_i32x4_u(i32x4.extend_low_i16x8_u(pixels));
+        value = f32x4.convert_i32x4_s(i32x4.extend_low_i16x8_u(pixels));
       } else value = v128.load(x + j);
       value = f32x4.sub(f32x4.mul(scales4, value), v128.load(means + j));
       v128.store(to + j, f32x4.mul(v128.load(scales + j), value));

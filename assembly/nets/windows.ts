@@ -47,7 +47,7 @@ function outputPixels(window: usize): i32 {
 /** to ← from, or to ← to + from if `add` is set. */
 // @ts-ignore: decorator
 @inline
-function copyOrAdd(add: i32, bytes: usize, from: usize, to: usize): void {
+export function copyOrAdd(add: i32, bytes: usize, from: usize, to: usize): void {
   let at: usize = 0;
   for (const end = bytes & ~15; at < end; at += 16) {
     const value = v128.load(from + at);
@@ -300,11 +300,12 @@ function maxPoolLine(count: usize, step: usize, pixel: usize, row: usize, rowByt
   }
 }
 
-/** Adds `gradient` at `to` in the lanes of `isMax`. Returns the other lanes. */
+/** Stores or adds `gradient` at `to` in the lanes of `isMax`. Returns the other lanes. */
 // @ts-ignore: decorator
 @inline
-function routeGradient(gradient: v128, isMax: v128, to: usize): v128 {
-  v128.store(to, f32x4.add(v128.load(to), v128.and(gradient, isMax)));
+function routeGradient(add: i32, gradient: v128, isMax: v128, to: usize): v128 {
+  const routed = v128.and(gradient, isMax);
+  v128.store(to, add ? f32x4.add(v128.load(to), routed) : routed);
   return v128.andnot(gradient, isMax);
 }
 
@@ -317,10 +318,10 @@ function maxPoolLineBack(
     for (let at = x, end = x + rowBytes; at < end; at += 16, D += 16) {
       const a = v128.load(at), b = v128.load(at + pixel), c = v128.load(at + row), d = v128.load(at + row + pixel);
       const maximum = f32x4.pmax(f32x4.pmax(a, b), f32x4.pmax(c, d)), to = at + toGradient;
-      let rest = routeGradient(v128.load(D), f32x4.eq(a, maximum), to);
-      rest = routeGradient(rest, f32x4.eq(b, maximum), to + pixel);
-      rest = routeGradient(rest, f32x4.eq(c, maximum), to + row);
-      routeGradient(rest, f32x4.eq(d, maximum), to + row + pixel);
+      let rest = routeGradient(1, v128.load(D), f32x4.eq(a, maximum), to);
+      rest = routeGradient(1, rest, f32x4.eq(b, maximum), to + pixel);
+      rest = routeGradient(1, rest, f32x4.eq(c, maximum), to + row);
+      routeGradient(1, rest, f32x4.eq(d, maximum), to + row + pixel);
     }
   }
 }
@@ -404,5 +405,34 @@ export function net_pool_back(
         }
       }
     }
+  }
+}
+
+/**
+ * net_pool_back for max pooling of 2 × 2 with stride 2, in place: replaces x by its gradient. A last odd row or column is
+ * in no window, and gets zeros.
+ */
+export function net_unpool(count: i32, width: i32, height: i32, rowBytes: i32, D: usize, x: usize): void {
+  const pixel = <usize>rowBytes, row = <usize>width * pixel;
+  for (; count > 0; count--) {
+    for (let y = 1; y < height; y += 2, x += row) {
+      for (let i = 1; i < width; i += 2, x += pixel) {
+        for (const end = x + pixel; x < end; x += 16, D += 16) {
+          const a = v128.load(x), b = v128.load(x + pixel), c = v128.load(x + row), d = v128.load(x + row + pixel);
+          const maximum = f32x4.pmax(f32x4.pmax(a, b), f32x4.pmax(c, d));
+          let rest = routeGradient(0, v128.load(D), f32x4.eq(a, maximum), x);
+          rest = routeGradient(0, rest, f32x4.eq(b, maximum), x + pixel);
+          rest = routeGradient(0, rest, f32x4.eq(c, maximum), x + row);
+          v128.store(x + row + pixel, rest);
+        }
+      }
+      if (width % 2 == 0) continue;
+      memory.fill(x, 0, pixel);
+      memory.fill(x + row, 0, pixel);
+      x += pixel;
+    }
+    if (height % 2 == 0) continue;
+    memory.fill(x, 0, row);
+    x += row;
   }
 }

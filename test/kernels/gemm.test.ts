@@ -1,6 +1,10 @@
 // assembly/linalg/gemm.ts against products in float64: sizes around those of tiles and of blocks.
 import { test } from 'uvu';
-import { gemmWorkBytes, panelBytes } from '../../src/models/core/work-sizes.ts';
+import {
+  gemmWorkBytes,
+  panelBytes,
+  sparseGemmWorkBytes,
+} from '../../src/models/core/work-sizes.ts';
 import { allClose, floats, onEveryBuild, createTestPrng, same, type Lab } from '../helpers/lab.ts';
 import { gamma } from '../oracle/rounding.ts';
 
@@ -118,6 +122,45 @@ onEveryBuild('gemm_pack_rows: shares of the rows give the panels of gemm_pack', 
     const length = 8 * k * Math.ceil(n / 8);
     same(lab.f32(shared, length), lab.f32(whole, length), `n=${n}`);
     lab.check(`n=${n}`);
+  }
+});
+
+onEveryBuild('gemm_sparse: the bits of gemm at any density', (lab) => {
+  const shapes: readonly Sizes[] = [
+    [1, 128, 1],
+    [7, 141, 177],
+    [66, 160, 530],
+    [5, 9, 30],
+  ];
+  for (const [m, n, k] of shapes) {
+    const [values, B] = [floats(m * k, createTestPrng(m)), floats(k * n, createTestPrng(n))];
+    const before = floats(m * n, createTestPrng(k));
+    // A density of 0.6 nearly fills the lists.
+    for (const density of [0, 0.02, 0.6, 1]) {
+      lab.reset();
+      const prng = createTestPrng(5);
+      const A = lab.input(values.map((value) => (prng.uniform() < density ? value : 0)));
+      const [panels, work] = [lab.output(panelBytes(k, n)), lab.output(sparseGemmWorkBytes)];
+      lab.kernels.gemm_pack(0, k, n, 4 * n, lab.input(B), panels);
+      for (const flags of [0, 1, 2, 3]) {
+        const args = [
+          flags & 1,
+          flags >> 1,
+          m,
+          n,
+          k,
+          4 * (flags & 1 ? m : k),
+          A,
+          panels,
+          4 * n,
+        ] as const;
+        const [want, got] = [lab.output(before), lab.output(before)];
+        lab.kernels.gemm(...args, want, work);
+        lab.kernels.gemm_sparse(...args, got, work);
+        same(lab.f32(got, m * n), lab.f32(want, m * n), `${m} rows, ${density}, flags ${flags}`);
+      }
+      lab.check('gemm_sparse');
+    }
   }
 });
 

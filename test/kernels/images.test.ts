@@ -35,6 +35,7 @@ const cases: readonly Case[] = [
   { layers: 'residual 4, residual 6 stride 2, mean', image: [5, 4, 2], normed: true },
   { layers: 'pool, conv 8 3x1, residual 8 none, 5 gelu', image: [6, 7, 4] },
   { layers: 'conv 8, conv 16 2x3 stride 2 tanh, pool 2x2 stride 1', image: [7, 6, 2] },
+  { layers: 'conv 5, pool, residual 5, pool', image: [7, 9, 1] },
   { layers: 'conv 3, residual 3, pool 9x9', image: [8, 1, 1], normed: true },
   {
     layers: 'conv 6 none, own slope weights 1, residual 6, own slope weights 1, 4',
@@ -112,7 +113,7 @@ function computeGradient(
   return (row: number, k: number) => lab.f32(at + row * rowBytes, units)[k]!;
 }
 
-for (const { layers: text, image, normed = false } of some(cases, 3)) {
+for (const { layers: text, image, normed = false } of some(cases, 4)) {
   const [width, height, channels] = image;
   onEveryBuild(`images of ${image.join(' × ')}: ${text}`, (lab) => {
     const shape = { features: width * height * channels, outputs: classes };
@@ -174,6 +175,20 @@ for (const { layers: text, image, normed = false } of some(cases, 3)) {
     lab.check(text);
   });
 }
+
+onEveryBuild('net_unpool: the first maximum gets the gradient, and all other pixels 0', (lab) => {
+  const toPixels = (values: readonly number[]) =>
+    Float32Array.from(values.flatMap((x) => [x, x, x, x]));
+  const x = lab.output(toPixels([1, 3, 9, 3, 2, 9, 9, 9, 9, -4, -3, 9, -2, -1, 9, 9, 9, 9]));
+  lab.kernels.net_unpool(2, 3, 3, 16, lab.input(toPixels([5, 7])), x);
+  allClose(
+    lab.f32(x, 72),
+    toPixels([0, 5, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 0]),
+    0,
+    'gradient',
+  );
+  lab.check('net_unpool');
+});
 
 test('pieces: whole groups, of as many images as go through a network at once', () => {
   const image = { width: 64, height: 64, channels: 1 };

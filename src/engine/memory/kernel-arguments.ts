@@ -270,4 +270,7 @@ export const kernelArguments = {
   net_conv_gradient: ['window', 'add', 'count', 'first', 'last', 'x', 'units', 'rowBytes', 'D', 'G', 'work'],
   net_pool: ['mean', 'window', 'count', 'x', 'rowBytes', 'z'],
   net_pool_back: ['mean', 'window', 'count', 'x', 'rowBytes', 'D', 'G'],
+  net_unpool: ['count', 'width', 'height', 'rowBytes', 'D', 'x'],
+  net_winograd: ['back', 'add', 'count', 'width', 'height', 'channels', 'units', 'x', 'W', 'z', 'work'],
+  net_winograd_gradient: ['add', 'count', 'width', 'height', 'channels', 'taken', 'units', 'x', 'D', 'G', 'work'],
 } as const;

@@ -3,6 +3,7 @@ export const modelArguments = {
   rows_add_revised: ['alpha', 'clock', 'stateBytes', 'count', 'rowBytes', 'rows', 'deltas', 'base', 'states'],
   sparse_row_merge: ['isFloat', 'na', 'aColumns', 'aValues', 'nb', 'bColumns', 'bValues', 'outColumns', 'outValues'],
   gemm: ['transposed', 'add', 'm', 'n', 'k', 'aBytes', 'A', 'panels', 'cBytes', 'C', 'work'],
+  gemm_sparse: ['transposed', 'add', 'm', 'n', 'k', 'aBytes', 'A', 'panels', 'cBytes', 'C', 'work'],
   rows_extent: ['storage', 'count', 'directory', 'd', 'scale', 'weights', 'sums', 'work'],
   basis_cross: ['d', 'm', 'aBytes', 'A', 'n', 'bBytes', 'B', 'out'],
   basis_times: ['d', 'm', 'aBytes', 'A', 'n', 'U', 'add', 'cBytes', 'C', 'work'],

@@ -6,6 +6,9 @@ export const panelBytes = (k: number, n: number): number => 32 * k * Math.ceil(n
 /** Work memory of a thread: a tile, and 16 strips of 512 columns. */
 export const gemmWorkBytes = 128 + 16 * (16 + 512 * 20);
 
+/** Work memory of gemm_sparse: gemm's, and for each of 64 rows its sums, its list ends and 320 list entries. */
+export const sparseGemmWorkBytes = gemmWorkBytes + 64 + 64 * (128 + 16 + 320 * 8);
+
 /** Work memory of logistic_gram for dense rows: k values from each of 256 rows, and 16 rows of the result. */
 export function gramWorkBytes(k: number): number {
   const [rows, block] = [256, 16];

@@ -4,6 +4,7 @@
 //   backward    G ← Wᵀ D, or G + Wᵀ D                conv         the window of each pixel, by the same product
 //   gradient    some rows of Σ x Dᵀ over a batch     max, mean    the window of each pixel, without weights
 //                                                    own          a user's kernel for each pixel
+//                                                    winograd     conv with fewer multiplications (winograd.ts)
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import type { Context } from '../../engine/program/program.ts';
 import type { Layer } from './network.ts';
@@ -35,7 +36,7 @@ export type LayerArgs = {
   readonly sums: number;
 };
 
-/** Rows [first, last) of the weights. `panels`: packed D, for kinds that need it. */
+/** Rows [first, last) of the weights; for `winograd`, input channels. `panels`: packed D, for kinds that need it. */
 export type WeightRange = {
   readonly first: number;
   readonly last: number;
@@ -53,17 +54,17 @@ type LayerOps = {
 const dense: LayerOps = {
   sums({ kernels, layer, count, x, xBytes, panels, z, work }) {
     const { units, inputs, rowBytes } = layer;
-    kernels.gemm(0, 0, count, units, inputs, xBytes, x, panels, rowBytes, z, work);
+    kernels.gemm_sparse(0, 0, count, units, inputs, xBytes, x, panels, rowBytes, z, work);
   },
   backward({ kernels, layer, count, xBytes, z, back, work }, gradient, add) {
     const { units, inputs, rowBytes } = layer;
     const sizes = [Number(add), count, inputs, units] as const;
-    kernels.gemm(0, ...sizes, rowBytes, z, back, xBytes, gradient, work);
+    kernels.gemm_sparse(0, ...sizes, rowBytes, z, back, xBytes, gradient, work);
   },
   gradient({ kernels, layer, count, x, xBytes, work }, { first, last, panels }, to, add) {
     const { units, rowBytes } = layer;
     const operands = [last - first, units, count, xBytes, x + 4 * first] as const;
-    kernels.gemm(1, Number(add), ...operands, panels, rowBytes, to, work);
+    kernels.gemm_sparse(1, Number(add), ...operands, panels, rowBytes, to, work);
   },
 };
 
@@ -90,6 +91,23 @@ const conv: LayerOps = {
     const { units, rowBytes } = layer;
     const operands = [count, first, last, x, units, rowBytes, z] as const;
     kernels.net_conv_gradient(window, Number(add), ...operands, to, work);
+  },
+};
+
+const winograd: LayerOps = {
+  sums({ kernels, layer, count, x, weights, z, work }) {
+    const { width, height, channels } = layer.window!.image;
+    kernels.net_winograd(0, 0, count, width, height, channels, layer.units, x, weights, z, work);
+  },
+  backward({ kernels, layer, count, weights, z, work }, gradient, add) {
+    const { width, height, channels } = layer.window!.image;
+    const sizes = [count, width, height, layer.units, channels] as const;
+    kernels.net_winograd(1, Number(add), ...sizes, z, weights, gradient, work);
+  },
+  gradient({ kernels, layer, count, x, z, work }, { first, last }, to, add) {
+    const { width, height, channels } = layer.window!.image;
+    const sizes = [count, width, height, channels, last - first, layer.units] as const;
+    kernels.net_winograd_gradient(Number(add), ...sizes, x + 4 * first, z, to, work);
   },
 };
 
@@ -135,6 +153,7 @@ const custom: LayerOps = {
 export const layerOps: Readonly<Record<Layer['kind'], LayerOps>> = {
   dense,
   conv,
+  winograd,
   max: pool(0),
   mean: pool(1),
   own: custom,

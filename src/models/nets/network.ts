@@ -14,7 +14,7 @@ export const activations = { none: 0, relu: 1, tanh: 2, sigmoid: 3, gelu: 4 } as
 export type Activation = keyof typeof activations;
 
 export type Layer = {
-  readonly kind: 'dense' | 'conv' | 'max' | 'mean' | 'own';
+  readonly kind: 'dense' | 'conv' | 'winograd' | 'max' | 'mean' | 'own';
   /** Index of the layer whose output is this one's input; −1 for the data's columns. */
   readonly from: number;
   /** Inputs per unit, which is also the number of weight rows. 0 for a layer without weights. */

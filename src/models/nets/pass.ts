@@ -5,10 +5,10 @@
 //
 // In the backward pass, z is overwritten with the gradients with respect to z.
 import type { Arena } from '../../engine/memory/arena.ts';
-import { gemmWorkBytes } from '../core/work-sizes.ts';
+import { sparseGemmWorkBytes } from '../core/work-sizes.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import { layerOps, type UserKernels, type LayerArgs } from './kinds.ts';
-import { activations, sampleBytes, type Net } from './network.ts';
+import { activations, sampleBytes, type Layer, type Net } from './network.ts';
 import {
   forEachRowGroup,
   groupMomentsAddress,
@@ -17,6 +17,7 @@ import {
 } from './activations.ts';
 import type { Weights } from './weights.ts';
 import { windowRecord, windowWorkBytes } from './windows.ts';
+import { winogradWorkBytes } from './winograd.ts';
 
 /** Sparse rows, whose zeros the first layer skips, in the form that kernels take. */
 export type SparseRows = {
@@ -65,17 +66,36 @@ export function createAllocator({ allocate, i32, u8 }: Arena): Allocator {
 const feedsOnlyNext = ({ layers }: Net, l: number): boolean =>
   layers.every(({ from, plus }, other) => plus !== l && (from === l) === (other === l + 1));
 
+/**
+ * True if layer `l` leaves its bias and ReLU to the max pooling after it. They commute with the maximum, and the pooled
+ * image has a quarter of the pixels. Pooling then reads the layer's z, and replaces it by its gradient.
+ */
+function defersActivation(net: Net, l: number): boolean {
+  const [layer, next] = [net.layers[l], net.layers[l + 1]];
+  if (layer?.activation !== 'relu' || layer.keep < 1 || next?.kind !== 'max') return false;
+  const { across, down, stride } = next.window!;
+  return across === 2 && down === 2 && stride === 2 && feedsOnlyNext(net, l);
+}
+
+/** Address of the bias of layer `l`; 0 if it has none. */
+function biasAddress({ layers }: Net, weights: Weights, l: number): number {
+  const { normed, inputs, rowBytes } = layers[l]!;
+  return normed || inputs === 0 ? 0 : weights.at[l]! + inputs * rowBytes;
+}
+
+function countWorkBytes(layer: Layer): number {
+  if (layer.kind === 'winograd') return winogradWorkBytes(layer);
+  return layer.kind === 'conv' ? windowWorkBytes(layer.window!, layer.units) : sparseGemmWorkBytes;
+}
+
 /** Allocates the workspace for a pass with at most `rows` rows. */
 export function allocateWorkspace(net: Net, rows: number, { allocate, numbers }: Allocator) {
   const { layers } = net;
-  const bytes = layers.map((_, l) => rows * sampleBytes(net, l));
+  const bytes = layers.map((_, l) => (defersActivation(net, l) ? 0 : rows * sampleBytes(net, l)));
   // Layers that feed only the next layer share one gradient buffer: each gradient is consumed before the next is made.
   const common = allocate(Math.max(0, ...bytes.filter((_, l) => feedsOnlyNext(net, l))));
-  const works = layers.map(({ kind, window, units }) =>
-    kind === 'conv' ? windowWorkBytes(window!, units) : gemmWorkBytes,
-  );
   return {
-    work: allocate(Math.max(...works)),
+    work: allocate(Math.max(...layers.map(countWorkBytes))),
     windows: layers.map(({ window, units }) => (window ? numbers(windowRecord(window, units)) : 0)),
     gradients: bytes.map((size, l) => {
       if (l === layers.length - 1) return 0;
@@ -104,7 +124,7 @@ export function createLayerArgs(
     count: part.count,
     weights: weights.at[l]!,
     sums: part.at + part.activations.own[l]!,
-    x: activationAddress(net, part, 'a', layer.from),
+    x: activationAddress(net, part, defersActivation(net, layer.from) ? 'z' : 'a', layer.from),
     xBytes: sampleBytes(net, layer.from),
     z: activationAddress(net, part, 'z', l),
     panels: weights.panels[l]!,
@@ -123,7 +143,7 @@ export function forward(
   const { kernels } = workspace;
   let a = 0;
   net.layers.forEach((layer, l) => {
-    const { inputs, rowBytes, normed, activation, pixels, plus } = layer;
+    const { inputs, rowBytes, normed, pixels, plus, from } = layer;
     const args = createLayerArgs(workspace, net, weights, part, l);
     const { z, count } = args;
     const parameters = weights.at[l]! + inputs * rowBytes;
@@ -148,10 +168,13 @@ export function forward(
     if (plus !== undefined) {
       kernels.f32_add((pixelCount * rowBytes) / 4, activationAddress(net, part, 'a', plus), z);
     }
+    if (defersActivation(net, l)) return;
+    const source = defersActivation(net, from) ? from : l;
+    const { activation } = net.layers[source]!;
     // Dropout is for training only: a part without groups is being evaluated.
     const keep = part.groups === undefined ? 1 : layer.keep;
     a = l === net.layers.length - 1 ? z : activationAddress(net, part, 'a', l);
-    const bias = normed || inputs === 0 ? 0 : parameters;
+    const bias = biasAddress(net, weights, source);
     const options = [keep, part.seed + l, part.first * pixels] as const;
     kernels.net_activate(activations[activation], pixelCount, rowBytes, bias, ...options, z, a);
   });
@@ -169,11 +192,13 @@ export function backward(
   const hasGradient = new Set<number>();
   for (let l = net.layers.length - 1; l >= 0; l--) {
     const layer = net.layers[l]!;
-    const { inputs, rowBytes, keep, activation, pixels, plus, from } = layer;
+    const { inputs, rowBytes, keep, pixels, plus, from } = layer;
     const args = createLayerArgs(workspace, net, weights, part, l);
     const { z } = args;
     const pixelCount = args.count * pixels;
-    if (l < net.layers.length - 1) {
+    const isFused = defersActivation(net, from);
+    if (l < net.layers.length - 1 && !defersActivation(net, l)) {
+      const { activation } = net.layers[isFused ? from : l]!;
       const options = [keep, part.seed + l, part.first * pixels, gradients[l]!] as const;
       kernels.net_activate_back(activations[activation], pixelCount, rowBytes, ...options, z);
     }
@@ -193,7 +218,10 @@ export function backward(
       });
     }
     if (from < 0) continue;
-    layerOps[layer.kind].backward(args, gradients[from]!, hasGradient.has(from));
+    if (isFused) {
+      const { width, height } = layer.window!.image;
+      kernels.net_unpool(args.count, width, height, rowBytes, z, args.x);
+    } else layerOps[layer.kind].backward(args, gradients[from]!, hasGradient.has(from));
     hasGradient.add(from);
   }
 }

@@ -76,6 +76,8 @@ function runPhase(worker: WorkerContext, pass: number, phase: number): void {
   const { ctx } = worker;
   if (phase === 0) return beginPass(worker, pass);
   const evaluationPhase = 1 + 2 * countSlots(ctx);
+  // Evaluation only serves to compare passes.
+  if (phase >= evaluationPhase && ctx.options.passes === 1) return;
   if (phase === evaluationPhase) return evaluatePass(worker, pass);
   if (phase > evaluationPhase) return recordStopMetric(worker, pass);
   const slot = resolveSlot(ctx.data as Samples, ctx.state.steps, Math.floor((phase - 1) / 2));

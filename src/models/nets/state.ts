@@ -67,7 +67,7 @@ export const ownsTables = ({ inPlace, localSteps }: NetOptions): boolean => inPl
 export const evaluationRows = (net: Net): number => rowsPerChunk(net, 64);
 /** Weight rows updated per kernel call. A convolution updates all rows at once, since each call copies the images. */
 export const rowsPerUpdate = ({ kind, inputs, own }: Layer): number =>
-  own?.rows ?? (kind === 'conv' ? Math.max(2, inputs) : 64);
+  own?.rows ?? (kind === 'dense' ? 64 : Math.max(2, inputs));
 
 export const layerTableName = (layer: number): string => `layer${layer + 1}`;
 
@@ -187,6 +187,14 @@ export function createTrainState(ctx: Context<NetOptions>) {
     panels: arena.allocate(panelBytes(most, widest)),
     changes: net.layers.map((layer) =>
       inPlace ? allocator.allocate(rowsPerUpdate(layer) * layer.rowBytes) : 0,
+    ),
+    winogradGradient: arena.allocate(
+      Math.max(
+        16,
+        ...net.layers.map(({ kind, inputs, rowBytes }) =>
+          kind === 'winograd' ? inputs * rowBytes : 0,
+        ),
+      ),
     ),
     /** Memory for evaluated rows; if rows are in a file, also for their row index and weights. */
     evaluation: {

@@ -1,7 +1,7 @@
 // The second phase of a step: each member of a worker group updates its rows of all weights, by the gradients of the whole batch.
 import { splitRange } from '../../base/ranges.ts';
 import { memberWeightRows } from './worker-group.ts';
-import { layerOps } from './kinds.ts';
+import { layerOps, type WeightRange } from './kinds.ts';
 import { sumNormGradients, addRunningMoments } from './batch-norm.ts';
 import { createOptimizerStep, type RowSelection } from './optimizer.ts';
 import { createLayerArgs } from './pass.ts';
@@ -18,7 +18,8 @@ import {
   type Batch,
   type WorkerContext,
 } from './state.ts';
-import { packRows } from './weights.ts';
+import { packRows, type Weights } from './weights.ts';
+import { winogradChannels } from './winograd.ts';
 
 type UpdateRows = (l: number, rows: RowSelection, gradient: (to: number) => void) => void;
 
@@ -94,14 +95,50 @@ function stepSparse(
   }
 }
 
+/** Returns a function that writes the gradient of some weights of layer `l`, summed over the batch. */
+function createGradientWriter(worker: WorkerContext, batch: Batch, weights: Weights, l: number) {
+  const { ctx, tools } = worker;
+  const { net } = ctx.options;
+  const { kind } = net.layers[l]!;
+  // Dense layers take the whole batch at once; convolutions take a few images at a time.
+  const chunkRows = kind === 'dense' ? batch.count : rowsPerChunk(net, batch.count);
+  const parts = Array.from({ length: Math.ceil(batch.count / chunkRows) }, (_, i) => {
+    const start = i * chunkRows;
+    const part = createBatchPart(worker, start, Math.min(chunkRows, batch.count - start));
+    return createLayerArgs(tools, net, weights, part, l);
+  });
+  return (range: WeightRange, to: number) =>
+    parts.forEach((args, i) => {
+      layerOps[kind].gradient(args, range, to, i > 0);
+      ctx.poll();
+    });
+}
+
+/** Members divide a Winograd layer by input channels, since the gradients of a channel's window come out together. */
+function stepWinograd(worker: WorkerContext, batch: Batch, update: UpdateRows, l: number): void {
+  const { arena, state, options } = worker.ctx;
+  const { member, members } = worker.workerGroup;
+  const { window, inputs, rowBytes } = options.net.layers[l]!;
+  const { channels } = window!.image;
+  const share = splitRange(channels / winogradChannels, members, member);
+  const [first, last] = [share.first * winogradChannels, share.last * winogradChannels];
+  if (first === last) return;
+  const writeGradient = createGradientWriter(worker, batch, locateWeights(worker), l);
+  writeGradient({ first, last, panels: 0 }, state.winogradGradient);
+  const bytes = (last - first) * rowBytes;
+  for (let pixel = 0; pixel < inputs / channels; pixel++) {
+    update(l, { first: pixel * channels + first, count: last - first, list: 0 }, (to) =>
+      arena.copy(to, state.winogradGradient + pixel * bytes, bytes),
+    );
+  }
+}
+
 /** Updates the weights of a layer, one for each input and unit. */
 function stepWeights(worker: WorkerContext, batch: Batch, update: UpdateRows, l: number): void {
   const { ctx, workerGroup } = worker;
   const { state, options } = ctx;
-  const { net } = options;
-  const layer = net.layers[l]!;
+  const layer = options.net.layers[l]!;
   const { panels } = state;
-  const tools = worker.tools;
   const weights = locateWeights(worker);
   const packed = {
     at: weights.at[l]!,
@@ -110,22 +147,10 @@ function stepWeights(worker: WorkerContext, batch: Batch, update: UpdateRows, l:
   };
   const { first, last } = memberWeightRows(workerGroup, layer.inputs);
   const rowsPerCall = rowsPerUpdate(layer);
-  const { gradient } = layerOps[layer.kind];
-  // Dense layers take the whole batch at once; convolutions take a few images at a time.
-  const chunkRows = layer.kind === 'conv' ? rowsPerChunk(net, batch.count) : batch.count;
-  const parts = Array.from({ length: Math.ceil(batch.count / chunkRows) }, (_, i) => {
-    const start = i * chunkRows;
-    const part = createBatchPart(worker, start, Math.min(chunkRows, batch.count - start));
-    return createLayerArgs(tools, net, weights, part, l);
-  });
+  const writeGradient = createGradientWriter(worker, batch, weights, l);
   for (let row = first; row < last; row += rowsPerCall) {
     const range = { first: row, last: Math.min(last, row + rowsPerCall), panels };
-    update(l, { first: row, count: range.last - row, list: 0 }, (to) => {
-      parts.forEach((args, i) => {
-        gradient(args, range, to, i > 0);
-        ctx.poll();
-      });
-    });
+    update(l, { first: row, count: range.last - row, list: 0 }, (to) => writeGradient(range, to));
     // Packs these rows while they are in the cache.
     if (options.inPlace) packRows(ctx.kernels, layer, packed, range);
   }
@@ -200,6 +225,7 @@ export function updateWeights(worker: WorkerContext, pass: number, step: number)
     if (inputs === 0) return;
     const D = worker.activations + state.activations.z[l]!;
     if (l === 0 && options.net.sparse) stepSparse(worker, batch, update, D);
+    else if (kind === 'winograd') stepWinograd(worker, batch, update, l);
     else {
       if (kind === 'dense') kernels.gemm_pack(0, batch.count, units, rowBytes, D, state.panels);
       stepWeights(worker, batch, update, l);

@@ -54,6 +54,7 @@ import { lossFromFacts, netFromFacts, type NetFacts } from './stored.ts';
 import { createWarmStartRows, exportWeights } from './tensors.ts';
 import { planDutyCycle } from './duty-cycle.ts';
 import type { MultiTargets } from './loss.ts';
+import { withWinograd } from './winograd.ts';
 
 type Request = TrainRequest<Samples, NetOptionValues>;
 
@@ -226,7 +227,7 @@ function resolveNetOptions(
   design: NetDesign,
 ) {
   const { dropout, batchNorm, optimizer, learningRate, lambda, patience } = modelOptions;
-  const net = netFromFacts(facts, { normed: batchNorm, keep: 1 - dropout });
+  const net = withWinograd(netFromFacts(facts, { normed: batchNorm, keep: 1 - dropout }));
   const batchSize = chooseBatchSize(
     heldFrom ?? data.rows,
     layOutActivations(net, 1, 1).bytes,

@@ -11,9 +11,13 @@ export type Weights = {
   readonly back: readonly number[];
 };
 
+const hasPanels = ({ kind }: Layer): boolean => kind === 'dense' || kind === 'conv';
+
 /** Bytes of a layer's packed weights, and of its packed transposed weights. */
-export const panelSizes = ({ inputs, units }: Layer) =>
-  [panelBytes(inputs, units), inputs > 0 ? panelBytes(units, inputs) : 0] as const;
+export function panelSizes(layer: Layer): readonly [number, number] {
+  const { inputs, units } = layer;
+  return hasPanels(layer) ? [panelBytes(inputs, units), panelBytes(units, inputs)] : [0, 0];
+}
 
 /** Rows of the weights that are packed together. */
 export const packedRows = 8;
@@ -21,11 +25,12 @@ export const packedRows = 8;
 /** Packs the rows [first, last) of a layer's weights, `first` a multiple of `packedRows`. */
 export function packRows(
   { gemm_pack, gemm_pack_rows }: Kernels,
-  { inputs, units, rowBytes }: Layer,
+  layer: Layer,
   to: { readonly at: number; readonly panels: number; readonly transposedPanels: number },
   { first, last }: { readonly first: number; readonly last: number },
 ): void {
-  if (last <= first) return;
+  if (last <= first || !hasPanels(layer)) return;
+  const { inputs, units, rowBytes } = layer;
   const from = to.at + first * rowBytes;
   gemm_pack_rows(last - first, inputs, units, rowBytes, from, to.panels + 32 * first);
   if (to.transposedPanels !== 0)

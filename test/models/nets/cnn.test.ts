@@ -68,6 +68,7 @@ test('cnn: the same bits on 1, 2 and 3 threads, with all that draws or adds up',
   const ways: readonly ModelOptions[] = [
     { layers: 'residual 5, pool, residual 8 stride 2, mean, 12', shift: 1, flip: true },
     { layers: 'conv 6 5x5 inside, pool, 9', 'batch-norm': false, dropout: 0.2 },
+    { layers: 'residual 16, pool' },
   ];
   for (const options of ways) {
     const hashes = [];
