@@ -56,8 +56,11 @@ export function learningRateAt(
   );
 }
 
-/** β₁ and β₂ of Adam: decay of its moving averages. */
-const betas = [0.9, 0.999] as const;
+/**
+ * β₁ and β₂ of Adam: decay of its moving averages. An outer momentum (rounds.ts) takes over a part of β₁, because the lags
+ * of both would add up.
+ */
+const chooseBetas = (outerMomentum: number) => [0.9 - 0.4 * outerMomentum, 0.999] as const;
 
 /** Rows of a table: `count` from `first` on, or the `count` rows whose indices are stored at `list`. */
 export type RowSelection = {
@@ -88,10 +91,15 @@ type UpdateArgs = RowSelection & {
 export function createOptimizerStep(
   { net_adam, net_momentum }: Kernels,
   options: OptimizerOptions,
-  position: StepSchedule & { readonly t: number; readonly dutyCycle: DutyCycle },
+  position: StepSchedule & {
+    readonly t: number;
+    readonly dutyCycle: DutyCycle;
+    readonly outerMomentum: number;
+  },
 ): (args: UpdateArgs) => number {
   const { optimizer, momentum } = options;
   const rate = learningRateAt(options, position.t, position);
+  const betas = chooseBetas(position.outerMomentum);
   // Adam's bias correction: its moving averages begin at 0.
   const [first, second] = [
     1 - betas[0] ** (position.t + 1),

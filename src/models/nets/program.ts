@@ -153,7 +153,8 @@ export const netTrain = defineProgram<NetOptions, PartitionWork, TrainState>({
     const stage = ctx.state.stages[index]!;
     if (typeof stage === 'number') runPhase(worker, pass, stage);
     else if (stage === 'merge') mergeReplica(worker);
-    else if (stage === 'send') sendChanges(worker, at === count - 2);
+    else if (stage === 'send')
+      sendChanges(worker, at === count - 2, clock / (count * ctx.options.passes));
     // When a later pass begins, the replica is up to date, and the tables may have a faster host's next round.
     else if (at > 0 || !ctx.state.hasReplica) loadReplica(worker);
   },

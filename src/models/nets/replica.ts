@@ -2,14 +2,14 @@
 // optimizer is SGD with Nesterov momentum μ on the mean change of a round (DiLoCo: Douillard et al. 2023). It is linear,
 // so each host applies it to its own change Δ, and the owner of a row only adds up what arrives.
 //
-//   send     Δ = replica − anchor     v ← μ v + Δ     tables += share · η (Δ + μ v)     anchor ← replica
+//   send     Δ = replica − anchor     v ← μ v + Δ     tables += share · (Δ + μ v)       anchor ← replica
 //   merge    replica += tables − anchor                                                 anchor ← tables
 //
 // `share` is the host's part of all rows. Steps between a send and the next merge are kept, and go out with the next
 // send. Each member of a worker group handles its own rows of every layer.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { tableBytes, tableRows } from './network.ts';
-import { computeOuterRate } from './rounds.ts';
+import { outerMomentumAt } from './rounds.ts';
 import { layerTableName, packWeights, type WorkerContext } from './state.ts';
 import { memberTableRows } from './worker-group.ts';
 
@@ -77,23 +77,23 @@ export function mergeReplica(worker: WorkerContext): void {
   packWeights(worker);
 }
 
-export function sendChanges(worker: WorkerContext, isLastRound: boolean): void {
+/** `progress`: the share of the training that is done. */
+export function sendChanges(worker: WorkerContext, isLastRound: boolean, progress: number): void {
   const { arena, kernels, data, options } = worker.ctx;
   const { rows } = worker.workerGroup;
   const share = (rows.last - rows.first) / (data as Samples).rows;
   for (const span of listSpans(worker)) {
     const { isStatistic, table, first, count, bytes, replica, anchor, velocity } = span;
     if (isStatistic && !isLastRound) continue;
-    const momentum = isStatistic ? 0 : options.localSteps!.momentum;
-    const rate = share * computeOuterRate(momentum);
+    const momentum = isStatistic ? 0 : outerMomentumAt(options.localSteps!, progress);
     const [cells, change] = [bytes / 4, table.incRange(first, count)];
     // anchor ← −Δ. Subtracting before scaling gives exact zeros for unchanged rows, which are not sent.
     kernels.f32_axpy(cells, -1, replica, anchor);
-    kernels.f32_axpy(cells, -rate, anchor, change);
+    kernels.f32_axpy(cells, -share, anchor, change);
     if (momentum > 0) {
       kernels.f32_scale(cells, momentum, velocity);
       kernels.f32_axpy(cells, -1, anchor, velocity);
-      kernels.f32_axpy(cells, rate * momentum, velocity, change);
+      kernels.f32_axpy(cells, share * momentum, velocity, change);
     }
     arena.copy(anchor, replica, bytes);
   }

@@ -41,7 +41,9 @@ const minHostSteps = 600;
 const [minRoundSteps, minRoundNs] = [48, 200e6];
 /** But a short training gets shorter rounds, so that it has this many. */
 const minRounds = 36;
-const maxMomentum = 0.75;
+const maxMomentum = 0.8;
+/** Share of the training without outer momentum. The first changes are large, and repeating them overshoots. */
+const momentumDelay = 1 / 12;
 /** In shorter rounds the outer momentum compounds with that of the steps, and the weights oscillate. */
 const minMomentumSteps = 12;
 
@@ -58,15 +60,16 @@ function chooseMomentum({ net, hosts, policy }: Training, roundSteps: number): n
   return Math.min(maxMomentum, 1 - 1 / hosts);
 }
 
-/** η of the outer optimizer. Without momentum it is 1, which is plain averaging. */
-export const computeOuterRate = (momentum: number): number => 1 - 0.4 * momentum;
+/** The outer momentum after the share `progress` of the training. */
+export const outerMomentumAt = ({ momentum }: LocalSteps, progress: number): number =>
+  progress < momentumDelay ? 0 : momentum;
 
 /**
  * Factor on Adam's learning rate. To get as far in a pass as one host, the mean change would have to be multiplied by
- * `needed`; momentum multiplies it by η / (1 − μ). The rate makes up for the root of the rest, and at most doubles.
+ * `needed`; momentum multiplies it by 1 / (1 − μ). The rate makes up for the root of the rest, and at most doubles.
  */
 function computeRateFactor(needed: number, momentum: number): number {
-  const rest = (needed * (1 - momentum)) / computeOuterRate(momentum);
+  const rest = needed * (1 - momentum);
   return Math.min(2, Math.sqrt(Math.max(1, rest)));
 }
 

@@ -46,6 +46,7 @@ function createUpdater(worker: WorkerContext, t: number): UpdateRows {
     t,
     ...getStepSchedule(ctx),
     dutyCycle,
+    outerMomentum: options.localSteps?.momentum ?? 0,
   });
   return (l, rows, gradient) => {
     const { inputs, rowBytes, own } = net.layers[l]!;
