@@ -1,5 +1,5 @@
-// Trains on a file, as the command line does, from code.
-// Prints "a9a: objective 0.3237, accuracy 85.0 %, gap <= 1e-4".
+// Trains on a file through the API, like `perpetuum train`.
+// Prints "a9a: objective 0.3237, accuracy 85.0%, gap <= 1e-4".
 import { fileURLToPath } from 'node:url';
 import { train } from '../src/index.ts';
 
@@ -12,4 +12,4 @@ const done = await train({
 });
 const accuracy = (100 * (done.metrics['accuracy'] ?? 0)).toFixed(1);
 const verdict = done.converged ? 'gap <= 1e-4' : 'not converged';
-console.log(`a9a: objective ${done.objective.toFixed(4)}, accuracy ${accuracy} %, ${verdict}`);
+console.log(`a9a: objective ${done.objective.toFixed(4)}, accuracy ${accuracy}%, ${verdict}`);

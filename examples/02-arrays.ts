@@ -1,5 +1,5 @@
 // Multinomial logistic regression on arrays: three clouds of points in the plane.
-// Prints "clouds: 300 of 300 right".
+// Prints "clouds: 300 of 300 correct".
 import { Mlr } from '../src/index.ts';
 
 const centres = { red: [0, 0], green: [8, 0], blue: [0, 8] };
@@ -14,4 +14,4 @@ for (const [label, [a = 0, b = 0]] of Object.entries(centres)) {
 const model = await new Mlr({ lambda: 1e-3 }).fit(X, y);
 const labels = await model.predict(X);
 const right = labels.filter((label, i) => label === y[i]).length;
-console.log(`clouds: ${right} of ${X.length} right`);
+console.log(`clouds: ${right} of ${X.length} correct`);

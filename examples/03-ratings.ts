@@ -1,5 +1,5 @@
-// Matrix factorization on arrays: ratings that follow a rank-2 pattern, one in five held back.
-// Prints "ratings: test error 0.00 stars".
+// Matrix factorization on arrays: ratings that follow a rank-2 pattern, with 20% held out as a test set.
+// Prints "ratings: test RMSE 0.00 stars".
 import { Mf } from '../src/index.ts';
 
 const truth = (u: number, i: number) =>
@@ -17,4 +17,4 @@ for (let u = 0; u < 400; u++) {
 const model = await new Mf({ rank: 4, lambda: 1e-3, shrinkage: 0.1, passes: 60 }).fit(known);
 const predicted = await model.predict(held);
 const squares = predicted.reduce((sum, r, k) => sum + (r - (held.ratings[k] ?? 0)) ** 2, 0);
-console.log(`ratings: test error ${Math.sqrt(squares / predicted.length).toFixed(2)} stars`);
+console.log(`ratings: test RMSE ${Math.sqrt(squares / predicted.length).toFixed(2)} stars`);

@@ -1,4 +1,4 @@
-// A program of one's own with a kernel of its own (svm.kernel.ts): a linear SVM on the parameter
+// A custom algorithm with a custom kernel (svm.kernel.ts): a linear SVM on the parameter
 // server.
 //
 //   min_w λ/2 ‖w‖² + (1/n) Σ max(0, 1 − y_i w·x_i)   step 1/(λ(t + t0)), Shalev-Shwartz et al. 2007
@@ -26,7 +26,7 @@ export const program = defineSamples({
     const delta = weights.incRange(0, 1);
     const { count, blocks } = ctx.rows();
     let loss = 0;
-    // g += y·x over the margin's violators
+    // g += y·x for rows that violate the margin
     for (const { rows, rowStart, index, value, target } of blocks) {
       loss += ctx.userKernels['hinge']!(rows, rowStart, index, value, target, weights.at, delta);
     }

@@ -1,6 +1,6 @@
-// A network of one's own, described in a line, and in it a layer of one's own (slope.kernel.ts): handwritten digits. The library
+// A neural network for handwritten digits, with a custom layer (slope.kernel.ts). The library
 // computes the gradients of all other layers.
-// Prints "digits: over 95 % right".
+// Prints "digits: accuracy over 95%".
 import { fileURLToPath } from 'node:url';
 import { train } from '../src/index.ts';
 
@@ -14,4 +14,4 @@ const { metrics } = await train({
   },
 });
 const share = 100 * (metrics['trainAccuracy'] ?? 0);
-console.log(`digits: ${share > 95 ? 'over 95' : share.toFixed(1)} % right`);
+console.log(`digits: accuracy ${share > 95 ? 'over 95' : share.toFixed(1)}%`);

@@ -1,5 +1,5 @@
-// The lasso by ADMM (Boyd et al. 2011, section 8.2): each partition of the rows has weights x and dual variables u of
-// its own, and all come to agree on z.
+// The lasso by ADMM (Boyd et al. 2011, section 8.2): each partition of the rows has local weights x and dual
+// variables u, and all converge to the consensus z.
 //
 //   min_w 1/(2n) ‖y − Xw‖² + λ‖w‖₁
 //

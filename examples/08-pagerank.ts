@@ -1,12 +1,12 @@
-// PageRank (Page et al. 1999): the rank of a node is the chance to meet someone there who follows links, and now and
-// then begins anew at any node. Each partition has some of the nodes, and sends their rank along their links.
+// PageRank (Page et al. 1999): the stationary distribution of a random walk that follows links, and sometimes
+// jumps to a random node. Each partition has some of the nodes, and sends their rank along their links.
 //
 //   r_j ← (1 − d)/n + d ( Σ_{i links to j} r_i / links_i + Σ_{i without links} r_i / n )
 //
-// Reads its file itself: line i has the name of node i, and the numbers of the nodes that it links to. The nodes of
+// Uses a custom loader: line i has the name of node i, and the indices of the nodes that it links to. The nodes of
 // imports.txt are files of this library, with links to the files that they import.
 //
-// Prints an objective of about 0.0236, the chance that two such walkers meet:
+// Prints an objective of about 0.0236, the probability that two independent walks are at the same node:
 //
 //     perpetuum train build/examples/08-pagerank.js examples/data/imports.txt
 import { readFileSync } from 'node:fs';

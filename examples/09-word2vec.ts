@@ -1,9 +1,9 @@
-// Word vectors by skip-gram with negative sampling (Mikolov et al. 2013): words that stand among the same words get
-// similar vectors. Each partition learns from its texts on a copy; the mean of all copies replaces the vectors.
+// Word vectors by skip-gram with negative sampling (Mikolov et al. 2013): words that occur in similar contexts get
+// similar vectors. Each partition trains a local copy on its documents, and the copies are averaged.
 //
-//   max Σ_{word v, near word u} log σ(v·u) + Σ_{k random words} log σ(−v·u_k)
+//   max Σ_{word v, context word u} log σ(v·u) + Σ_{k random words} log σ(−v·u_k)
 //
-// Reads its file itself, a text a line. Prints an objective of about 2.11:
+// Uses a custom loader, with one document per line. Prints an objective of about 2.11:
 //
 //     perpetuum train build/examples/09-word2vec.js examples/data/sotu.tsv.gz
 import { readFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { gunzipSync } from 'node:zlib';
 import { defineRows } from '../src/index.ts';
 
 const [vocabulary, size, window, negative] = [1000, 16, 2, 3];
-/** The texts as numbers of words, the most frequent word first; rare words are left out. */
+/** The documents as word indices, assigned by descending frequency. Rare words are dropped. */
 function load(path: string): Uint16Array[] {
   const bytes = readFileSync(path);
   const text = (bytes[0] === 0x1f ? gunzipSync(bytes) : bytes).toString().toLowerCase();
@@ -25,7 +25,7 @@ function load(path: string): Uint16Array[] {
 
 export const program = defineRows({
   passes: 3,
-  options: { rate: { default: 0.05, help: 'size of a step' } },
+  options: { rate: { default: 0.05, help: 'learning rate' } },
   load,
   tables: () =>
     ['words', 'near'].map((name) => ({

@@ -1,9 +1,9 @@
-// Matrix factorization by SGD on the parameter server: each row x is nearly a sum of a few factors, x ≈ Σ_k u_k v_k.
-// The weights u of a row follow from the factors, so only these are learnt.
+// Matrix factorization by SGD on the parameter server: each row x is approximated by a few factors, x ≈ Σ_k u_k v_k.
+// The weights u of a row follow from the factors, so only the factors are trained.
 //
 //   min_V 1/n Σ_i min_u ‖x_i − Vᵀu‖²
 //
-//   u   ← (V Vᵀ)⁻¹ V x                              V: a factor a row
+//   u   ← (V Vᵀ)⁻¹ V x                              V: one factor per row
 //   v_k ← v_k + η Σ u_k (x − Vᵀu) / Σ ‖u‖²          over the rows of a batch
 //
 // A module for the command line; prints an objective of about 409:
@@ -22,7 +22,7 @@ function add(y: Float64Array, a: number, x: ArrayLike<number>): void {
   for (let j = 0; j < y.length; j++) y[j]! += a * x[j]!;
 }
 
-/** The inverse of a positive definite matrix, by Gauss and Jordan. */
+/** The inverse of a positive definite matrix, by Gauss-Jordan elimination. */
 function inverseOf(matrix: readonly (readonly number[])[]): readonly Float64Array[] {
   const n = matrix.length;
   const rows = matrix.map((row, i) =>

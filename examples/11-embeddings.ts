@@ -1,8 +1,8 @@
-// Recommendations from what people have borrowed, by pairs (Rendle et al. 2009): a reader is nearer to a book that they
-// know than to another book. Names are hashed to rows of a table that may be larger than a host: a push names the rows that it
-// reads, and a host has its share of the table and at most `--cache` rows of other hosts.
+// Bayesian personalized ranking (Rendle et al. 2009): a book that a reader borrowed should score above a random one.
+// IDs are hashed into an embedding table that can exceed one host's memory: a push declares the rows that it
+// reads, and a host holds its shard and at most `--cache` rows of other hosts.
 //
-//   min Σ log(1 + exp(−u·(i − j)))     u: a reader, i: a book of theirs, j: a book of somebody
+//   min Σ log(1 + exp(−u·(i − j)))     u: a reader, i: a borrowed book, j: a negative sample
 //
 // With --buckets 100000000 --size 64 the table has 26 GB. A module for the command line; prints an objective of about 0.57:
 //
@@ -22,7 +22,7 @@ function hashOf(name: string): number {
   return hash >>> 0;
 }
 
-/** Rows of the readers and books of a push, each with a book of another loan. */
+/** Rows of the readers and books of a push, each with a negative sample. */
 function triplesOf({ options, prng, rows }: Loans): readonly (readonly number[])[] {
   const loans = Array.from(rows(), (names) => names.map((name) => hashOf(name) % options.buckets));
   return loans.map(([reader = 0, book = 0]) => {
@@ -36,7 +36,7 @@ export const program = defineRows({
   options: {
     buckets: { default: 4096, type: 'integer', minimum: 1, help: 'rows of the table' },
     size: { default: 8, type: 'integer', minimum: 1, help: 'numbers in a row' },
-    rate: { default: 0.1, help: 'size of a step' },
+    rate: { default: 0.1, help: 'learning rate' },
     cache: { default: 4096, type: 'integer', minimum: 1, help: 'rows of other hosts' },
   },
   load: (path) =>

@@ -1,12 +1,12 @@
-"""Saves a model of scikit-learn as a folder that Perpetuum predicts with.
+"""Exports a fitted scikit-learn model in Perpetuum's format.
 
     from from_scikit_learn import save
 
     model = RandomForestClassifier().fit(X, y)
     save(model, 'churn', X)
 
-Linear models, trees, forests, gradient boosting and k-means, of columns of numbers; linear models and k-means also in a
-pipeline behind a StandardScaler. See docs/guide/import-and-export.md.
+Supports linear models, trees, forests, gradient boosting and k-means on numeric features. Linear models and k-means
+can follow a StandardScaler. See docs/guide/import-and-export.md.
 """
 import hashlib
 import json
@@ -17,10 +17,10 @@ import numpy as np
 
 
 def save(model, folder, X):
-    """Writes model.json and weights.safetensors. X: the rows that the model was fitted on. They have the names of the
-    columns, if they are a DataFrame, and the means that stand in for missing cells if the model does not take any.
+    """Writes model.json and weights.safetensors. X is the training set. It provides the feature names, if it is a
+    DataFrame, and the means to impute if the model does not support missing values.
 
-    Compares what it saves with the model's own predictions of the first rows, and raises a ValueError if they differ."""
+    Raises ValueError unless the export reproduces the model's predictions for the first rows."""
     if hasattr(X, 'toarray'):
         raise ValueError('X is a sparse matrix: only models of tables can be saved')
     if not hasattr(X, 'shape'):

@@ -101,7 +101,7 @@ export async function openService(folder, options = {}) {
     },
   }));
 
-  /** Opens the folder again. The old model answers until then, and stays if the new one has other columns. */
+  /** Reloads the model. The old one serves requests meanwhile, and is kept if the new one has different features. */
   async function reload() {
     const next = await load(folder);
     if (JSON.stringify(jsonSchemaOf(next).required) !== JSON.stringify(body.required)) {

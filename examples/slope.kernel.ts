@@ -1,8 +1,8 @@
-// A user's own layer: like relu, but negative values keep a share w, which each unit learns (He et al. 2015).
+// A custom layer: PReLU, a ReLU with a learned slope w per unit for negative inputs (He et al. 2015).
 //
 //   z = x for x > 0, else w x          ∂z/∂x = 1, else w          ∂z/∂w = 0, else x
 //
-// Rows are as long as a multiple of 4 numbers. Here as many units come out as came in.
+// Rows are padded to a multiple of 4 values. This layer has as many outputs as inputs.
 
 function stride(units: i32): usize {
   return (<usize>((units + 3) & ~3)) << 2;
@@ -26,7 +26,7 @@ export function slope(
   }
 }
 
-/** D is the gradient by z. Adds the gradients by x to G, and the gradients by the weights to W. */
+/** D is the gradient with respect to z. Adds the input gradients to G, and the weight gradients to W. */
 export function slope_back(
   rows: i32,
   inputs: i32,

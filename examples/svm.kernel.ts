@@ -1,4 +1,4 @@
-// A user's own kernel: the hinge loss of a linear SVM over sparse rows. Compiled with the same flags as the
+// A custom kernel: the hinge loss of a linear SVM over sparse rows. Compiled with the same flags as the
 // library's kernels; it works in the same shared memory, on byte offsets, and has no state.
 
 /**

@@ -1,9 +1,9 @@
-// An edge worker: it gets a customer as JSON and says who will leave. Beside it lies a model that was trained with
+// An edge worker that predicts churn for a customer posted as JSON. Train its model in the same folder:
 //
 //     perpetuum train logistic examples/data/customers.csv --out model
 //     cp model/weights.safetensors model/weights.bin
 //
-// Cloudflare's bundler takes .bin files for bytes; for esbuild say so: --bundle --format=esm
+// Cloudflare's bundler imports .bin files as binary data. With esbuild, use --bundle --format=esm
 // --target=es2022 --loader:.bin=binary
 import { open } from 'perpetuum/anywhere/tables';
 import card from './model/model.json';
@@ -18,7 +18,7 @@ export default {
       const [, leaves] = model.probabilities(customer);
       return Response.json({ churned: model.predict(customer), probability: leaves });
     } catch (error) {
-      // What is no JSON, or lacks a column.
+      // Invalid JSON, or a missing column.
       return Response.json({ error: error.message }, { status: 400 });
     }
   },

@@ -1,13 +1,13 @@
-// A linear classifier (SVM): the weights w for which the mean of max(0, 1 − y · w·x) over all rows is
-// least, found by steps against its gradient. The loops over rows are in program.kernel.ts.
+// A linear SVM: minimizes the mean hinge loss, max(0, 1 − y · w·x), by subgradient
+// descent. The loops over rows are in program.kernel.ts.
 import { defineSamples } from 'perpetuum';
 
 export const kernels = './program.kernel.wasm';
 
 export const program = defineSamples({
   name: 'my-program',
-  options: { rate: { default: 2, help: 'size of a step' } }, // --rate 1
-  passes: 200, // at most, or --passes 50
+  options: { rate: { default: 2, help: 'learning rate' } }, // --rate 1
+  passes: 200, // maximum number of epochs; override with --passes 50
   tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],
   start({ data }) {
     if (data.storage !== 'f32') throw new Error(`the kernel reads f32 rows, not ${data.storage}`);
@@ -16,8 +16,8 @@ export const program = defineSamples({
   // Runs in every pass for every partition of the data, on all threads and hosts.
   push(ctx) {
     const { columns, stride } = ctx.data;
-    const weights = ctx.table('w'); // row r stands at the byte offset weights.at + r * weights.rowBytes
-    const change = weights.incRange(0, 1); // a place for the change of row 0, zeros at first
+    const weights = ctx.table('w'); // row r is at byte offset weights.at + r * weights.rowBytes
+    const change = weights.incRange(0, 1); // a zeroed buffer for the update of row 0
     const { blocks, count } = ctx.rows();
     let loss = 0;
     for (const { rows, x, target } of blocks) {

@@ -1,5 +1,5 @@
-// AssemblyScript: TypeScript that becomes WebAssembly. A kernel takes sizes and byte offsets into the
-// memory that all threads share, and owns nothing: no global that changes, no `new`.
+// AssemblyScript: a TypeScript dialect for WebAssembly. A kernel takes sizes and byte offsets into the
+// memory that all threads share, and is stateless: no mutable globals, no `new`.
 
 /**
  * For `rows` rows of f32 values, `stride` values apart: where y · w·x < 1, change += y · x.
@@ -14,7 +14,7 @@ export function hinge(
   w: usize,
   change: usize,
 ): f64 {
-  assert(columns <= stride); // looked at with --check
+  assert(columns <= stride); // enabled by --check
   let loss: f64 = 0;
   for (let i = 0; i < rows; i++) {
     const row = x + 4 * <usize>i * <usize>stride;

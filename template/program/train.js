@@ -1,4 +1,4 @@
-// Trains in this process, on one thread: for a profiler, a debugger, or a program of your own.
+// Trains in this process, on one thread: for a profiler, a debugger, or your application.
 import { close, train } from 'perpetuum';
 
 const { objective, seconds } = await train({ model: './program.js', data: 'data.csv', threads: 1 });
