@@ -57,6 +57,16 @@ const invalid: readonly (readonly [string, string, string])[] = [
     'perpetuum train --help all lists the options',
   ],
   [
+    'train mlr a --epochs 3',
+    'perpetuum train mlr has no option --epochs: did you mean --passes?',
+    'perpetuum train mlr --help all lists the options',
+  ],
+  [
+    'train mlr a --random_state 3',
+    'perpetuum train mlr has no option --random_state: did you mean --seed?',
+    'perpetuum train mlr --help all lists the options',
+  ],
+  [
     'train mlr a --rank 3',
     'perpetuum train mlr has no option --rank',
     'perpetuum train mlr --help all lists the options',

@@ -3,6 +3,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import { isInRange, describeRange } from '../../../models/core/check-option.ts';
+import { suggestOption } from '../../../models/core/suggest-option.ts';
 import { unsupportedOptions, type CommandOption, type Flags } from './option.ts';
 
 /** A usage error: the violated rule, and on the next line the remedy. */
@@ -47,7 +48,8 @@ function unknownOptionError(name: string, grammar: Grammar): SystemError {
   if (Object.hasOwn(missing, name)) {
     return usageError(`${grammar.context} has no --${name}`, missing[name]!);
   }
-  const suggestion = didYouMean(name, listSpellings(grammar.options), '--');
+  const option = suggestOption(name, listSpellings(grammar.options));
+  const suggestion = option === undefined ? '' : `: did you mean --${option}?`;
   const remedy = grammar.unknownHint ?? `${formatHelpCommand(grammar)} lists the options`;
   return usageError(`${grammar.context} has no option --${name}${suggestion}`, remedy);
 }
