@@ -11,7 +11,7 @@ export type Run = {
   /** Approximate time on one core, in seconds. */
   readonly cost: number;
   /** Set if the time of the run is measured: then nothing else runs, except a busy program if asked for. */
-  readonly timed?: 'alone' | 'beside a busy program';
+  readonly timed?: 'alone' | 'under CPU load';
   /** A host process is killed after each of these passes. If set, output lines get a time `sinceStart`, in seconds. */
   readonly kills?: readonly number[];
 };

@@ -62,7 +62,7 @@ export async function executeRuns(
   const begin = async (run: Run, runner?: RunnerProcess) => {
     onRun(run, false);
     const stopBusy = new AbortController();
-    if (run.timed === 'beside a busy program') {
+    if (run.timed === 'under CPU load') {
       const options = { signal: stopBusy.signal, stdio: 'ignore' } as const;
       spawn(process.execPath, ['-e', busyProgram], options).on('error', () => undefined);
     }

@@ -1,5 +1,6 @@
 // The top of the page: the name of the run, a verdict in plain words, the main numbers, and the command.
 import { quoteArgument } from '../../../base/format.ts';
+import { getStepUnit } from '../../../models/metrics/progress.ts';
 import type { RunStartLine } from '../log-line.ts';
 import { listSettings } from '../reading/compare.ts';
 import { estimateSecondsLeft } from '../reading/pace.ts';
@@ -40,7 +41,7 @@ function listKeyNumbers(run: Run): Readonly<Record<string, string | undefined>> 
   const stale = several || policy?.consistency !== 'bsp' ? policy : undefined;
   const all = passes === undefined ? '' : ` of ${formatInteger(passes)}`;
   return {
-    pass: pass === undefined ? undefined : formatInteger(pass) + all,
+    [getStepUnit(begin?.model)]: pass === undefined ? undefined : formatInteger(pass) + all,
     time: formatTimeSpan(run.at),
     left: left === undefined ? undefined : `about ${formatTimeSpan(left)}`,
     clock: stale && last && formatInteger(end?.done?.clocks ?? last.clock),

@@ -9,7 +9,7 @@ import {
   computeTrend,
   type Trend,
 } from './progress.ts';
-import { metricName } from '../../../models/metrics/progress.ts';
+import { getStepUnit, metricName } from '../../../models/metrics/progress.ts';
 import { resultSentence } from './result.ts';
 import type { HostTrack, Run } from './run.ts';
 import { minWaitShare, findStraggler, type Straggler } from './straggler.ts';
@@ -81,9 +81,9 @@ function mainTrend({ steps }: Run): Trend | undefined {
 
 function endSentence(done: TrainDone, at: number, trend: Trend | undefined): Sentence {
   const { converged, passes, clocks } = done;
-  const [count, noun] = passes > 0 ? [passes, 'pass'] : [clocks, 'clock'];
-  const plural = noun === 'pass' ? 'passes' : 'clocks';
-  const after = `after ${formatInteger(count)} ${count === 1 ? noun : plural}`;
+  const [count, noun] =
+    passes > 0 ? [passes, getStepUnit(done.chosen?.model ?? done.model)] : [clocks, 'clock'];
+  const after = `after ${formatInteger(count)} ${noun}${count === 1 ? '' : 's'}`;
   const summary = `: objective ${formatNumber(done.objective)} ${after}`;
   const time = `, in ${formatTimeSpan(at)}.`;
   if (converged === true) return [good('Converged'), summary + time];

@@ -74,7 +74,7 @@ function describeFinding(
   const both = (name: 'ssp' | 'essp') =>
     `${factor(stalls[name])} while hosts stall, and ${factor(baseline[name])} when none does`;
   const detail =
-    `Until the objective is within 0.1% of the optimum, essp needs this share of the ${id} of bsp: ` +
+    `Ratio of essp to bsp in the ${id} needed to get within 0.1% of the optimum: ` +
     `${both('essp')}. With ssp it is ${both('ssp')}.`;
   const [whileStalling, greatest] = [
     stalls.essp.middle,
@@ -128,7 +128,7 @@ const common = (settings: ReportSettings, xAxis: XAxis) => ({
   id: xAxis.id,
   rule:
     `essp needs at most ${maxRatio[xAxis.id].stalls} of the ${xAxis.id} of bsp while hosts stall, and ` +
-    `${maxRatio[xAxis.id].baseline} when none does, in the median of the seeds`,
+    `${maxRatio[xAxis.id].baseline} when none does, as the median over seeds`,
   varied: `seeds ${seedsText(settings.seeds)} in --seed and --sim-seed; without --straggler`,
   runs: [...simulations(settings), optimumRun(settings, income)],
   draw: (results: Results) => draw(settings, xAxis, results),

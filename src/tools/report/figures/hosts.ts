@@ -81,12 +81,12 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   };
   return {
     finding:
-      `When hosts stall, ${maxHosts} do the work of ${text(stalls!.essp.middle)} with essp, not of ` +
-      `${text(stalls!.bsp.middle)} as with bsp`,
+      `With stragglers, the speedup on ${maxHosts} hosts is ${text(stalls!.essp.middle)} with essp and ` +
+      `${text(stalls!.bsp.middle)} with bsp`,
     detail:
-      `Over the seeds it is ${formatMedianRange(stalls!.essp, text)} and ${formatMedianRange(stalls!.bsp, text)}; when none ` +
+      `Median and range over seeds: ${formatMedianRange(stalls!.essp, text)} and ${formatMedianRange(stalls!.bsp, text)}; when none ` +
       `stalls, ${text(baseline!.essp.middle)} and ${text(baseline!.bsp.middle)}. Two hosts with bsp that never stall ` +
-      `count as two. Every host has its share of ${partitions} partitions, and pushes them one by one.`,
+      `define a speedup of 2. Each host processes its share of the ${partitions} partitions sequentially.`,
     holds:
       baseline!.essp.middle >= minSpeedUp.baseline * maxHosts &&
       stalls!.essp.middle >= minSpeedUp.stalls * stalls!.bsp.middle,
@@ -112,7 +112,7 @@ export function speedByHosts(settings: ReportSettings): Figure {
     id: 'hosts',
     draw: (results) => draw(settings, results),
     rule:
-      `with essp the largest number of hosts does at least ${minSpeedUp.baseline} of the work that it could when none ` +
+      `on the most hosts, essp reaches at least ${minSpeedUp.baseline} of linear speedup when none ` +
       `stalls, and ${minSpeedUp.stalls} times that of bsp while some do`,
     measure: 'virtual time',
     claim:

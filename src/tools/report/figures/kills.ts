@@ -55,7 +55,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
     charts: [
       lineChart({
         id: 'kills',
-        title: 'three processes of one thread',
+        title: 'three single-threaded processes',
         x: {
           label: 'seconds since the start',
           scale: linearScale({ from: 0, to: Math.max(...xs) }),

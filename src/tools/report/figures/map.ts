@@ -195,9 +195,9 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   return {
     finding,
     detail:
-      `For each ratio of latency to push time, the worst training's time relative to bsp is ${formatRatios(baseline)}.` +
-      `${stalls === undefined ? '' : ` While hosts stall, the first training needs ${formatRatios(worstByRatio([stalls]))}.`} ` +
-      `Two real hosts took this share of the time of bsp for a whole training: ${real.join('; ')}.`,
+      `For each ratio of latency to push time, the worst job's time relative to bsp is ${formatRatios(baseline)}.` +
+      `${stalls === undefined ? '' : ` While hosts stall, the first job needs ${formatRatios(worstByRatio([stalls]))}.`} ` +
+      `Training time on two real hosts, relative to bsp: ${real.join('; ')}.`,
     holds: expensive <= maxTimeRatio.gain && greatest <= maxTimeRatio.loss,
     charts: maps.map(({ training: { name }, scene, seen }, i) => {
       const { pushMs: x, messageMs: y, share } = measured[i % measured.length]!;
@@ -241,14 +241,14 @@ export function latencyMap(settings: ReportSettings): Figure {
     id: 'map',
     claim: 'Stale reads help when network latency is comparable to compute time.',
     rule:
-      `with each training, in the median of the seeds, essp needs at most ${maxTimeRatio.gain} of the time of bsp wherever a message takes as ` +
+      `for every job, as the median over seeds, essp needs at most ${maxTimeRatio.gain} of the time of bsp wherever a message takes as ` +
       `long as a push or longer, and nowhere more than ${maxTimeRatio.loss}, when no host stalls`,
     measure: 'virtual time',
     method:
       'Time until the objective is within 0.1% of its optimum, essp relative to bsp. The axes are ' +
       'the compute time of one clock and the one-way network latency. Dots are measured on this machine.',
     varied:
-      `--latency ${latencies.join(', ')}; ${trainings.length} trainings; seeds ${seedsText(seeds)} in --seed and --sim-seed; ` +
+      `--latency ${latencies.join(', ')}; ${trainings.length} jobs; seeds ${seedsText(seeds)} in --seed and --sim-seed; ` +
       'one of them with --straggler, too',
     runs: [
       ...listMaps(settings).flatMap(({ training, scene }) =>

@@ -22,7 +22,7 @@ const maxRatio = { time: 0.95, apart: 0.01 } as const;
 type LoadCondition = NonNullable<Run['timed']>;
 
 const listConditions = ({ quick }: ReportSettings): readonly LoadCondition[] =>
-  quick ? ['alone'] : ['alone', 'beside a busy program'];
+  quick ? ['alone'] : ['alone', 'under CPU load'];
 
 function createRun(
   { quick, data }: ReportSettings,
@@ -61,19 +61,20 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   const apart = Math.max(...objectives) / Math.min(...objectives) - 1;
   const text = (value: number) => value.toFixed(2);
   const busy =
-    beside && `; beside a program that keeps a core busy ${formatMedianRange(beside, text)}`;
+    beside &&
+    `; with another process occupying a core, the ratio is ${formatMedianRange(beside, text)}`;
   return {
     finding: `Two real hosts with essp take ${formatMedianRange(alone, text)} of the time of bsp`,
     detail:
-      `In brackets is the range over the seeds${busy ?? ''}. With ssp, whose readers ask for values and ` +
+      `Parentheses give the range over seeds${busy ?? ''}. With ssp, where readers request values and ` +
       `wait, it is ${formatMedianRange(ssp, text)}. All end with objectives within ${(100 * apart).toFixed(2)}% ` +
       'of each other.',
     holds: Math.max(alone.middle, beside?.middle ?? 0) <= maxRatio.time && apart <= maxRatio.apart,
     charts: [
       barChart({
         id: 'real',
-        title: 'real time, two processes of one thread',
-        labels: ['the machine', 'seconds of training'],
+        title: 'real time, two single-threaded processes',
+        labels: ['machine load', 'training time, s'],
         groups: conditions,
         series,
         seeds,

@@ -155,11 +155,11 @@ function describeLargePhases({
   damped,
 }: Readonly<Record<'safe' | 'bold' | 'damped', LargePhaseResult>>) {
   const medianUpdates = ({ curves }: LargePhaseResult) => medianRange(curves.map(last)).middle;
-  const worst = `, to ${powerText(bold.worst / 100)} times the first objective`;
+  const worst = `, to ${powerText(bold.worst / 100)} times the initial objective`;
   return (
-    `With steps of full length (${undamped}) ${largePhase} at once diverge without the filter (${noFilter.join(' ')}) in ` +
+    `Undamped (${undamped}), ${largePhase} parallel updates diverge without the filter (${noFilter.join(' ')}) in ` +
     `${bold.diverged} of ${bold.curves.length} runs${bold.diverged > 0 ? worst : ''}; with it in ${safe.diverged}. ` +
-    `Shorter steps alone, which are the default, diverge in ${damped.diverged}, and need ` +
+    `Damping alone, the default, diverges in ${damped.diverged}, and needs ` +
     `${(medianUpdates(damped) / medianUpdates(safe)).toFixed(1)} times the updates of the filter.`
   );
 }
@@ -178,7 +178,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       scale: linearScale({ from: 0, to: Math.max(...runs.map(last)) }),
     },
     y: {
-      label: 'duality gap, % of the first objective',
+      label: 'duality gap, % of the initial objective',
       scale: logScale({ from: 0.01, to }),
     },
   });
@@ -190,7 +190,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   return {
     finding: `A random schedule needs ${text(random.middle)} times the updates of a dynamic one`,
     detail:
-      `Over the seeds ${formatMedianRange(random, text)}, a static one ${formatMedianRange(fixed, text)}. ` +
+      `Median and range over seeds: ${formatMedianRange(random, text)}; for a static schedule, ${formatMedianRange(fixed, text)}. ` +
       (slower
         ? `In real time a random one takes ${formatMedianRange(slower, text)} times as long. `
         : '') +

@@ -30,11 +30,11 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       `Reads are ${text(baseline!.essp.middle)} clocks behind with essp, ${text(baseline!.ssp.middle)} with ssp; ` +
       `${bound} are allowed`,
     detail:
-      `On average, when no host stalls: over the seeds ${formatMedianRange(baseline!.essp, text)} and ` +
+      `Mean staleness without stalls, with its range over seeds: ${formatMedianRange(baseline!.essp, text)} and ` +
       `${formatMedianRange(baseline!.ssp, text)}. While hosts stall it is ${formatMedianRange(stalls!.essp, text)} and ` +
       `${formatMedianRange(stalls!.ssp, text)}. Each of ` +
       `${sum(histograms.flat()).toLocaleString('en-US')} reads was checked against a hidden table that counts the clocks ` +
-      `really in it; the longest lag was ${longest}.`,
+      `it includes; the maximum staleness was ${longest}.`,
     holds:
       baseline!.essp.high < baseline!.ssp.low &&
       stalls!.essp.high < stalls!.ssp.low &&
@@ -70,7 +70,7 @@ export const stalenessOfReads = (settings: ReportSettings): Figure => ({
   id: 'staleness',
   runs: simulations(settings),
   draw: (results) => draw(settings, results),
-  rule: 'essp lags less than ssp with every seed, and no read more than it may',
+  rule: 'essp has lower staleness than ssp for every seed, and no read exceeds the bound',
   measure: 'counts',
   claim: 'Eager pushes keep reads fresher than the staleness bound requires.',
   method: 'The same job; a histogram of the staleness of all reads.',

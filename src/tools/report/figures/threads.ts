@@ -71,7 +71,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
   return {
     finding:
       `${threads} threads train ${text(worst!.middle)} to ${text(lastItem(others).middle)} times as fast as one; ` +
-      `computing alone they are ${text(computing.middle)} times as fast`,
+      `pure computation is ${text(computing.middle)} times as fast`,
     detail:
       `Speedup over one thread: ${summaries.join(', ')}.` +
       (computing.low < 0.75 * computing.high ? busy : ''),
@@ -80,7 +80,7 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       {
         ...barChart({
           id: 'threads',
-          title: `${threads} threads against one`,
+          title: `speedup on ${threads} threads`,
           labels: ['work', 'speedup'],
           groups: all.map(({ name }) => name),
           series: [
@@ -117,12 +117,12 @@ export function speedByThreads(settings: ReportSettings): Figure {
   return {
     id: 'threads',
     draw: (results) => draw(settings, results),
-    rule: `each training gains at least ${minEfficiency} of what pure computation does`,
+    rule: `every job reaches at least ${minEfficiency} of the speedup of pure computation`,
     measure: 'real time',
     claim: 'Training scales with the number of cores.',
     method:
-      'Real time, loading not counted. Two probes run on one thread and on all: multiply-adds in registers, ' +
-      'and reads from random places in memory.',
+      'Wall time, excluding loading. Two probes run on one thread and on all: multiply-adds in registers, ' +
+      'and random memory reads.',
     varied: `--threads 1 and ${threads}; seeds ${seedsText(rounds)}`,
     runs: rounds.flatMap((round) =>
       listJobs(settings).flatMap((job) =>

@@ -66,12 +66,12 @@ function draw(settings: ReportSettings, results: Results): Drawing {
     .filter(({ x }) => x >= passes / 5)
     .map(({ y }) => y);
   const heights = { from: Math.min(...likelihoods), to: Math.max(...likelihoods) };
-  const x = { label: 'passes over all words', scale: linearScale({ from: 0, to: passes }) };
+  const x = { label: 'iterations', scale: linearScale({ from: 0, to: passes }) };
   return {
-    finding: `Topics sampled in 64 parts at once end at ${text(many.middle)} per token, one by one at ${text(one!.middle)}`,
+    finding: `Log-likelihood per token is ${text(many.middle)} with 64 parallel samplers, and ${text(one!.middle)} with one`,
     detail:
-      `Over the seeds ${formatMedianRange(many, text)} and ${formatMedianRange(one!, text)}. In the last passes the totals ` +
-      `that a part sees are off by ${offText(late)}, where 2 is the most; one part alone sees no error.`,
+      `Median and range over seeds: ${formatMedianRange(many, text)} and ${formatMedianRange(one!, text)}. In the last iterations, the error in a sampler's ` +
+      `topic totals is ${offText(late)}, on a scale of 0 to 2. A single sampler has no error.`,
     holds: apart <= maxError && Math.max(...late) <= maxError,
     charts: [
       lineChart({
@@ -83,9 +83,9 @@ function draw(settings: ReportSettings, results: Results): Drawing {
       }),
       lineChart({
         id: 'drift',
-        title: 'the error Δ of the totals, 0 to 2',
+        title: 'error Δ of the topic totals, 0 to 2',
         x,
-        y: { label: 'largest Δ of a pass', scale: logScale({ from: 1e-4, to: 0.1 }) },
+        y: { label: 'maximum Δ per iteration', scale: logScale({ from: 1e-4, to: 0.1 }) },
         series: drifts.slice(1),
       }),
     ],
