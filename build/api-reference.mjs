@@ -70,7 +70,7 @@ const formatComment = (doc) =>
 
 const selectTags = (tags, name) => tags.filter((tag) => tag.name === name).map(({ text }) => text);
 const formatThrows = (tags) =>
-  selectTags(tags, 'throws').map((text) => `Throws ${formatProse(text).replace(/\.?$/, '.')}`);
+  selectTags(tags, 'throws').map((text) => formatProse(`Throws ${text}`).replace(/\.?$/, '.'));
 
 function formatMember({ signatures, doc, tags }) {
   const examples = selectTags(tags, 'example').map((text) => `Example: ${code(joinLines(text))}`);

@@ -151,6 +151,9 @@ test('recommend --all-users and --users: the output of repeated --user, and the 
       assert.ok(out === repeated.out, err);
       assert.match(err, /not in the training set: nobody;/);
     }
+    const misnamed = await run('--user', 'user', '--out', 'top.csv');
+    assert.match(misnamed.err, /top.csv will be plain text: add --json/);
+    assert.not.match(all.err, /plain text/);
     write('none.txt', 'user_id\n');
     for (const [words, message] of [
       [['--users', 'none.txt'], /none.txt: --users needs a file with one user ID per line/],

@@ -121,7 +121,8 @@ test('search: wrong spaces and combinations are refused', async () => {
     '--search-trials 3': /--search-trials needs --search/,
     '--search depth=1,2 --search-by rmse': /--search-by must be one of accuracy/,
     '--search loss=squared,huber': /read it differently/,
-    [`--search depth=1,2 --checkpoint ${join(folder, 'state')}`]: /does not go with --checkpoint/,
+    [`--search depth=1,2 --checkpoint ${join(folder, 'state')}`]:
+      /cannot be combined with --checkpoint/,
   };
   for (const [options, message] of Object.entries(cases)) {
     const refuse = async () => run(`${boosting} ${options}`);

@@ -77,7 +77,7 @@ export class AutoencoderModel {
 }
 
 /**
- * A neural network that encodes each row as a few numbers, from which it reconstructs the row.
+ * A neural network that encodes each row as a latent vector, from which it reconstructs the row.
  * @example const model = await new Autoencoder({ layers: '64,8,64' }).fit(rows);
  */
 export const Autoencoder = defineUnsupervised<DnnFitOptions, AutoencoderModel>(

@@ -23,7 +23,7 @@ type Predicted<R, T extends string, Y> = AnyRow extends R
     ? AnyLabel
     : ColumnLabel<R, T>;
 
-/** An estimator that predicts classes. */
+/** A classification estimator. */
 export interface Classifier<Params>
   extends BaseEstimator<Params>, FitTargets<ClassModel<AnyLabel>> {
   /**
@@ -39,7 +39,7 @@ export interface Classifier<Params>
   ): Promise<ClassModel<Predicted<R, T, Y>>>;
 }
 
-/** An estimator that predicts numbers. */
+/** A regression estimator. */
 export interface Regressor<Params> extends BaseEstimator<Params>, FitTargets<NumberModel> {
   /**
    * Fits a regressor and returns it as a new object. `y` is the name of the target column, or a number for each row.
@@ -67,7 +67,7 @@ export interface SupervisedTransformer<Params, Model> extends BaseEstimator<Para
   ): Promise<Model>;
 }
 
-/** An estimator that learns without labels. */
+/** An unsupervised estimator. */
 export interface UnsupervisedEstimator<Params, Model> extends BaseEstimator<Params> {
   /**
    * Fits a model to the rows and returns it as a new object.

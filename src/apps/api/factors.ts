@@ -46,7 +46,7 @@ function copyCodes(predictions: Predictions): Float32Array[] {
   return splitRows(predictions.values.slice() as Float32Array, predictions.columns);
 }
 
-/** A fitted decomposition or learned metric. `transform` maps rows to a few numbers each. */
+/** A fitted decomposition or learned metric. `transform` maps rows to their embeddings. */
 export class FactorModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;

@@ -35,7 +35,7 @@ import type { LoadedSamples } from '../../data/load/sample-options.ts';
 
 declare const PERPETUUM_VERSION: string;
 
-/** Results of a training, besides the model. */
+/** Summary of a training run. */
 export type FitSummary = Pick<
   TrainOutcome,
   'objective' | 'metrics' | 'converged' | 'gap' | 'tolerance' | 'passes' | 'clocks'

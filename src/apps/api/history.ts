@@ -2,7 +2,7 @@
 import type { Session } from '../../models/core/model.ts';
 import type { Metrics } from '../../models/core/options.ts';
 
-/** Loss curves of a training. The lists have one entry per reported boosting round, epoch or iteration. */
+/** Learning curves of a training run. The lists have one entry per reported boosting round, epoch or iteration. */
 export type TrainingHistory = {
   /** The round, epoch or iteration of each entry. Boosting begins at 0, before its first tree. */
   readonly rounds: readonly number[];

@@ -13,7 +13,7 @@ export type AnyLabel = Label | boolean;
 /** Labels may also be BigInts, as drivers return BIGINT columns. */
 export type ClassLabel = AnyLabel | bigint;
 
-/** Labels of rows. Missing ones are null, undefined, NaN, or a text such as NA. */
+/** Labels of rows. Missing ones are null, undefined, NaN, or a string such as NA. */
 export type Labels = ArrayLike<ClassLabel | DriverValue | null | undefined>;
 
 /** Labels as an argument of a call. `object &` excludes strings, since a string argument names a column. */

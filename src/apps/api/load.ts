@@ -110,7 +110,7 @@ export function load<Model extends object>(
 export function load(directory: string, type: typeof TargetsModel): Promise<TargetsModel>;
 /** Reads a saved pipeline. */
 export function load(directory: string, type: typeof PipelineModel): Promise<PipelineModel>;
-/** Reads a model that your own program has trained. Pass the program, or its module. */
+/** Reads a model trained by a custom algorithm. Pass the program, or its module. */
 export function load(directory: string, program: ProgramOrModule): Promise<ProgramModel>;
 export async function load(directory: string, type?: unknown): Promise<object> {
   if (isProgram(type)) return loadProgramModel(directory, type);

@@ -90,7 +90,7 @@ export class NumberModel {
    * @throws ERR_CONFIG when X lacks columns, or the model has no interval.
    */
   predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<Ranged[]>;
-  /** The predicted number of every row. @throws ERR_CONFIG when X lacks columns. */
+  /** Without `interval`, returns one point prediction per row. */
   predict<R extends AnyRow>(X: Data<R>, checks?: RowChecks): Promise<number[]>;
   predict<R extends AnyRow>(
     X: Data<R>,
@@ -105,7 +105,7 @@ export class NumberModel {
    * bytes, path or URL of a file, and then returns a promise.
    */
   predictOne<R extends OneRow>(row: R, checks: WithInterval): Ranged;
-  /** The predicted number of one row, computed synchronously. For an image file it returns a promise. */
+  /** Without `interval`, returns the point prediction. */
   predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, number>;
   predictOne<R extends OneRow>(
     row: R,

@@ -19,7 +19,7 @@ export type AnyId = Id | bigint | DriverValue;
 /** A rating as a program may pass it: also a numeric string or a decimal object. */
 export type AnyNumber = number | bigint | string | boolean | DriverValue;
 
-/** Parallel arrays: rating k is users[k], items[k], ratings[k]. Ids are texts, BigInts, or integers from 0. */
+/** Parallel arrays: rating k is users[k], items[k], ratings[k]. IDs are strings, BigInts, or integers from 0. */
 export type Triples<I = Id, N = number> = {
   /** The user of each rating. */
   readonly users: ArrayLike<I>;

@@ -24,7 +24,7 @@ export type Recommendation<Item = Id> = {
   readonly score: number;
 };
 
-/** The list of one user. */
+/** The recommendations for one user. */
 export type UserRecommendations<User = Id, Item = Id> = {
   /** The id of the user. */
   readonly user: User;

@@ -137,7 +137,7 @@ function isOutOfRange({ least, most }: FeatureStats, column: number, x: number):
 
 /**
  * Names the columns in which a row is unlike the training data: numbers and dates that are out of range or cannot be
- * parsed, and unknown categories. Missing cells do not count. If such cells become frequent, the data has drifted, and
+ * parsed, and unknown categories. Missing values are ignored. If such cells become frequent, the data has drifted, and
  * the model may be wrong.
  */
 export function unusualCells(model: object, row: object): readonly string[] {

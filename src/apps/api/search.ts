@@ -61,7 +61,7 @@ export type GridOptions<Fitted = never, Row = never> = FoldOptions & {
    * @example scoring: async (model, X, y) => f1Score(y, await model.predict(X))
    */
   scoring?(model: Fitted, X: Row[], y: AnyLabel[]): number | Promise<number>;
-  /** Time after which no further trial starts: seconds, or a text such as `'10m'`. The final fit comes on top. */
+  /** Time after which no further trial starts: seconds, or a string such as `'10m'`. The final refit is not included. */
   readonly budget?: number | string;
   /** Number of threads that the trials share. Default: the estimator's `threads`, or one per core. */
   readonly threads?: number;
@@ -154,7 +154,7 @@ async function searchRows<Params, Fitted>(
   const [X, options] = [call.X as Data, given as AnyOptions];
   const { trials, seed = 1, scoring, by = scoring && 'score' } = options;
   if (scoring !== undefined && by !== 'score') {
-    throw configError('by and scoring exclude each other: leave one out', by);
+    throw configError('by and scoring are mutually exclusive: remove one of them', by);
   }
   const info = estimatorInfos.get(model);
   const space = resolveSpace(call.space as Space, (name) => info?.findOption(name));

@@ -52,7 +52,7 @@ export type TrainSearchOptions = {
   readonly folds?: number;
   /** The metric that compares the candidates, such as `'auc'`. Default: accuracy, or R² for regression. */
   readonly by?: string;
-  /** Time after which no further trial starts: seconds, or a text such as `'10m'`. */
+  /** Time after which no further trial starts: seconds, or a string such as `'10m'`. */
   readonly budget?: number | string;
 };
 

@@ -96,7 +96,7 @@ export function matchSignature(head: Buffer): Wrapping | UnsupportedFormat | und
     detectPackedFormat(text) ?? signatures.find(([magic]) => text.startsWith(magic))?.[1];
   if (match !== undefined) return match;
   if (isImage(head)) {
-    const remedy = 'models of rows are trained on images, as files or a folder of them';
+    const remedy = 'pass image files or their folder to a model such as cnn';
     return { description: 'an image', remedy };
   }
   const image = detectUnsupportedImage(head);

@@ -9,11 +9,11 @@ export type TextOptions = {
   readonly stopWords?: string | undefined;
   /** Minimum number of documents that a word must occur in; default 2. */
   readonly minDocuments?: number | undefined;
-  /** Largest share of the documents that may have a word; default 1. */
+  /** Maximum document frequency of a word, as a fraction; default 1. */
   readonly maxShare?: number | undefined;
   /** Minimum length of a word, in code points; default 2. */
   readonly minLength?: number | undefined;
-  /** Pairs of words that belong together count as one: united-states. */
+  /** Merges collocations into one token, such as united-states. */
   readonly phrases?: boolean | undefined;
 };
 

@@ -142,12 +142,12 @@ function formatRemedies(options: CorpusOptions, documents: number, known: boolea
   } = options;
   const single =
     '; the input is a single document: use --documents to treat each line or each file as one';
-  const few = `--min-df (${minDocuments}) and --max-df (${maxShare}) say in how many documents`;
+  const few = `--min-df (${minDocuments}) and --max-df (${maxShare}) limit the document frequency`;
   return {
-    noWords: `--min-length (${minLength}) and --stop-words say which words count, numbers do not`,
+    noWords: `--min-length (${minLength}) and --stop-words filter words, and numbers are ignored`,
     noneLeft: known
       ? 'the vocabulary has none of them'
-      : `${few} a word must be${documents === 1 ? single : ''}`,
+      : `${few} of a word${documents === 1 ? single : ''}`,
   };
 }
 

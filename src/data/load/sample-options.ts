@@ -88,9 +88,9 @@ export type TableOptions = {
   readonly numeric?: readonly string[];
   /** Free-text columns, encoded as word counts. */
   readonly text?: readonly string[];
-  /** Words are weighted by their rarity, and texts are normalized by their length. */
+  /** Applies TF-IDF weighting to text columns, with length normalization. */
   readonly tfIdf?: boolean;
-  /** Also count pairs of adjacent words: "not good". */
+  /** Adds word bigrams, such as "not good". */
   readonly phrases?: boolean;
   /** Missing numbers: impute the mean; impute it and add an indicator column; drop the row; or fail. */
   readonly missing?: 'mean' | 'category' | 'drop' | 'error';

@@ -47,7 +47,7 @@ export function countFittingRows(
   const rows = Math.floor((thread.end - thread.textEnd - fixed) / rowBytes) - 1;
   if (rows > 0) return rows;
   const rule = `a table of ${fields} columns is too wide, unless all its cells are plain numbers`;
-  throw new SystemError('ERR_LIMIT', `${rule}; fill its gaps, or store it as libsvm`);
+  throw new SystemError('ERR_LIMIT', `${rule}; impute its missing values, or store it as libsvm`);
 }
 
 export const hasWords = ({ needs }: ColumnRules): boolean =>

@@ -116,7 +116,7 @@ async function request(
       resolve({ status: body.statusCode ?? 0, headers: body.headers, body }),
     );
     const seconds = silenceMs / 1000;
-    sent.on('timeout', () => sent.destroy(new Error(`nothing came for ${seconds} s`)));
+    sent.on('timeout', () => sent.destroy(new Error(`no data received for ${seconds} s`)));
     sent.on('response', () => knownServers.add(target.server));
     sent.on('error', reject);
     if (content === undefined) sent.end();

@@ -94,7 +94,7 @@ function fetchBytes({ from, to, version }: Download, first: number, last = Infin
     // Flush even if the response breaks off, so that a retry can resume.
     await take(reply.body, extent.first, retry).finally(flush);
     const end = Math.min(last, extent.bytes ?? at());
-    if (at() < end) throw new Error(`the answer ended at byte ${at()} of ${end}`);
+    if (at() < end) throw new Error(`the response ended at byte ${at()} of ${end}`);
     return at();
   };
   const range = () => `bytes=${at()}-${last === Infinity ? '' : last - 1}`;

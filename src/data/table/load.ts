@@ -222,7 +222,7 @@ async function collectRowNames(
 
 const describeTarget = ({ mapping: { label }, schema: { targets } }: TableSchemaPlan): string =>
   targets?.map(({ name, at }) => name || `column ${at}`).join(' or ') ??
-  (label?.kind === 'number' ? 'number to predict' : 'label');
+  (label?.kind === 'number' ? 'target value' : 'label');
 
 /**
  * Loads a table. `like.schema`: the columns of a trained model. `presumed`: columns inferred from the first lines,

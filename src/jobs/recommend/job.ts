@@ -113,6 +113,9 @@ export const recommendJob = (job: RecommendJob, hooks: JobHooks): Promise<JobDon
             (candidate) => candidate.recommend !== undefined,
           );
         }
+        if (!job.json && /\.(csv|tsv|xlsx?|jsonl?|parquet)$/i.test(job.out ?? '')) {
+          applied.session.warn(`${job.out} will be plain text: add --json for JSON Lines`);
+        }
         let written = 0;
         const write: WriteBatch = async (batch) => {
           await writeLines(job.json ? formatJson(batch) : formatText(batch, written === 0));

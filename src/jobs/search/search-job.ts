@@ -60,7 +60,10 @@ function checkSearchJob({ job, model }: SearchContext, candidates: readonly Mode
   const [conflict] = Object.entries(conflicts).find(([, value]) => value !== undefined) ?? [];
   if (conflict !== undefined) {
     const remedy = 'search first, then train with the best values';
-    throw new SystemError('ERR_CONFIG', `--search does not go with --${conflict}\n${remedy}`);
+    throw new SystemError(
+      'ERR_CONFIG',
+      `--search cannot be combined with --${conflict}\n${remedy}`,
+    );
   }
   const readings = candidates.map((candidate) => {
     const { options } = applyCandidate(job, candidate);

@@ -31,7 +31,7 @@ type SearchedModel = { readonly name: string; readonly options: readonly OptionS
 /** The option that a search may vary under this name. @throws ERR_CONFIG if there is none */
 export function findSearchableOption(model: SearchedModel, name: string): OptionSpec {
   if (model.name === 'auto') {
-    const rule = '--search does not go with auto, which chooses its own candidates';
+    const rule = '--search cannot be combined with auto, which chooses its own candidates';
     throw new SystemError('ERR_CONFIG', `${rule}\nname a model, such as boosting`);
   }
   const searchable = [

@@ -48,7 +48,7 @@ const clocksFromPasses = ({ options }: Setup<unknown>): number =>
  *     export const program = defineProgram({
  *       name: 'shrink',
  *       labels: 'number',
- *       options: { rate: { default: 0.1, help: 'size of a step' } },
+ *       options: { rate: { default: 0.1, help: 'learning rate' } },
  *       tables: …, start: …, push: …,
  *       predict: ({ w }, row) => row.dot(w[0]),
  *     });

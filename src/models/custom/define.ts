@@ -325,7 +325,7 @@ function define(kind: Kind, program: object): OwnProgram {
  *
  *     export const program = defineSamples({
  *       labels: 'number',
- *       options: { rate: { default: 0.1, help: 'size of a step' } },
+ *       options: { rate: { default: 0.1, help: 'learning rate' } },
  *       tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],
  *       push(ctx) {
  *         const w = ctx.table('w').get(0);

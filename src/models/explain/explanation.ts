@@ -95,7 +95,7 @@ export type Explanation = {
   readonly columns: readonly ColumnExplanation[];
   /** The contributions of the features to the prediction for the requested row. */
   readonly row?: RowExplanation;
-  /** Present for models of clusters. */
+  /** Present for clustering models. */
   readonly clusters?: readonly Cluster[];
   /** Present for factor models. `score` is then the name of their vectors. */
   readonly factors?: readonly Factor[];

@@ -37,8 +37,8 @@ function createTensorLookup(arena: Arena, { tensors }: TrainedModel) {
 /** A tree model as XGBoost's JSON. */
 function formatXgboost(arena: Arena, trained: TrainedModel, from: string): string {
   if (!trained.tensors.some(({ name }) => name === 'nodes')) {
-    const rule = `${from} must contain a boosting or random-forest model; export other models to FILE.onnx`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${trained.model}`);
+    const rule = `${from} must contain a boosting or random-forest model`;
+    throw new SystemError('ERR_CONFIG', `${rule}, got ${trained.model}: export it to FILE.onnx`);
   }
   const { floats, integers } = createTensorLookup(arena, trained);
   const facts = trained.facts as TreesMetadata & { readonly columnNames: readonly string[] };

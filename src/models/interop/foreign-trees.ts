@@ -82,7 +82,7 @@ export function collectTrees<Node>(trees: readonly ForeignTree<Node>[]): Importe
         for (const [score, share] of node.shares) words.push(score, floatBits(share));
         continue;
       }
-      if (list.length + 2 > size) throw new Error('its nodes are no tree');
+      if (list.length + 2 > size) throw new Error('its nodes do not form a tree');
       const { column, left, missingLeft, zeroMissing = false, children } = node.split;
       const isSet = typeof left !== 'number';
       const flags =

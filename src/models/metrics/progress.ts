@@ -18,8 +18,19 @@ export function isCount(name: string, values: Progress): boolean {
   );
 }
 
-/** Converts `trainRmse` to `training RMSE`. */
-export function metricName(name: string): string {
+/** Display names of metrics whose keys are ambiguous, by model and key. */
+const modelMetricNames = new Map([
+  ['pca explained', 'explained variance ratio'],
+  ['nmf error', 'relative reconstruction error'],
+  ['sparse-coding error', 'relative reconstruction error'],
+  ['dml plainAccuracy', '1-NN accuracy, Euclidean'],
+  ['dml accuracy', '1-NN accuracy, learned metric'],
+]);
+
+/** Converts `trainRmse` to `training RMSE`. Pass `model` for the final metrics of a run. */
+export function metricName(name: string, model = ''): string {
+  const specific = modelMetricNames.get(`${model} ${name}`);
+  if (specific !== undefined) return specific;
   const words = metricLabel(name)
     .replace(/([a-z\d])([A-Z])/g, '$1 $2')
     .toLowerCase()

@@ -21,7 +21,7 @@ import { formatResult } from '../../../src/apps/cli/result.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { OutputFlags } from '../../../src/apps/cli/arguments/request.ts';
 import type { Job, TrainDone } from '../../../src/jobs/job.ts';
-import { formatProgress } from '../../../src/models/metrics/progress.ts';
+import { formatProgress, metricName } from '../../../src/models/metrics/progress.ts';
 import { fakeModels } from '../../helpers/fake-models.ts';
 import { TerminalScreen } from '../../helpers/screen.ts';
 
@@ -357,6 +357,11 @@ test('progress: steps are counted in the unit of the model, and clocks are for -
   );
   const path = { clock: 9, values: { value: 3, values: 20, nonzeros: 5 } };
   assert.is(formatProgress(path, { model: 'lasso' }), 'path 3/20, nonzeros 5');
+});
+
+test('render: an ambiguous metric is named after its meaning in the model', () => {
+  assert.is(metricName('error', 'nmf'), 'relative reconstruction error');
+  assert.is(metricName('error', 'program.js'), 'error');
 });
 
 test.run();

@@ -111,7 +111,7 @@ const trainings: Readonly<Record<string, readonly [string, RegExp]>> = {
   pca: ['diamonds.csv', /explained/],
   nmf: ['digits.csv --passes 5', /error/],
   'sparse-coding': ['digits.csv --passes 2', /^ +\D+ [\d.]+$/],
-  dml: ['digits.csv --passes 2', /^ +\D+ [\d.]+%?$/],
+  dml: ['digits.csv --passes 2', /^ +1-NN accuracy, learned metric +[\d.]+%$/],
   mf: ['books.csv', /popularity baseline/],
   lda: ['sotu.tsv --passes 2', /likelihood|perplexity|topics/],
   medlda: ['sotu.tsv --label party --passes 2', accuracy],

@@ -278,7 +278,7 @@ test('remote file: a silent server is given up, and a silent connection replaced
       const silence = { remoteSilenceMs: 100 };
       assert.ok((await readWhole(await open('/a', { ...quick, ...silence }))).equals(bytes));
       const failure = await captureFailure(open('/silent', { ...hasty, ...silence }));
-      assert.match(failure, /cannot be read: nothing came for 0.1 s/);
+      assert.match(failure, /cannot be read: no data received for 0.1 s/);
     },
     fault,
   );

@@ -218,7 +218,10 @@ test('xgboost: dropped trees count by their weight, forests as a whole, and turn
   );
   const info = [0, 0, 1, 1];
   assert.equal(predictScores({ trees, info, parallel: 2, classes: 2 }, 0), [11, 1100]);
-  assert.throws(() => predictScores({ trees, info: [0, 0, 0, 1], classes: 2 }, 0), /as many trees/);
+  assert.throws(
+    () => predictScores({ trees, info: [0, 0, 0, 1], classes: 2 }, 0),
+    /different numbers of trees/,
+  );
   assert.throws(() => predictScores({ trees, targets: 2 }, 0), /several outputs/);
 });
 

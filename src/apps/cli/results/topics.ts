@@ -16,8 +16,8 @@ export function formatTopics(topics: TopicsSummary | undefined, max = Infinity):
     ...(years !== undefined && { years }),
   };
   const shown = rows.length > max + 1 ? rows.slice(0, max) : rows;
-  const hidden = rows.length - shown.length;
-  const more = hidden === 0 ? '' : `  and ${hidden} more topics: --details lists all\n`;
+  // A summary has only the largest topics, so the total is not known here.
+  const more = shown === rows ? '' : `  the ${max} largest topics; --details lists more\n`;
   return `${formatTopicTable(shown, layout)}${more}${formatCoherence(topics)}`;
 }
 

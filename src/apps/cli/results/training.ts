@@ -165,7 +165,9 @@ function formatTrainMetrics(done: TrainDone, job: TrainJob): string {
   const { metrics, objective, unseen, topics, clusters, factors } = done;
   const isResult = (name: string) => !stepInfoNames.has(name) && !isConvergenceMetric(name);
   const shown = Object.entries(withoutRanking(metrics)).filter(([name]) => isResult(name));
-  const rows = shown.map(([name, value]) => [metricName(name), formatMetric(name, value)] as const);
+  const rows = shown.map(
+    ([name, value]) => [metricName(name, done.model), formatMetric(name, value)] as const,
+  );
   const others = [unseen, topics, clusters, factors];
   const isOnlyResult = rows.length === 0 && others.every((other) => other === undefined);
   const showsObjective = !Number.isNaN(objective) && (isCustom(job) || isOnlyResult);
@@ -174,14 +176,17 @@ function formatTrainMetrics(done: TrainDone, job: TrainJob): string {
 }
 
 /** Metrics on held-out rows for models without labels. */
-function formatHoldoutMetrics({ unseen, metrics }: TrainDone): string {
+function formatHoldoutMetrics(done: TrainDone): string {
+  const { unseen, metrics } = done;
   if (unseen === undefined) return '';
   const where = unseen.from === 'files' ? 'Test set' : 'Held-out test set';
   const others = Object.entries(withoutRanking(unseen.metrics));
   // Implicit-feedback models only rank items, so their errors against the counts are meaningless.
   const isRankingOnly = 'ndcg10' in unseen.metrics && !('trainRmse' in metrics);
   const shown = isRankingOnly ? [] : others;
-  const rows = shown.map(([name, value]) => [metricName(name), formatMetric(name, value)] as const);
+  const rows = shown.map(
+    ([name, value]) => [metricName(name, done.model), formatMetric(name, value)] as const,
+  );
   const errors = rows.length === 0 ? '' : `${where}:\n${formatPairs(rows)}`;
   return joinBlocks([errors, formatRanking(unseen.metrics)]);
 }

@@ -81,7 +81,7 @@ function selectRounds(
   }
   const [first = []] = byOutput;
   if (byOutput.some(({ length }) => length !== first.length)) {
-    throw new Error('its outputs do not have as many trees as each other');
+    throw new Error('its outputs have different numbers of trees');
   }
   return {
     trees: first.flatMap((_, round) => byOutput.map((outputTrees) => outputTrees[round]!)),

@@ -68,7 +68,9 @@ function checkCorpus({ data }: MedldaRequest): void {
   if (data.tokens === 0) refuse('needs documents with words; found none');
   if (data.classes.length > 1) return;
   const actual = `found ${data.classes.length === 0 ? 'no labels' : 'one class'}`;
-  refuse(`needs documents of at least two classes; ${actual}: use lda for unlabeled documents`);
+  refuse(
+    `needs documents of at least two classes; ${actual}: choose the target with --label, or use lda for unlabeled documents`,
+  );
 }
 
 /** Adapts a request to multi-label documents: each label becomes a class, and the label sets go into the arena. */
