@@ -37,6 +37,8 @@ export type Participant = {
   onDrain(to: number): void;
   /** Time after which to call `step` again; 0: the participant is in the middle of long work. */
   readonly waitMs: number | undefined;
+  /** True if `step` may become due without a packet or a call from a thread. */
+  readonly needsPolling: boolean;
   readonly clocks: number;
   readonly tableBytes: readonly number[];
   readonly clockStatus: ClockStatus;
@@ -47,10 +49,15 @@ export type Participant = {
   toString(): string;
 };
 
+type Tuning = NodeTuning & {
+  /** Wakes the threads of a scheduled run; by default at once. */
+  readonly wake?: () => void;
+};
+
 type ParticipantOptions = {
   readonly cluster: ClusterPlan;
   readonly network: Network;
-  readonly tuning: NodeTuning;
+  readonly tuning: Tuning;
 };
 
 /** The smaller of two optional times. */
@@ -76,6 +83,7 @@ function createNodeParticipant(
     get waitMs() {
       return isBusy() ? 0 : minDefined(outbox.waitMs, pacer.waitMs);
     },
+    needsPolling: true,
     get clocks() {
       return actor.control.minClock();
     },
@@ -116,13 +124,12 @@ function createRouterParticipant(
 ): Participant {
   const { arena, plan, control } = actor;
   const { bytesPerSecond } = cluster.sending;
-  const { burstBytes } = tuning;
+  const { burstBytes, wake = control.wakeWorkers } = tuning;
   const outbox = new Outbox(network, { bytesPerSecond, burstBytes, nowMs: actor.nowMs });
   const ring = (thread: number, name: Ring) => ringAddress(arena.layout, thread, name);
   const writer = (at: number) => openRingWriter(arena, at);
   const reader = (at: number) => openRingReader(arena, at);
   const { scheduler } = plan;
-  const { wakeWorkers: wake } = control;
   const router = new ScheduleRouter({
     cluster,
     outbox,
@@ -153,6 +160,9 @@ function createRouterParticipant(
     get waitMs() {
       return outbox.waitMs;
     },
+    get needsPolling() {
+      return router.waitsForRing || bytesPerSecond !== undefined;
+    },
     get clocks() {
       return router.clocks;
     },
@@ -176,7 +186,7 @@ export function createParticipant(
   actor: ActorContext,
   cluster: ClusterPlan,
   network: Network,
-  tuning: NodeTuning = {},
+  tuning: Tuning = {},
 ): Participant {
   const create = actor.plan.scheduled ? createRouterParticipant : createNodeParticipant;
   return create(actor, { cluster, network, tuning });

@@ -5,7 +5,7 @@
 //   packets (sockets)    ─┼──▶ participant ──▶ outbox ──▶ links
 //   timer (budget, idle) ─┘
 import { performance } from 'node:perf_hooks';
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fromFault, toFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Network } from '../transport/network.ts';
@@ -36,6 +36,8 @@ export type MailboxSummary = {
 
 /** Pause after which links count as idle. */
 const idleMs = 2;
+/** Longest sleep of a mailbox that has nothing to poll. Each wake-up takes a core, and its cache, from a worker. */
+const quietSleepMs = 500;
 
 /** Why a run ends on this host, and where that came from: a local error, a peer's fault, or a lost link. */
 type RunFailure = { readonly fault: Fault; readonly origin: 'here' | 'peer' | 'link' };
@@ -49,12 +51,14 @@ function connect(
   let failure: RunFailure | undefined;
   const guarded = (action: () => void) => {
     if (failure !== undefined) return;
+    const wasPolling = participant.needsPolling;
     try {
       action();
     } catch (thrown) {
       failure = { fault: toFault(thrown), origin: 'here' };
     }
-    if (failure !== undefined || participant.finished) control.callMailbox();
+    const beginsPolling = !wasPolling && participant.needsPolling;
+    if (failure !== undefined || participant.finished || beginsPolling) control.callMailbox();
   };
   guarded(() => {
     dispatcher.begin(run, {
@@ -78,6 +82,22 @@ function connect(
   return { guarded, getFailure: () => failure };
 }
 
+/**
+ * Defers a wake-up until this turn's packets are in the sockets. When all cores are busy, the woken worker preempts this
+ * thread for a time slice, during which the other hosts would wait for those packets.
+ */
+function deferUntilSent(wake: () => void): () => void {
+  let isPending = false;
+  const fire = () => {
+    isPending = false;
+    wake();
+  };
+  return () => {
+    if (!isPending) setImmediate(fire);
+    isPending = true;
+  };
+}
+
 /** Takes part in the run of `actor` until all hosts have finished it, or it is stopped. */
 export async function runMailbox(
   actor: ActorContext,
@@ -90,7 +110,8 @@ export async function runMailbox(
   if (cluster === undefined) return { clocks: 0, stopped: false, tableBytes: [] };
   // Marks this thread as waiting, so that the watchdog does not take a long run for an endless loop.
   control.setActivity(thread, 'waitingForClocks');
-  const participant = createParticipant(actor, cluster, network);
+  const wake = deferUntilSent(control.wakeWorkers);
+  const participant = createParticipant(actor, cluster, network, { wake });
   const notifier = createNotifier(arena.i32, control);
   const utilization = performance.eventLoopUtilization();
   control.attend();
@@ -120,10 +141,11 @@ export async function runMailbox(
         const busyMs = performance.eventLoopUtilization(utilization).active;
         return { clocks, stopped: false, tableBytes, busyMs, ...(inputs && { inputs }) };
       }
-      const sleepMs = cluster.sending.early ? idleMs : limits.gateWaitMs;
+      const pollMs = cluster.sending.early ? idleMs : limits.gateWaitMs;
+      const sleepMs = participant.needsPolling || actor.onStanding ? pollMs : quietSleepMs;
       const waitMs = participant.waitMs ?? sleepMs;
       if (waitMs === 0) {
-        await setImmediate();
+        await nextTurn();
         continue;
       }
       const timeoutMs = Math.min(sleepMs, Math.max(1, waitMs));

@@ -111,6 +111,11 @@ export class ScheduleRouter {
     return this.#ended && delivered && this.#ports.outbox.waitMs === undefined;
   }
 
+  /** True while a message waits for space in a thread's ring. Readers do not announce that they have made some. */
+  get waitsForRing(): boolean {
+    return this.#reports.length > 0 || this.#assigned.some((waiting) => waiting.length > 0);
+  }
+
   /** Describes what this host waits for, for a timeout message. */
   get waitingFor(): string {
     const { waitsFor } = this.#exchange;

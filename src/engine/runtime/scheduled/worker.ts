@@ -45,7 +45,12 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
     isReady,
   });
   /** Sends a message, waiting until the ring has space for it. */
-  const send = (message: WorkerMessage) => wait(() => reports.offer(message));
+  const send = (message: WorkerMessage) =>
+    wait(() => {
+      const isSent = reports.offer(message);
+      if (!isSent) control.callMailbox();
+      return isSent;
+    });
   function* steps(): Generator<Step, void> {
     for (;;) {
       let assignment: Assignment | undefined;
