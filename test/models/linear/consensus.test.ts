@@ -93,8 +93,15 @@ for (const line of some(lines, 3)) {
 test('consensus: four hosts need few more passes than one, and two all-reduces a pass', async () => {
   const [one, several] = [await train(svm, [1]), await train(svm, [1, 1, 1, 1])];
   assert.ok(several.passes <= 1.5 * one.passes, `${several.passes} passes for ${one.passes}`);
-  // Two rounds a pass, of two clocks each; a measurement in some passes.
-  assert.ok(several.clocks <= 5 * several.passes + 3, `${several.clocks} clocks`);
+  // Two rounds a pass, of one clock each; a measurement in some passes.
+  assert.ok(several.clocks <= 3 * several.passes + 3, `${several.clocks} clocks`);
+});
+
+test('consensus: under a strong penalty the intercepts of mlr do not hold the gap up', async () => {
+  const line = `mlr ${three} --lambda 0.1`;
+  const done = await train(line, [1, 1]);
+  await checkOptimum(line, done);
+  assert.ok(done.passes <= 10, `${done.passes} passes`);
 });
 
 test('consensus: folds give the calibration of one host', async () => {

@@ -75,7 +75,7 @@ export function fitsConsensus(
 const minConsensusTolerance = 1e-5;
 
 /** Below this mean ‖x‖²/nλ a serial ascent ends within a few passes, fewer than the consensus solver needs. */
-const minSingleHostNorm = 0.4;
+const minSingleHostNorm = 0.1;
 
 /** True if the consensus solver runs first. It starts from duals, so it cannot use a warm start. */
 export async function shouldTryConsensus(

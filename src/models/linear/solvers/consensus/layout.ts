@@ -30,7 +30,7 @@ export type Round = Readonly<Record<'pass' | 'round' | 'rounds' | 'interceptStep
 
 export type Work =
   | { readonly kind: 'open' | 'begin' | 'measure' }
-  | ({ readonly kind: 'ascend' } & Round)
+  | ({ readonly kind: 'ascend'; readonly merge: Merge } & Round)
   | ({ readonly kind: 'merge' } & Merge);
 /** A worker's reply: a list of sums for each of its partitions, or for each chunk of columns that it has merged. */
 export type Reply = readonly (readonly number[])[];

@@ -106,10 +106,17 @@ function measureClassSkew(counts: Reply, n: number): number {
 const computePenalty = (ctx: Scheduler): number => ctx.options.lambda * getShape(ctx).n;
 
 /** Rounds of a pass. Each costs time in proportion to the columns, so data with many entries per column gets more. */
-function countRounds(ctx: Scheduler): number {
+function countRounds(ctx: Scheduler, max: number): number {
   const { data, d } = getShape(ctx);
-  return Math.max(2, Math.min(6, Math.round(Math.sqrt(data.nonzeros / d) / 7)));
+  return Math.max(2, Math.min(max, Math.round(Math.sqrt(data.nonzeros / d) / 7)));
 }
+
+/**
+ * Factor on a softmax's B². Under a strong penalty the duals converge within a few passes, and |Σ β| would be the slowest
+ * part of the gap. Under a weak one, longer steps of the intercepts would slow the duals down.
+ */
+const boostIntercepts = (l2: number, meanNorm: number): number =>
+  Math.max(1, Math.min(4, (0.4 * l2) / meanNorm));
 
 /**
  * Frequent columns take shorter local steps, the more so the weaker the penalty is. That leaves longer steps to the duals.
@@ -118,12 +125,15 @@ function countRounds(ctx: Scheduler): number {
 function createState(ctx: Scheduler, meanNorm: number): State {
   const { loss, intercept } = ctx.options;
   const { damping, momentum } = loss === 'softmax' ? tuning.softmax : tuning.margin;
-  const [l2, rounds] = [computePenalty(ctx), countRounds(ctx)];
+  const l2 = computePenalty(ctx);
+  const boost = loss === 'softmax' ? boostIntercepts(l2, meanNorm) : 1;
+  // Under a strong penalty, more than four rounds save no pass.
+  const rounds = countRounds(ctx, boost > 2 ? 4 : 6);
   return {
     passes: 0,
     isMixed: ctx.hosts.length === 1,
     rounds,
-    interceptScale: intercept ? chooseInterceptScale(meanNorm) : 0,
+    interceptScale: intercept ? boost * chooseInterceptScale(meanNorm) : 0,
     initialDamping: damping / (l2 * rounds),
     minStep: loss === 'softmax' ? 1 : Math.min(0.5, 0.08 * Math.sqrt(l2 / meanNorm)),
     damping: damping / (l2 * rounds),
@@ -152,9 +162,9 @@ function* ascend(ctx: Scheduler, state: State) {
   const plan = { pass, rounds, isMixed, interceptStep: merge.interceptStep };
   let [rowGaps, loss, squares, residuals] = [0, 0, 0, 0];
   for (let round = 0; round < rounds; round++) {
-    const sums = yield* runPhase(ctx, { kind: 'ascend', ...plan, round });
+    const sums = yield* runPhase(ctx, { kind: 'ascend', ...plan, round, merge });
     [rowGaps, loss] = [rowGaps + sums[0]!, loss + sums[1]!];
-    [squares = 0, residuals = 0] = yield* runPhase(ctx, { kind: 'merge', ...merge });
+    [squares = 0, residuals = 0] = sums.slice(2);
   }
   const first = ctx.buffer('implied') / 4 + d * width;
   const dualSums = ctx.arena.f32.subarray(first, ctx.options.intercept ? first + width : first);

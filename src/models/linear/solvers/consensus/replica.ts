@@ -16,6 +16,8 @@ export type Push = PushContext<ConsensusOptions, WorkerState>;
 const chunkRows = 1024;
 /** Adjacent rows that a margin loss visits together (assembly/margin/order.ts). */
 const groupRows = 32;
+/** The same for the softmax, where a group is a kernel call. A row at a random place misses the cache in seven arrays. */
+const softmaxGroupRows = 128;
 
 export function forEachChunk(
   ctx: Push,
@@ -111,12 +113,18 @@ function ascendSoftmax(ctx: Push, partition: number, round: Round, change: numbe
   const [start, il] = [ctx.buffer('start'), computeInversePenalty(ctx)];
   const [intercepts, boost] = [d * width * 4, round.interceptStep];
   arena.copy(change, start, length * 4);
-  const order = { ...drawPassOrder(ctx, partition, round, rows.count), first: 0, last: 0 };
   const copy = { w: change, state: change + intercepts };
-  const args = { ...rows, ...order, ...copy, n: rows.count, il, boost, sigma: 1 };
-  forEachChunk(ctx, splitRange(rows.count, round.rounds, round.round), (first, last) => {
-    call(ctx, 'mlr_dual_pass', Object.assign(args, { first, last }));
-  });
+  const inMemoryOrder = { n: rows.count, a: 1, c: 0, first: 0, last: 0 };
+  const args = { ...rows, ...inMemoryOrder, ...copy, il, boost, sigma: 1 };
+  // Each round must get several groups, also from a small partition.
+  const groups = Math.ceil(rows.count / Math.min(softmaxGroupRows, Math.ceil(rows.count / 256)));
+  const { a: hop, c: offset } = drawPassOrder(ctx, partition, round, groups);
+  const steps = splitRange(groups, round.rounds, round.round);
+  for (let step = steps.first; step < steps.last; step++) {
+    ctx.poll();
+    const group = splitRange(rows.count, groups, (hop * step + offset) % groups);
+    call(ctx, 'mlr_dual_pass', Object.assign(args, group));
+  }
   kernels.mlr_dual_delta(d * width, il, start, change);
   if (boost > 0) kernels.mlr_dual_delta(width, il * boost, start + intercepts, copy.state);
   arena.wipe(copy.state + width * 4, 2 * width * 4);

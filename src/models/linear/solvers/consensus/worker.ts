@@ -84,10 +84,15 @@ function begin(ctx: Push): Reply {
   return [];
 }
 
-const ascend = (ctx: Push, round: Round): Reply =>
-  reduceVector(ctx, { buffer: 'change', length: getShape(ctx).length }, (partition, change) =>
-    ascendReplica(ctx, partition, { round, change }),
+/** Runs a round, and merges its changes in the same clock. Replies with the replicas' two sums, then the merge's two. */
+function ascend(ctx: Push, round: Round, steps: Merge): Reply {
+  const vector = { buffer: 'change', length: getShape(ctx).length };
+  const reply = reduceVector(ctx, vector, (partition, change) =>
+    ascendReplica(ctx, partition, { round, change }).concat(0, 0),
   );
+  ctx.afterCollectives(() => [...reply, ...merge(ctx, steps).map((sums) => [0, 0, ...sums])]);
+  return [];
+}
 
 /** The vectors are merged in this many chunks, so that their sums do not depend on the number of threads. */
 const mergeChunks = 32;
@@ -123,7 +128,7 @@ function merge(ctx: Push, steps: Merge): Reply {
 }
 
 export function pushConsensus(ctx: Push, work: Work): Reply {
-  if (work.kind === 'ascend') return ascend(ctx, work);
+  if (work.kind === 'ascend') return ascend(ctx, work, work.merge);
   if (work.kind === 'merge') return merge(ctx, work);
   if (work.kind === 'open') return open(ctx);
   if (work.kind === 'begin') return begin(ctx);
