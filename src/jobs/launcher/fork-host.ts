@@ -4,6 +4,12 @@ import type { ChildProcess } from 'node:child_process';
 
 export const relaxedSimd = '--experimental-wasm-relaxed-simd';
 
+/**
+ * Optimizes a function after ten times as much use as by default. Node 20 has no mid-tier compiler, and optimizing the
+ * code that runs once for each message costs a host more than it saves. Hot loops still qualify within milliseconds.
+ */
+const lateOptimization = '--interrupt-budget=700000';
+
 /** True if the user started Node with the debugger on. */
 const isDebugging = process.execArgv.some((option) => option.startsWith('--inspect'));
 
@@ -12,7 +18,7 @@ const isDebugging = process.execArgv.some((option) => option.startsWith('--inspe
  * purpose: otherwise a SIGUSR1 that arrives before this library's handler is installed would open the debugger.
  */
 export const hostFlags: readonly string[] = [
-  ...(process.versions.node.startsWith('20.') ? [relaxedSimd] : []),
+  ...(process.versions.node.startsWith('20.') ? [relaxedSimd, lateOptimization] : []),
   ...(isDebugging ? [] : ['--inspect-port=0.0.0.1:9229']),
 ];
 
