@@ -15,6 +15,7 @@ import type { Checkpoint } from './checkpoint/checkpoint.ts';
 import { createSession, withHost } from './job-host.ts';
 import { withExcerpts, withRowReader } from './input.ts';
 import type { JobHooks, TrainDone, TrainJob } from './job.ts';
+import { countFreeBytes } from './memory/budget.ts';
 import { explainMemoryFailure } from './memory/shortfall.ts';
 import { attachSchema } from '../models/core/attach-schema.ts';
 import { createModelSaver, addHoldoutResults } from './model-saver.ts';
@@ -93,7 +94,11 @@ async function fitAndEvaluate(
 ) {
   const { job, allHooks, host, world, model, data, test, validation, from } = loaded;
   const { hooks, getPasses } = createFitHooks(loaded, checkpointer);
-  const baseSession = { ...createSession(host, hooks, world), byWork: job.byWork };
+  const baseSession = {
+    ...createSession(host, hooks, world),
+    byWork: job.byWork,
+    countFreeBytes: () => countFreeBytes(host, job),
+  };
   const session = withRowReader(withExcerpts(baseSession, { ...job, remote: hooks.remote }), {
     input: job.input,
     data,

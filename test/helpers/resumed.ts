@@ -110,7 +110,9 @@ async function trainFrom(
       everyMs,
       hosts: kept?.hosts,
       get next() {
-        return runs === from?.run ? { ...from, parts: Object.keys(kept!.parts) } : undefined;
+        if (runs !== from?.run) return undefined;
+        const state = rank === 0 ? kept!.state : null;
+        return { ...from, kept: { state }, parts: Object.keys(kept!.parts) };
       },
       begin(program) {
         const run = runs++;

@@ -40,6 +40,15 @@ export function computeMemoryBudget(
   return { allowed, addresses, budgetBytes: Math.min(addresses, allowed), most };
 }
 
+/** Bytes of the budget that are not allocated yet. */
+export function countFreeBytes(
+  host: Parameters<typeof computeMemoryBudget>[0],
+  job: Pick<TrainJob, 'memory'>,
+): number {
+  const { addresses, allowed } = computeMemoryBudget(host, job);
+  return Math.min(addresses, allowed - (host.arena.mark() - host.arena.layout.arenaAt));
+}
+
 /**
  * Files of at least this size may not fit in memory, so their rows are counted before loading. The divisor is 8
  * because no training needs more than eight times the size of its text.

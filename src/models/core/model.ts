@@ -79,8 +79,14 @@ export type Checkpointer = {
   readonly everyMs: number;
   /** Number of hosts that wrote the state from which the job resumes; undefined for a new job. */
   readonly hosts?: number | undefined;
-  /** Program and part names of the state that the next run resumes from. Undefined if it starts from scratch. */
-  readonly next?: { readonly program: string; readonly parts: readonly string[] } | undefined;
+  /** The state that the next run resumes from, with the names of its program and parts. Undefined if it starts from scratch. */
+  readonly next?:
+    | {
+        readonly program: string;
+        readonly parts: readonly string[];
+        readonly kept: Pick<Snapshot, 'state'>;
+      }
+    | undefined;
   /** True if the state also has the columns that occur in no row of the data. */
   readonly hasAllColumns?: boolean | undefined;
   /** True if the state is of a solver that neither centred nor preconditioned its columns. */
@@ -124,6 +130,8 @@ export type Session = {
   say?(text: string, how?: { readonly transient: true }): void;
   /** First characters of training documents, by document number; documents without texts are left out. */
   excerpts?(documents: readonly number[]): Promise<ReadonlyMap<number, string>>;
+  /** Bytes that this host may still allocate within the job's memory limit. */
+  readonly countFreeBytes?: () => number;
   /** Reads a file whose rows have the columns of the training data. Every host reads it. */
   readRows?(path: string): Promise<Samples>;
 };

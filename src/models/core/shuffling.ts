@@ -6,6 +6,14 @@ import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { countCopiedBytes, withShuffledRows } from '../../data/shuffle/samples.ts';
 import type { Model } from './model.ts';
 import type { ModelOptions } from './options.ts';
+import { countLocalRows } from './parallel/rows.ts';
+
+/** Bytes of a row's label, weight, length and start in the shuffled copy. */
+const copiedRowBytes = 28;
+
+/** Bytes that a shuffle of rows in memory allocates on this host. */
+export const estimateShuffleBytes = (data: Samples): number =>
+  countLocalRows(data) * (copiedRowBytes + countCopiedBytes(data) / data.rows);
 
 /** Adds the shuffle to a model's training, and its copy of the rows to the model's estimates of memory and disk. */
 export function addShuffling<Data extends Dataset>(model: Model<Data>): Model<Data> {

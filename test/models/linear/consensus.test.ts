@@ -26,11 +26,11 @@ const columns = fields * fieldSize;
 function writeRows(
   name: string,
   label: (score: number, row: number) => number,
-  isSorted = false,
+  { isSorted = false, length = rows } = {},
 ): string {
   const prng = createPrng(1);
   const effects = Array.from({ length: columns }, () => prng.uniform() - 0.5);
-  const lines = Array.from({ length: rows }, (_, row) => {
+  const lines = Array.from({ length }, (_, row) => {
     const ids = Array.from({ length: fields }, (_, field) => {
       const value = field % 2 ? prng.below(fieldSize) : Math.floor(40 ** prng.uniform());
       return field * fieldSize + value;
@@ -47,7 +47,7 @@ const toThree = (score: number) => Number(score > -1) + Number(score > 0.5);
 const two = writeRows('two.svm', (score) => Number(score > 0));
 const three = writeRows('three.svm', toThree);
 const numbers = writeRows('numbers.svm', (score) => 1000 * score);
-const sorted = writeRows('sorted.svm', (score) => Number(score > 0), true);
+const sorted = writeRows('sorted.svm', (score) => Number(score > 0), { isSorted: true });
 
 const train = (line: string, threads: readonly number[]) =>
   trainOnSite(parseTrainJob(line), { threads }, () => ({}));
@@ -116,16 +116,27 @@ test('consensus: folds give the calibration of one host', async () => {
   assert.ok(Math.abs(slope / expected - 1) < 0.05, `slope ${slope} for ${expected}`);
 });
 
-test('consensus: several hosts leave rows that are sorted by class to another solver', async () => {
-  const line = `svm ${sorted} --lambda 0.005`;
-  const { done, programs } = await traceSolvers(line, [1, 1]);
-  assert.equal(programs, ['logistic']);
-  await checkOptimum(line, done);
-});
+const trend = writeRows('trend.svm', (score, row) => score + row / 500);
+
+for (const [model, file] of Object.entries({ svm: sorted, svr: trend })) {
+  test(`consensus: several hosts shuffle the sorted rows of ${model}, and resume in that order`, async () => {
+    const line = `${model} ${file} --lambda 0.005`;
+    const { done, states, programs } = await traceSolvers(line, [1, 1]);
+    assert.equal(programs, ['consensus']);
+    await checkOptimum(line, done);
+    for (const threads of [[2], [1, 1, 1]]) {
+      assert.is(
+        (await resumeTraining(line, { threads }, states.at(-2)!)).modelHash,
+        done.modelHash,
+      );
+    }
+  });
+}
 
 test('consensus: another solver takes over when the gap stalls', async () => {
-  // Each partition has labels of its own, so the replicas disagree.
-  const line = `svr ${writeRows('trend.svm', (_, row) => row)} --lambda 0.005`;
+  // Each partition has labels of its own, so the replicas disagree. The zigzag hides that from the test for sorted rows.
+  const zigzag = writeRows('zigzag.svm', (_, row) => row + (row % 2) * 0.55 * rows);
+  const line = `svr ${zigzag} --lambda 0.005`;
   const { done, programs } = await traceSolvers(`${line} --tolerance 1e-5`, [1, 1]);
   assert.equal(programs, ['consensus', 'logistic']);
   await checkOptimum(line, done);
@@ -140,6 +151,24 @@ test('consensus: one host trains large data on several threads, sorted or not, t
     assert.equal(programs, ['consensus']);
     await checkOptimum(line, done);
     assert.is((await resumeTraining(line, { threads: [5] }, states[0]!)).modelHash, done.modelHash);
+  } finally {
+    Object.assign(largeData, { entries });
+  }
+});
+
+test('consensus: one host needs about as many passes on a long sorted file as on a mixed one', async () => {
+  const { entries } = largeData;
+  Object.assign(largeData, { entries: rows * fields });
+  const countPasses = async (isSorted: boolean) => {
+    const file = writeRows('long.svm', (score) => Number(score > 0), {
+      isSorted,
+      length: 12 * rows,
+    });
+    return (await train(`svm ${file} --lambda 0.0005`, [1])).passes;
+  };
+  try {
+    const [mixed, ordered] = [await countPasses(false), await countPasses(true)];
+    assert.ok(ordered <= 1.5 * mixed, `${ordered} passes for ${mixed}`);
   } finally {
     Object.assign(largeData, { entries });
   }

@@ -50,6 +50,9 @@ export function chooseLassoSolver(
 /** Up to this many weights, the memory of the consensus solver's vectors does not matter. */
 const maxSmallWeights = 1 << 20;
 
+/** Entries per column that suffice for large data with one output: under a weak penalty, other solvers take four times the passes. */
+const minSingleOutputEntries = 8;
+
 /**
  * True if the consensus solver suits the shape of the data. Every host holds and merges whole vectors, so these must be
  * small beside the rows. A single host takes it only for a single output: with several, its threads already share the
@@ -64,9 +67,10 @@ export function fitsConsensus(
   if (storage !== 'csr' || spill !== undefined || columns <= maxNarrowColumns) return false;
   const { width } = getShape({ data, options: { loss } });
   const values = columns * width > maxSmallWeights ? columns * width : columns;
-  if (nonzeros < maxEntriesPerColumn * values) return false;
-  if (loss === 'softmax' && weights !== undefined) return false;
   const isLarge = nonzeros >= largeData.entries;
+  const minEntries = isLarge && width === 1 ? minSingleOutputEntries : maxEntriesPerColumn;
+  if (nonzeros < minEntries * values) return false;
+  if (loss === 'softmax' && weights !== undefined) return false;
   if (hosts > 1) return isLarge || canShardVectors(data);
   return isLarge && width === 1;
 }

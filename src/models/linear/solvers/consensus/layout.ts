@@ -83,7 +83,6 @@ export function listStateVectors(problem: Problem) {
   return { weights: bytes, implied: bytes, velocity: bytes, start, steps };
 }
 
-/** `weights` comes first: it outlives the run, and the memory after it is released. */
 export function listConsensusBuffers(problem: Problem): readonly BufferSpec[] {
   const { data, d, length } = getShape(problem);
   return [

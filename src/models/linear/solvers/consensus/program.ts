@@ -15,8 +15,8 @@
 // caller takes another solver.
 //
 // The replicas must see similar rows. On a single host each one draws from all rows. On several hosts a replica has the
-// rows of its partition, so files that are sorted by class go to another solver at once. Sums follow the reduction tree:
-// the same bits on any number of threads, and on any number of several hosts.
+// rows of its partition, so files that are sorted by label are shuffled (row-order.ts). Sums follow the reduction tree:
+// results are bit-identical on any number of threads, and on any number of several hosts.
 import { findPartIndex } from '../../../../base/ranges.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import { defineProgram, type ScheduleContext } from '../../../../engine/program/program.ts';
@@ -47,9 +47,12 @@ type State = {
   passes: number;
   /** True if the run began on a single host. */
   readonly isMixed: boolean;
+  readonly isShuffled: boolean;
   readonly rounds: number;
   /** B²: the intercept is a feature of value B, with the step `minStep`. */
   readonly interceptScale: number;
+  /** Factor on B², until the duals hold the gap up: see `boostIntercepts`. */
+  boost?: number;
   /** k₀, minStep, k and μ of assembly/linear/consensus.ts. */
   readonly initialDamping: number;
   minStep: number;
@@ -78,8 +81,6 @@ const tuning = {
   maxSlowPasses: 5,
   /** Beyond this multiple of the first gap, rounding errors would remain in u. */
   maxGrowth: 100,
-  /** The replicas do not agree in time if more than this fraction of the rows is in the wrong partition for its class. */
-  maxClassSkew: 0.3,
 } as const;
 
 const assignToAll = (ctx: Scheduler, work: Work) => Array.from({ length: ctx.workers }, () => work);
@@ -90,17 +91,6 @@ const sumLists = (lists: Reply): readonly number[] =>
 /** Runs a phase on all workers; returns the sums of their replies. */
 function* runPhase(ctx: Scheduler, work: Work): Phases<readonly number[]> {
   return sumLists((yield assignToAll(ctx, work)).flat());
-}
-
-/** Mean total variation distance of the partitions' class frequencies from those of all rows. */
-function measureClassSkew(counts: Reply, n: number): number {
-  const totals = sumLists(counts);
-  let surplus = 0;
-  for (const classes of counts) {
-    const share = classes.reduce((sum, count) => sum + count, 0) / n;
-    classes.forEach((count, k) => (surplus += Math.max(0, count - share * totals[k]!)));
-  }
-  return surplus / n;
 }
 
 const computePenalty = (ctx: Scheduler): number => ctx.options.lambda * getShape(ctx).n;
@@ -132,8 +122,10 @@ function createState(ctx: Scheduler, meanNorm: number): State {
   return {
     passes: 0,
     isMixed: ctx.hosts.length === 1,
+    isShuffled: getShape(ctx).data.shuffleSeed !== undefined,
     rounds,
-    interceptScale: intercept ? boost * chooseInterceptScale(meanNorm) : 0,
+    interceptScale: intercept ? chooseInterceptScale(meanNorm) : 0,
+    boost,
     initialDamping: damping / (l2 * rounds),
     minStep: loss === 'softmax' ? 1 : Math.min(0.5, 0.08 * Math.sqrt(l2 / meanNorm)),
     damping: damping / (l2 * rounds),
@@ -147,9 +139,9 @@ function createState(ctx: Scheduler, meanNorm: number): State {
 
 /** The first pass has no momentum. */
 function describeMerge(state: State): Merge {
-  const { minStep, initialDamping, damping } = state;
+  const { minStep, initialDamping, damping, boost = 1 } = state;
   const momentum = state.passes > 0 ? state.momentum : 0;
-  const interceptStep = minStep * state.interceptScale;
+  const interceptStep = minStep * boost * state.interceptScale;
   return { minStep, interceptStep, initialDamping, damping, momentum };
 }
 
@@ -207,6 +199,7 @@ function* runPass(ctx: Scheduler, state: State): Phases<boolean> {
     return false;
   }
   const [gaps = 0, losses = 0, wrong = 0] = yield* runPhase(ctx, { kind: 'measure' });
+  if (gaps > coupling) state.boost = 1;
   const value = losses + penalty;
   const gap = value === 0 ? 0 : Math.max(0, gaps + coupling) / value;
   const summary = { objective: value / getShape(ctx).n, gap };
@@ -220,15 +213,11 @@ function* runPass(ctx: Scheduler, state: State): Phases<boolean> {
 function* steps(ctx: Scheduler): Phases<void> {
   const { partitions, workers } = ctx;
   const { n } = getShape(ctx);
-  const opened = (yield assignToAll(ctx, { kind: 'open' })).flat();
-  const classCounts = opened.map((sums) => sums.slice(1));
-  if (ctx.hosts.length > 1 && measureClassSkew(classCounts, n) > tuning.maxClassSkew) {
-    return results.write(ctx, { objective: NaN, gap: Infinity, passes: 0, wrong: 0, stalled: 1 });
-  }
+  const [norms = 0] = yield* runPhase(ctx, { kind: 'open' });
   const dualBytes = Array.from({ length: partitions }, (_, p) => countDualBytes(ctx, p));
   yield* walkPasses<ConsensusOptions, Work, Reply, State>(ctx, {
     *begin() {
-      const state = createState(ctx, sumLists(opened)[0]! / n);
+      const state = createState(ctx, norms / n);
       yield* runPhase(ctx, { kind: 'begin' });
       // Merging no change writes the columns' local steps.
       yield* runPhase(ctx, { kind: 'merge', ...describeMerge(state) });

@@ -1,5 +1,6 @@
 // One replica of the consensus solver: dual ascent over the rows of a partition, and their loss and duality gap.
 // The formulas are in assembly/margin/replica.ts and assembly/models/softmax-dual.ts.
+import { maxBy, upTo } from '../../../../base/lists.ts';
 import { createPrng } from '../../../../base/prng.ts';
 import { splitRange, type Range } from '../../../../base/ranges.ts';
 import type { PushContext } from '../../../../engine/program/program.ts';
@@ -18,16 +19,17 @@ const chunkRows = 1024;
 const groupRows = 32;
 /** The same for the softmax, where a group is a kernel call. A row at a random place misses the cache in seven arrays. */
 const softmaxGroupRows = 128;
+/** Groups that a mixed replica takes from one partition before it turns to the next. */
+const turnGroups = 4;
 
 export function forEachChunk(
   ctx: Push,
   { first, last }: Range,
   visit: (first: number, last: number) => void,
-  size = chunkRows,
 ): void {
-  for (let from = first; from < last; from += size) {
+  for (let from = first; from < last; from += chunkRows) {
     ctx.poll();
-    visit(from, Math.min(last, from + size));
+    visit(from, Math.min(last, from + chunkRows));
   }
 }
 
@@ -82,26 +84,34 @@ export const computeInversePenalty = (ctx: Push): number =>
 const drawPassOrder = (ctx: Push, partition: number, { pass }: Round, count: number) =>
   drawOrder(createPrng(ctx.seed, pass * ctx.partitions + partition), count);
 
-/** Ascends over the part `round.round` of a partition's rows. */
-function ascendMarginPart(ctx: Push, partition: number, round: Round, change: number): void {
+/** Kernel arguments for a pass over a partition's rows. */
+function describeMarginPass(ctx: Push, partition: number, round: Round, change: number) {
   const rows = describeRows(ctx, partition);
   const groups = Math.ceil(rows.count / groupRows);
-  if (groups === 0) return;
-  const { a: hop, c: offset } = drawPassOrder(ctx, partition, round, groups);
+  const { a: hop, c: offset } = drawPassOrder(ctx, partition, round, Math.max(1, groups));
   const order = { groups, group: groupRows, hop, offset, first: 0, last: 0 };
   const vectors = { start: ctx.buffer('start'), steps: ctx.buffer('steps'), change };
-  const args = { ...rows, ...order, ...vectors, inverse: computeInversePenalty(ctx) };
-  const visit = (first: number, last: number) =>
-    call(ctx, 'replica_ascent', Object.assign(args, { first, last }));
-  forEachChunk(ctx, splitRange(groups, round.rounds, round.round), visit, chunkRows / groupRows);
+  return { ...rows, ...order, ...vectors, inverse: computeInversePenalty(ctx) };
 }
 
+/** A mixed replica takes the partitions in turns: after a long run of similar rows, its weights would fit only those. */
 function ascendMargin(ctx: Push, replica: number, round: Round, change: number): void {
-  if (!round.isMixed) return ascendMarginPart(ctx, replica, round, change);
-  const { partitions } = ctx;
-  const rounds = round.rounds * partitions;
-  const part = { ...round, round: round.round * partitions + replica, rounds };
-  for (let p = 0; p < partitions; p++) ascendMarginPart(ctx, p, part, change);
+  const partitions = round.isMixed ? upTo(ctx.partitions) : [replica];
+  const share = round.isMixed ? round.round * ctx.partitions + replica : round.round;
+  const sources = partitions.map((partition) => {
+    const args = describeMarginPass(ctx, partition, round, change);
+    return { args, ...splitRange(args.groups, round.rounds * partitions.length, share) };
+  });
+  const turn = round.isMixed ? turnGroups : chunkRows / groupRows;
+  const groups = maxBy(sources, ({ first, last }) => last - first, 0);
+  for (let done = 0; done < groups; done += turn) {
+    ctx.poll();
+    for (const { args, first, last } of sources) {
+      args.first = first + done;
+      args.last = Math.min(last, args.first + turn);
+      call(ctx, 'replica_ascent', args);
+    }
+  }
 }
 
 /** Ascends on a copy of the weights in `change`, and then converts the copy. All columns have the same step. */

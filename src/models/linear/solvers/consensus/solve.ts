@@ -1,7 +1,8 @@
 // Runs the consensus solver (program.ts), and reads its results.
+import { sumBy } from '../../../../base/lists.ts';
 import { defaultPartitionCount, singleHostWorld } from '../../../../base/world.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import { align } from '../../../../engine/memory/address.ts';
+import { withShuffledRows } from '../../../../data/shuffle/samples.ts';
 import { nothingToAudit, type Session, type TrainRequest } from '../../../core/model.ts';
 import { bufferAddress, run } from '../../../core/run.ts';
 import { countTreeVectors, type SizeEstimate } from '../../../core/size-estimate.ts';
@@ -14,6 +15,7 @@ import {
   type ConsensusOptions,
 } from './layout.ts';
 import { consensusProgram } from './program.ts';
+import { chooseRowOrder } from './row-order.ts';
 
 type Request = Pick<TrainRequest<Samples>, 'data' | 'seed' | 'audit' | 'partitions'>;
 
@@ -65,17 +67,25 @@ export async function solveConsensus(
   { data, seed, audit, partitions = countReplicas(session) }: Request,
   options: ConsensusOptions,
 ) {
-  const runResult = await run(session, consensusProgram, {
-    data,
-    seed,
-    audit,
-    options,
-    partitions,
-  });
+  const {
+    host: { arena, threads },
+    world,
+  } = session;
+  const sizes = { data, threads, workers: sumBy(world.threads), hosts: world.size };
+  const order = await chooseRowOrder(session, data, estimateConsensusBytes(sizes, options.loss));
+  if (order === 'sorted') return { handover: { passes: 0 } as Handover };
+  const bytes = getShape({ data, options }).length * 4;
+  const mark = arena.mark();
+  const train = (rows: Samples) =>
+    run(session, consensusProgram, { data: rows, seed, audit, options, partitions });
+  const runResult = await (order === 'shuffle'
+    ? withShuffledRows({ arena, world, data, seed }, train)
+    : train(data));
   const { stalled, ...summary } = results.read(session, runResult);
   if (audit && stalled === 0) session.warn(nothingToAudit);
-  const at = bufferAddress(runResult, 'weights');
-  session.host.arena.release(align(at + getShape({ data, options }).length * 4, 16));
+  arena.release(mark);
+  const [at, weights] = [arena.allocate(bytes), bufferAddress(runResult, 'weights')];
+  arena.u8.copyWithin(at, weights, weights + bytes);
   if (stalled === 0) return { solution: { ...summary, run: runResult, at } };
   const from = summary.gap < 1 && { from: packConsensusWeights(session, { data, options }, at) };
   const handover: Handover = { passes: summary.passes, ...from };

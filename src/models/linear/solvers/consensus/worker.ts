@@ -52,21 +52,19 @@ function reduceVector(
   return reply;
 }
 
-/** Opens the rows, and sums each column's stiffness. Replies with Σ c ‖x‖² and the rows of each class. */
+/** Opens the rows, and sums each column's stiffness. Replies with Σ c ‖x‖². */
 function open(ctx: Push): Reply {
   const { data, n, d } = getShape(ctx);
-  const classes = ctx.options.loss === 'tube' ? 0 : data.classes.length;
   return reduceVector(ctx, { buffer: 'stiffness', length: d }, (partition, out) => {
     const range = partitionRows(n, ctx.partitions, partition);
     writeRowIndex(ctx, data, range, ctx.buffer('directory') + range.first * 16);
     ctx.pieces(dualsPieceName).make(partition, countDualBytes(ctx, partition));
-    const sums = ctx.state.sums.fill(0);
+    let norms = 0;
     forEachChunk(ctx, { first: 0, last: range.last - range.first }, (first, last) => {
       const { directory, costs } = describeRows(ctx, partition, first);
-      sums[0]! += ctx.kernels.consensus_stiffness(last - first, directory, costs, out);
-      if (classes > 0) ctx.kernels.directory_weigh(last - first, directory, 0, sums.byteOffset + 8);
+      norms += ctx.kernels.consensus_stiffness(last - first, directory, costs, out);
     });
-    return [...sums.subarray(0, 1 + classes)];
+    return [norms];
   });
 }
 
