@@ -104,6 +104,12 @@ test('consensus: under a strong penalty the intercepts of mlr do not hold the ga
   assert.ok(done.passes <= 10, `${done.passes} passes`);
 });
 
+test('consensus: a weak penalty gets four rounds a pass', async () => {
+  const { clocks } = await train(`svm ${two} --passes 3`, [1, 1]);
+  // Three clocks open and begin, and one measures.
+  assert.is(clocks, 4 * 3 + 4);
+});
+
 test('consensus: folds give the calibration of one host', async () => {
   const readMap = async (threads: readonly number[]) => {
     const out = join(folder, `calibrated-${threads.length}`);

@@ -74,8 +74,9 @@ const tuning = {
   margin: { damping: 7, momentum: 0.4 },
   /** `minStep` doubles after a pass whose coupling term exceeds the rows' gaps by this factor (residual balancing). */
   maxCouplingRatio: 3,
-  /** Factor on k after a pass that raised the gap. */
+  /** Factor on k after a pass that raised the gap, and divisor of `minStep` down to `shortestStep`. */
   backoff: 4,
+  shortestStep: 0.005,
   /** A pass is slow if it leaves this fraction of the gap. */
   slowRatio: 0.93,
   maxSlowPasses: 5,
@@ -95,18 +96,24 @@ function* runPhase(ctx: Scheduler, work: Work): Phases<readonly number[]> {
 
 const computePenalty = (ctx: Scheduler): number => ctx.options.lambda * getShape(ctx).n;
 
-/** Rounds of a pass. Each costs time in proportion to the columns, so data with many entries per column gets more. */
-function countRounds(ctx: Scheduler, max: number): number {
+/**
+ * Rounds of a pass. Each costs time in proportion to the columns, so data with many entries per column gets more.
+ * `strength`: l2 over the rows' mean ‖x‖². Under a weak penalty, many replicas of a margin loss need about as many rounds
+ * in all, however these are divided into passes. Under a strong one, more than four rounds save a softmax no pass.
+ */
+function countRounds(ctx: Scheduler, strength: number): number {
   const { data, d } = getShape(ctx);
-  return Math.max(2, Math.min(max, Math.round(Math.sqrt(data.nonzeros / d) / 7)));
+  const isSoftmax = ctx.options.loss === 'softmax';
+  const min = !isSoftmax && strength < 0.1 && ctx.partitions > 4 ? 4 : 2;
+  const max = isSoftmax && strength > 5 ? 4 : 6;
+  return Math.max(min, Math.min(max, Math.round(Math.sqrt(data.nonzeros / d) / 7)));
 }
 
 /**
  * Factor on a softmax's B². Under a strong penalty the duals converge within a few passes, and |Σ β| would be the slowest
  * part of the gap. Under a weak one, longer steps of the intercepts would slow the duals down.
  */
-const boostIntercepts = (l2: number, meanNorm: number): number =>
-  Math.max(1, Math.min(4, (0.4 * l2) / meanNorm));
+const boostIntercepts = (strength: number): number => Math.max(1, Math.min(4, 0.4 * strength));
 
 /**
  * Frequent columns take shorter local steps, the more so the weaker the penalty is. That leaves longer steps to the duals.
@@ -116,9 +123,8 @@ function createState(ctx: Scheduler, meanNorm: number): State {
   const { loss, intercept } = ctx.options;
   const { damping, momentum } = loss === 'softmax' ? tuning.softmax : tuning.margin;
   const l2 = computePenalty(ctx);
-  const boost = loss === 'softmax' ? boostIntercepts(l2, meanNorm) : 1;
-  // Under a strong penalty, more than four rounds save no pass.
-  const rounds = countRounds(ctx, boost > 2 ? 4 : 6);
+  const boost = loss === 'softmax' ? boostIntercepts(l2 / meanNorm) : 1;
+  const rounds = countRounds(ctx, l2 / meanNorm);
   return {
     passes: 0,
     isMixed: ctx.hosts.length === 1,
@@ -185,6 +191,13 @@ function adaptToProgress(state: State, rowGaps: number, coupling: number): boole
   return state.slowPasses >= tuning.maxSlowPasses || hasDiverged(state);
 }
 
+/** With long local steps each replica fits its own rows, while their gap at the consensus weights hardly falls. */
+function shortenLocalSteps({ options }: Scheduler, state: State): void {
+  state.boost = 1;
+  if (options.loss === 'softmax' || state.minStep < tuning.backoff * tuning.shortestStep) return;
+  state.minStep /= tuning.backoff;
+}
+
 /** Runs a pass, and measures the gap if it is probably small enough. Returns true after the last pass. */
 function* runPass(ctx: Scheduler, state: State): Phases<boolean> {
   const { tolerance, passes } = ctx.options;
@@ -199,7 +212,7 @@ function* runPass(ctx: Scheduler, state: State): Phases<boolean> {
     return false;
   }
   const [gaps = 0, losses = 0, wrong = 0] = yield* runPhase(ctx, { kind: 'measure' });
-  if (gaps > coupling) state.boost = 1;
+  if (gaps > coupling) shortenLocalSteps(ctx, state);
   const value = losses + penalty;
   const gap = value === 0 ? 0 : Math.max(0, gaps + coupling) / value;
   const summary = { objective: value / getShape(ctx).n, gap };
