@@ -132,7 +132,7 @@ for (const [model, file] of Object.entries({ svm: sorted, svr: trend })) {
     await checkOptimum(line, done);
     for (const threads of [[2], [1, 1, 1]]) {
       assert.is(
-        (await resumeTraining(line, { threads }, states.at(-2)!)).modelHash,
+        (await resumeTraining(line, { threads }, states[states.length - 2]!)).modelHash,
         done.modelHash,
       );
     }

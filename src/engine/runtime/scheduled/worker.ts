@@ -15,6 +15,12 @@ import { toGlobalWorker, hasInlineScheduler } from '../plan.ts';
 import { createPusher } from '../pusher.ts';
 import type { Loop, Step } from '../loop.ts';
 
+const wait = (isReady: () => boolean): Step => ({
+  kind: 'wait',
+  activity: 'waitingForWork',
+  isReady,
+});
+
 export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSummary> {
   const { arena, control, plan, thread: worker, nowMs, localChannels } = actor;
   const at = (ring: 'inbox' | 'reports') => ringAddress(arena.layout, worker, ring);
@@ -39,11 +45,6 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
   const mustWake = worker > 0 || plan.cluster !== undefined || !hasInlineScheduler(plan);
   let clocks = 0;
 
-  const wait = (isReady: () => boolean): Step => ({
-    kind: 'wait',
-    activity: 'waitingForWork',
-    isReady,
-  });
   /** Sends a message, waiting until the ring has space for it. */
   const send = (message: WorkerMessage) =>
     wait(() => {
