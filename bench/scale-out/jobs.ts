@@ -19,7 +19,7 @@ const synthetic = (name: DataName, rows: number) => ({
   findFiles: () => [makeData(name, rows)],
 });
 
-const particles = synthetic('particles.csv', 2_200_000);
+const particles = synthetic('particles.csv', 1_500_000);
 const ratings = synthetic('ratings.txt', 110_000);
 
 /** The folder mnist of PERPETUUM_BENCH_DATA, with the four original files. */
