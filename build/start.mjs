@@ -33,11 +33,11 @@ if (!existsSync(join(root, 'build/page/index.html'))) {
 run('train', 'auto', table, '--out', out);
 run('explain', out);
 run('predict', out, 'examples/data/customers-later.csv');
-console.error('\nbuilding the rest: the page for tables of yours …');
+console.error('\nbuilding the rest: the page for your own tables …');
 // `npx perpetuum` runs build/prepare.mjs, which builds nothing while this process does.
 writeFileSync(startPidFile, String(process.pid));
 process.once('exit', () => rmSync(startPidFile, { force: true }));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1));
 await buildKernels();
 await bundleProgram();
-console.error('In a browser: open build/page/index.html, and drop a table of yours on it.');
+console.error('In a browser: open build/page/index.html, and drop your own table on it.');
