@@ -142,7 +142,7 @@ test('corpus: empty corpora are refused', async () => {
   assert.match(await failed('\n\n', libsvm), /ERR_DATA data: the corpus has no words; found 2 doc/);
   assert.match(
     await failed('of the\n', {}),
-    /the corpus has no words; found 1 document, 0 tokens; --min-length \(2\) and --stop-words say/,
+    /the corpus has no words; found 1 document, 0 tokens; --min-length \(2\) and --stop-words filter/,
   );
   assert.match(
     await failed('cat\ndog\n', {}),
