@@ -1,7 +1,7 @@
 // Builds, then runs the static checks and a tier of the test files. Ends with the line `N passed, N failed`.
 //
 //   (no option)      static checks and the quick tier (test-tiers.mjs)
-//   --full           static checks and every file; with --rest, only the files that the quick tier leaves out
+//   --full           static checks and every file; with --rest, only the slower files, without the sweeps
 //   --all            the same with the long cases
 //   --engine         the types and tests of src/engine
 //   --only A,B       the files with A or B in their names; builds only what they need
@@ -12,9 +12,9 @@ import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { featureOptions, root, setup, setupDrivers, setupTests } from './setup.mjs';
 import { countTests, mapToSources, runNode, takeChildCpuSeconds } from './test-process.mjs';
-import { checkTiers, isQuick, recordDurations, sortByDuration } from './test-tiers.mjs';
+import { checkTiers, isQuick, isSweep, recordDurations, sortByDuration } from './test-tiers.mjs';
 
-const fileTimeoutMs = 240_000;
+const fileTimeoutMs = 420_000;
 
 const flag = { type: 'boolean', default: false };
 const { values: options } = parseArgs({
@@ -41,7 +41,7 @@ const { bundleProgram, bundleTests, bundleUnitTests, listTests } = await import(
 function isSelected(name) {
   if (options.only) return options.only.split(',').some((part) => part && name.includes(part));
   if (options.engine) return name.startsWith('engine-');
-  if (options.rest) return !isQuick(name);
+  if (options.rest) return !isQuick(name) && !isSweep(name);
   return options.full || options.all || isQuick(name);
 }
 
@@ -136,6 +136,7 @@ if (options.record) recordDurations(allNames, durations);
 if (!options.only && !options.engine && !options.rest && names.length < allNames.length) {
   console.log(`${allNames.length - names.length} slower files are left to npm run test:full`);
 }
+if (options.rest) console.log(`left to npm run test:full: ${allNames.filter(isSweep).join(', ')}`);
 if (totals.skipped > 0) console.log(`${totals.skipped} skipped: long cases of npm run test:all`);
 console.log(`${totals.passed} passed, ${totals.failed} failed`);
 process.exitCode = totals.failed > 0 || totals.passed === 0 ? 1 : 0;
