@@ -53,6 +53,8 @@ type State = {
   readonly interceptScale: number;
   /** Factor on B², until the duals hold the gap up: see `boostIntercepts`. */
   boost?: number;
+  /** True once a measurement has found the rows' gaps above the coupling. */
+  hasLagged?: boolean;
   /** k₀, minStep, k and μ of assembly/linear/consensus.ts. */
   readonly initialDamping: number;
   minStep: number;
@@ -193,7 +195,10 @@ function adaptToProgress(state: State, rowGaps: number, coupling: number): boole
 
 /** With long local steps each replica fits its own rows, while their gap at the consensus weights hardly falls. */
 function shortenLocalSteps({ options }: Scheduler, state: State): void {
-  state.boost = 1;
+  const isFirst = state.hasLagged !== true;
+  Object.assign(state, { boost: 1, hasLagged: true });
+  // One more pass often suffices, and a new `minStep` costs about one.
+  if (isFirst) return;
   if (options.loss === 'softmax' || state.minStep < tuning.backoff * tuning.shortestStep) return;
   state.minStep /= tuning.backoff;
 }
