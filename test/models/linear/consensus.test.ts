@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
+import { decodeSnapshot } from '../../../src/jobs/checkpoint/snapshot-codec.ts';
 import type { TrainDone } from '../../../src/jobs/job.ts';
 import { largeData } from '../../../src/models/linear/solvers/newton/layout.ts';
 import { some } from '../../helpers/long.ts';
@@ -130,6 +131,8 @@ for (const [model, file] of Object.entries({ svm: sorted, svr: trend })) {
     const { done, states, programs } = await traceSolvers(line, [1, 1]);
     assert.equal(programs, ['consensus']);
     await checkOptimum(line, done);
+    const { isShuffled } = decodeSnapshot(states[0]!.bytes).state as { isShuffled: boolean };
+    assert.is(isShuffled, true);
     for (const threads of [[2], [1, 1, 1]]) {
       assert.is(
         (await resumeTraining(line, { threads }, states[states.length - 2]!)).modelHash,
