@@ -29,8 +29,8 @@ function summarizeLabels(labels: Int32Array | Float32Array, classes: number) {
   return { totals: [...totals], squares, differences };
 }
 
-/** `sorted`: the rows need a shuffle, but a host has no memory for it. */
-type RowOrder = 'mixed' | 'shuffle' | 'sorted';
+/** `handover`: the rows need a shuffle, but a host has no memory for it. */
+type RowOrder = 'keep' | 'shuffle' | 'handover';
 
 /** `solverBytes`: what the solver itself will allocate. All hosts must call it. */
 export async function chooseRowOrder(
@@ -41,10 +41,10 @@ export async function chooseRowOrder(
   if (keeping?.next !== undefined) {
     // The duals of a checkpoint are in the order in which it was trained. Only rank 0 has its state.
     const state = keeping.next.kept.state as { readonly isShuffled?: boolean } | null;
-    const order = state?.isShuffled === true ? 'shuffle' : 'mixed';
+    const order = state?.isShuffled === true ? 'shuffle' : 'keep';
     return broadcast(world, () => Promise.resolve<RowOrder>(order));
   }
-  if (world.size === 1) return 'mixed';
+  if (world.size === 1) return 'keep';
   const classes = data.labels === 'number' ? 0 : data.classes.length;
   const own = {
     ...summarizeLabels(readLabels(host.arena, data), classes),
@@ -55,6 +55,6 @@ export async function chooseRowOrder(
   const scatter = sumBy(all, ({ squares }) => squares) - sumBy(totals, (x) => x * x) / data.rows;
   // The Durbin-Watson statistic is about 2 (1 − autocorrelation).
   const statistic = sumBy(all, ({ differences }) => differences) / scatter;
-  if (!(statistic < 2 * (1 - maxAutocorrelation))) return 'mixed';
-  return all.every(({ fits }) => fits) ? 'shuffle' : 'sorted';
+  if (!(statistic < 2 * (1 - maxAutocorrelation))) return 'keep';
+  return all.every(({ fits }) => fits) ? 'shuffle' : 'handover';
 }

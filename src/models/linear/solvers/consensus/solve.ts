@@ -73,7 +73,7 @@ export async function solveConsensus(
   } = session;
   const sizes = { data, threads, workers: sumBy(world.threads), hosts: world.size };
   const order = await chooseRowOrder(session, data, estimateConsensusBytes(sizes, options.loss));
-  if (order === 'sorted') return { handover: { passes: 0 } as Handover };
+  if (order === 'handover') return { handover: { passes: 0 } as Handover };
   const bytes = getShape({ data, options }).length * 4;
   const mark = arena.mark();
   const train = (rows: Samples) =>
