@@ -118,8 +118,8 @@ export type TrainJob = {
   readonly search?: SearchSpec | undefined;
   /** The class of interest, and the threshold for it. */
   readonly wish?: ThresholdSpec | undefined;
-  /** The run is watched: every host reports its state several times a second. */
-  readonly watched?: boolean | undefined;
+  /** The run is watched: every host reports its state several times a second, or once if only `status` lists it. */
+  readonly watched?: boolean | 'listed' | undefined;
   /** The run is profiled: every thread reports its times at its end. */
   readonly profiled?: boolean | undefined;
   /** Directory for the record that `replay` needs. */

@@ -1,5 +1,6 @@
 // The train job: load → train → save, on the actors of one host.
 import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { limits } from '../base/limits.ts';
 import { isInputSmall } from '../base/small-files.ts';
 import type { World } from '../base/world.ts';
 import type { Samples } from '../engine/dataset/dataset.ts';
@@ -86,6 +87,12 @@ function createFitHooks(
   return { hooks, getPasses: () => passes };
 }
 
+function startStatusReports({ job, host, startMs, allHooks }: LoadedTraining) {
+  const { watched = false } = job;
+  const intervalMs = watched === 'listed' ? limits.aliveMs : limits.statusMs;
+  return watched === false ? undefined : host.report?.(startMs, allHooks.onEvent, intervalMs);
+}
+
 /** Trains the model, and evaluates it on held-out rows. `requestedJob`: the job as the user gave it. */
 async function fitAndEvaluate(
   loaded: LoadedTraining,
@@ -115,8 +122,7 @@ async function fitAndEvaluate(
   };
   const arrived = (trained: TrainedModel) => saver.onTrained(complete(trained));
   allHooks.onCanEndEarly?.((by) => saver.endEarly(by));
-  const endReport =
-    job.watched === true ? host.report?.(loaded.startMs, allHooks.onEvent) : undefined;
+  const endReport = startStatusReports(loaded);
   // The test file is scored afterwards, as `evaluate` does it.
   const isSkipped = model.skipsTest?.(data as Samples, job.options, world.size) === true;
   const evaluatesHere = !isSkipped && hasReport(model, job.options, data);

@@ -49,7 +49,7 @@ function borrowHost(host: Host): JobHost {
     run: (program, request, hooks) => host.run(program, request, hooks),
     errands: () => host.errands(),
     linkStatistics: () => host.linkStatistics(),
-    report: (startMs, emit) => host.report(startMs, emit),
+    report: (...args) => host.report(...args),
     close: () => Promise.resolve(),
   };
 }

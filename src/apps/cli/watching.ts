@@ -102,7 +102,8 @@ export async function attachWatchers(
   const { job } = run;
   run.renderer.setModel(job.model);
   const { profile, ...lines } = request ?? {};
-  const watched = run.showsProgressBlock || run.isListed || Object.keys(lines).length > 0;
+  const isShown = run.showsProgressBlock || Object.keys(lines).length > 0;
+  const watched = isShown || run.isListed;
   if (!watched && profile === undefined) return { job };
   const watchers = [
     ...(watched ? [await createLineWatcher(lines, run)] : []),
@@ -110,7 +111,7 @@ export async function attachWatchers(
   ];
   const profiled = profile !== undefined && { profiled: true };
   return {
-    job: { ...job, ...(watched && { watched: true }), ...profiled },
+    job: { ...job, ...(watched && { watched: isShown || 'listed' }), ...profiled },
     watcher: {
       event: (rank, event) => watchers.forEach((watcher) => watcher.event(rank, event)),
       fault: (rank, fault) => watchers.forEach((watcher) => watcher.fault(rank, fault)),

@@ -200,12 +200,14 @@ export class Host {
   report(
     beganMs: number,
     onStatus: (status: HostStatus) => void,
+    intervalMs: number,
   ): (succeeded: boolean) => Promise<void> {
     const reporter = new Reporter({
       arena: this.arena,
       control: this.#control,
       threads: this.threads,
       beganMs,
+      intervalMs,
       onStatus,
       rank: () => this.#world.rank,
       kernelTimes: () => this.meters?.kernelTimes(this.#userModule),

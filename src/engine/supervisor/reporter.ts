@@ -1,7 +1,6 @@
 // Reports the status of a watched host a few times a second. Combines the gauges of its threads (src/engine/runtime/gauge.ts),
 // the mailbox's view of other hosts, and the totals of earlier runs of the same job. It exists only while the host is
 // watched.
-import { limits } from '../../base/limits.ts';
 import type { MailboxReport } from '../mailbox/actor.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { HostStatus, WorkerStatus } from '../program/events.ts';
@@ -28,6 +27,7 @@ type ReporterOptions = {
   readonly onStatus: (status: HostStatus) => void;
   /** Time when the job began, by performance.now(). */
   readonly beganMs: number;
+  readonly intervalMs: number;
 };
 
 type Run = {
@@ -86,7 +86,7 @@ export class Reporter {
 
   /** Called many times a second during a run. */
   tick(nowMs: number): void {
-    if (nowMs - this.#reportedMs < limits.statusMs) return;
+    if (nowMs - this.#reportedMs < this.#options.intervalMs) return;
     this.#reportedMs = nowMs;
     const emit = () => this.#options.onStatus(this.#status(performance.now()));
     // A busy mailbox answers late: then its previous answer is used.

@@ -54,6 +54,11 @@ export type SupervisedRun = {
 };
 
 const tickMs = 25;
+/**
+ * Each tick takes a core from a worker for a moment. So a run ticks less often once it has lasted `longRunMs`, as long as
+ * a tick finds no more than `quietEvents`.
+ */
+const [quietTickMs, longRunMs, quietEvents] = [125, 1000, 8];
 /** Maximum events that one tick takes from an actor. */
 const tickEvents = 256;
 
@@ -80,11 +85,14 @@ function createEventPump({ arena, hooks }: SupervisedRun, actors: readonly Actor
       partialLine: '',
     };
   });
-  const drain = () => {
+  /** Returns the number of events. */
+  const drain = (): number => {
+    let count = 0;
     for (const source of sources) {
       for (let n = 0; n < tickEvents; n++) {
         let event = source.ring.take();
         if (event === undefined) break;
+        count += 1;
         if (event.kind === 'log') {
           const line = source.partialLine + event.line;
           source.partialLine = event.more === true ? line : '';
@@ -94,6 +102,7 @@ function createEventPump({ arena, hooks }: SupervisedRun, actors: readonly Actor
         hooks.onEvent?.(event, source.index);
       }
     }
+    return count;
   };
   const end = () => {
     drain();
@@ -137,6 +146,27 @@ function createTimeoutCheck(
   };
 }
 
+/** Calls `tick` until `stop`. It returns true if the run is quiet. */
+function startTicker(tick: (nowMs: number) => boolean) {
+  const startMs = performance.now();
+  let [intervalMs, isStopped] = [tickMs, false];
+  const setPace = (ms: number) => {
+    if (ms === intervalMs || isStopped) return;
+    clearInterval(timer);
+    [intervalMs, timer] = [ms, setInterval(onTimer, ms)];
+  };
+  const onTimer = () => {
+    const nowMs = performance.now();
+    setPace(tick(nowMs) && nowMs - startMs > longRunMs ? quietTickMs : tickMs);
+  };
+  let timer = setInterval(onTimer, tickMs);
+  const stop = () => {
+    isStopped = true;
+    clearInterval(timer);
+  };
+  return { hurry: () => setPace(tickMs), stop };
+}
+
 /** Starts the plan on all actors, and waits until each has answered or was terminated. `fault`: the first failure. */
 export async function supervise(
   run: SupervisedRun,
@@ -146,6 +176,7 @@ export async function supervise(
   const stop = (failure: Fault) => {
     fault ??= failure;
     control.stop('failed');
+    ticker.hurry();
   };
   const fail = (failure: Fault) => {
     if (fault === undefined) run.broadcastFault(failure);
@@ -166,26 +197,26 @@ export async function supervise(
     else if (handle === run.mailbox) stop(outcome.fault);
     else fail(outcome.fault);
   });
-  const abort = () =>
-    fail({ code: 'ERR_ABORTED', message: 'the run was stopped before it finished' });
-  if (hooks.signal?.aborted) abort();
-  hooks.signal?.addEventListener('abort', abort, { once: true });
 
   const actors = listActors(run);
   const events = createEventPump(run, actors);
   const checkTimeout = createTimeoutCheck(run, actors, fail);
   let stoppedAtMs: number | undefined;
-  const timer = setInterval(() => {
-    const nowMs = performance.now();
-    events.drain();
+  const ticker = startTicker((nowMs) => {
+    const eventCount = events.drain();
     run.onTick(nowMs);
     checkTimeout(nowMs);
     if (control.stopped()) stoppedAtMs ??= nowMs;
     const isIgnored = stoppedAtMs !== undefined && nowMs - stoppedAtMs > limits.stopGraceMs;
     if (isIgnored) for (const handle of pending) void handle.terminate();
-  }, tickMs);
+    return stoppedAtMs === undefined && eventCount <= quietEvents;
+  });
+  const abort = () =>
+    fail({ code: 'ERR_ABORTED', message: 'the run was stopped before it finished' });
+  if (hooks.signal?.aborted) abort();
+  hooks.signal?.addEventListener('abort', abort, { once: true });
   await Promise.all(answers);
-  clearInterval(timer);
+  ticker.stop();
   events.end();
   hooks.signal?.removeEventListener('abort', abort);
   return { summaries, fault };

@@ -104,48 +104,62 @@ export function encodeTail(frame: Frame, crc: number): Buffer {
   return tail;
 }
 
+/** Views of a prefix at the start of `bytes`. Its words are read and written directly: Buffer's methods cost far more. */
+const viewPrefix = ({ buffer }: Uint8Array) => ({
+  words: new Uint32Array(buffer, 0, PREFIX_BYTES / 4),
+  checked: new Uint8Array(buffer, 0, PREFIX_BYTES - 4),
+});
+
+const outgoing = new Uint8Array(PREFIX_BYTES);
+const outgoingViews = viewPrefix(outgoing);
+
+const computeHeadCrc = (checked: Uint8Array, header: Uint8Array): number =>
+  header.length > 0 ? crc32(header, crc32(checked)) : crc32(checked);
+
+/** Copies `bytes` to `at`, followed by zeros up to `end`. */
+function writePadded(target: Uint8Array, bytes: Uint8Array, at: number, end: number): number {
+  target.set(bytes, at);
+  for (let i = at + bytes.length; i < end; i++) target[i] = 0;
+  return end;
+}
+
 /** Writes prefix and header at `at`, with padding, and returns where the payload goes. */
 export function writeHead(target: Buffer, at: number, frame: Frame, checksum: boolean): number {
   const { header, payload } = frame;
-  const withChecksum = checksum && payload.length > 0;
-  target.writeUInt32LE(MAGIC, at);
-  target[at + 4] = kinds.indexOf(frame.kind) + 1;
-  target[at + 5] = withChecksum ? WITH_CHECKSUM : 0;
-  target.writeUInt16LE(header.length, at + 6);
-  target.writeUInt32LE(payload.length, at + 8);
-  target.writeUInt32LE(0, at + 12);
-  writeUint64(target, at + 16, frame.fromIncarnation);
-  writeUint64(target, at + 24, frame.toIncarnation);
-  writeUint64(target, at + 32, frame.seq);
-  writeUint64(target, at + 40, frame.ack);
-  writeUint64(target, at + 48, frame.credit);
-  target.writeUInt32LE(0, at + 56);
-  const prefixCrc = crc32(target.subarray(at, at + 60));
-  target.writeUInt32LE(header.length > 0 ? crc32(header, prefixCrc) : prefixCrc, at + 60);
-  const end = at + headBytes(frame);
-  target.set(header, at + PREFIX_BYTES);
-  target.fill(0, at + PREFIX_BYTES + header.length, end);
-  return end;
+  const { words, checked } = outgoingViews;
+  const flags = checksum && payload.length > 0 ? WITH_CHECKSUM : 0;
+  words[0] = MAGIC;
+  words[1] = (kinds.indexOf(frame.kind) + 1) | (flags << 8) | (header.length << 16);
+  words[2] = payload.length;
+  writeUint64(words, 4, frame.fromIncarnation);
+  writeUint64(words, 6, frame.toIncarnation);
+  writeUint64(words, 8, frame.seq);
+  writeUint64(words, 10, frame.ack);
+  writeUint64(words, 12, frame.credit);
+  words[15] = computeHeadCrc(checked, header);
+  target.set(outgoing, at);
+  return writePadded(target, header, at + PREFIX_BYTES, at + headBytes(frame));
 }
 
 /** Writes a whole frame at `at`, and returns its end offset. For small frames, since the payload is copied. */
 export function writeFrame(target: Buffer, at: number, frame: Frame, checksum: boolean): number {
+  const { payload } = frame;
   const payloadAt = writeHead(target, at, frame, checksum);
-  target.set(frame.payload, payloadAt);
-  const end = payloadAt + frame.payload.length;
-  const tail = encodeTail(frame, checksum ? crc32(frame.payload) : 0);
-  target.set(tail, end);
-  return end + tail.length;
+  if (payload.length === 0) return payloadAt;
+  const end = payloadAt + payload.length + countTailBytes(payload.length);
+  writePadded(target, payload, payloadAt, end);
+  if (checksum) target.writeUInt32LE(crc32(payload), end - 4);
+  return end;
 }
 
-function writeUint64(target: Buffer, at: number, value: number): void {
-  target.writeUInt32LE(value % TWO_32, at);
-  target.writeUInt32LE(Math.floor(value / TWO_32), at + 4);
+/** Storing a number in a Uint32Array truncates it, and takes it modulo 2^32. */
+function writeUint64(words: Uint32Array, index: number, value: number): void {
+  words[index] = value;
+  words[index + 1] = value / TWO_32;
 }
 
-function readUint64(source: Buffer, at: number): number {
-  return source.readUInt32LE(at) + source.readUInt32LE(at + 4) * TWO_32;
-}
+const readUint64 = (words: Uint32Array, index: number): number =>
+  words[index]! + words[index + 1]! * TWO_32;
 
 type ParserOptions = {
   /** Refuses payloads without a checksum. For links that have no integrity check of their own. */
@@ -162,13 +176,13 @@ type ParserState = 'prefix' | 'header' | 'payload' | 'tail';
 /** Parses a byte stream, in chunks of any size, into frames. Each payload byte is copied once. */
 export class FrameParser {
   readonly #options: ParserOptions;
-  readonly #bytes = new Uint8Array(HEAD_BYTES_MAX);
-  /** View of `#bytes` for reading numbers. */
-  readonly #head = Buffer.from(this.#bytes.buffer);
+  readonly #head = new Uint8Array(HEAD_BYTES_MAX);
+  readonly #prefix = viewPrefix(this.#head);
+  #header = empty;
   #payloadBytesMax = 0;
   readonly #tail = Buffer.alloc(TAIL_BYTES_MAX);
   #state: ParserState = 'prefix';
-  /** Bytes of the current part of the frame: `#filled` have arrived, out of `#wanted`. */
+  /** Bytes of the current part of the frame: `#filled` have arrived, out of `#expected`. */
   #filled = 0;
   #expected = PREFIX_BYTES;
   /** Grows to the largest payload, and is reused for every frame. */
@@ -199,12 +213,16 @@ export class FrameParser {
     return this.#problem;
   }
 
+  get #headerBytes(): number {
+    return this.#prefix.words[1]! >>> 16;
+  }
+
   #take(chunk: Uint8Array, at: number, bytes: number): void {
     const part = chunk.subarray(at, at + bytes);
     if (this.#state === 'prefix') {
       this.#head.set(part, this.#filled);
       const enough = this.#filled + bytes >= 4; // check early: a TLS alert is shorter than a prefix
-      if (enough && this.#head.readUInt32LE(0) !== MAGIC) this.#problem = this.#describeBadMagic();
+      if (enough && this.#prefix.words[0] !== MAGIC) this.#problem = this.#describeBadMagic();
     } else if (this.#state === 'header') this.#head.set(part, PREFIX_BYTES + this.#filled);
     else if (this.#state === 'payload') {
       this.#payload.set(part, this.#filled);
@@ -217,7 +235,7 @@ export class FrameParser {
   #next(): string | undefined {
     switch (this.#state) {
       case 'prefix':
-        return this.#checkPrefix() ?? this.#enter('header', padded(this.#head.readUInt16LE(6)));
+        return this.#checkPrefix() ?? this.#enter('header', padded(this.#headerBytes));
       case 'header':
         return this.#checkHead() ?? this.#enter('payload', this.#payloadBytes);
       case 'payload':
@@ -241,13 +259,13 @@ export class FrameParser {
   #describeBadMagic(): string {
     const [first = 0] = this.#head;
     if (first === 0x15 || first === 0x16) return 'the peer uses TLS, but this host does not';
-    return `no frame of this version starts with ${hex(this.#head.readUInt32LE(0))}`;
+    return `no frame of this version starts with ${hex(this.#prefix.words[0]!)}`;
   }
 
   #checkPrefix(): string | undefined {
     const head = this.#head;
     if (kinds[(head[4] ?? 0) - 1] === undefined) return `no frame has the kind ${head[4]}`;
-    const headerBytes = head.readUInt16LE(6);
+    const headerBytes = this.#headerBytes;
     if (headerBytes > limits.frameHeaderBytesMax)
       return `a header has at most ${limits.frameHeaderBytesMax} bytes, got ${headerBytes}`;
     return undefined;
@@ -256,26 +274,24 @@ export class FrameParser {
   /** Verifies the head's checksum before trusting its lengths and numbers, then allocates the payload buffer. */
   #checkHead(): string | undefined {
     const head = this.#head;
-    const headerEnd = PREFIX_BYTES + head.readUInt16LE(6);
-    const prefixCrc = crc32(head.subarray(0, 60));
-    const sum =
-      headerEnd > PREFIX_BYTES
-        ? crc32(head.subarray(PREFIX_BYTES, headerEnd), prefixCrc)
-        : prefixCrc;
-    if (sum !== head.readUInt32LE(60)) return 'the checksum of the head does not match';
-    for (let i = headerEnd; i < padded(headerEnd); i++) {
+    const { words, checked } = this.#prefix;
+    const headerEnd = PREFIX_BYTES + this.#headerBytes;
+    this.#header = head.subarray(PREFIX_BYTES, headerEnd);
+    if (computeHeadCrc(checked, this.#header) !== words[15])
+      return 'the checksum of the head does not match';
+    for (let i = headerEnd; i % 8 !== 0; i++) {
       if (head[i] !== 0) return 'the padding is not zero';
     }
-    const bytes = head.readUInt32LE(8);
+    const bytes = words[2]!;
     const flags = head[5] ?? 0;
-    const unused = head.readUInt32LE(12) | head.readUInt32LE(56);
+    const unused = words[3]! | words[14]!;
     if (flags > WITH_CHECKSUM || unused !== 0) return 'unknown flags are set';
     if (this.#options.checksum && bytes > 0 && flags !== WITH_CHECKSUM)
       return 'the payload has no checksum';
     if (bytes > this.#payloadBytesMax)
       return `a payload has at most ${this.#payloadBytesMax} bytes here, got ${bytes}`;
     for (let at = 16; at < 56; at += 8) {
-      if (head.readUInt32LE(at + 4) >= 2 ** 21) return `the number at byte ${at} is too large`;
+      if (words[at / 4 + 1]! >= 2 ** 21) return `the number at byte ${at} is too large`;
     }
     this.#payloadBytes = bytes;
     this.#crc = 0;
@@ -295,15 +311,15 @@ export class FrameParser {
   }
 
   #frame(): Frame {
-    const head = this.#head;
+    const { words } = this.#prefix;
     return {
-      kind: kinds[(head[4] ?? 1) - 1] ?? 'refuse',
-      fromIncarnation: readUint64(head, 16),
-      toIncarnation: readUint64(head, 24),
-      seq: readUint64(head, 32),
-      ack: readUint64(head, 40),
-      credit: readUint64(head, 48),
-      header: this.#bytes.subarray(PREFIX_BYTES, PREFIX_BYTES + head.readUInt16LE(6)),
+      kind: kinds[(this.#head[4] ?? 1) - 1] ?? 'refuse',
+      fromIncarnation: readUint64(words, 4),
+      toIncarnation: readUint64(words, 6),
+      seq: readUint64(words, 8),
+      ack: readUint64(words, 10),
+      credit: readUint64(words, 12),
+      header: this.#header,
       payload: this.#payload.subarray(0, this.#payloadBytes),
     };
   }

@@ -363,7 +363,9 @@ export class Session {
     }
     if (resendMs !== undefined) this.#resendLate(resendMs);
     if (this.#window.earlyCount > 0) this.#requestMissing();
-    if (this.#owedBytes > 0 || this.#nowMs - this.#wroteAtMs >= heartbeatMs) this.#write('ack');
+    // Only a peer that resends after a timeout needs a prompt acknowledgement. Otherwise the next frame carries it.
+    const isAckDue = resendMs !== undefined && this.#owedBytes > 0;
+    if (isAckDue || this.#nowMs - this.#wroteAtMs >= heartbeatMs) this.#write('ack');
   }
 
   /** Resends only the oldest packet: the reply shows whether others are missing. */

@@ -1,6 +1,7 @@
 // Reports of a watched host about its threads, with a fake mailbox, and their end.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { limits } from '../../../src/base/limits.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import type { MailboxReport } from '../../../src/engine/mailbox/actor.ts';
@@ -23,6 +24,7 @@ test('reporter: whom a worker waits for follows from where the other hosts are n
   const told: HostStatus[] = [];
   let otherClock = 0;
   const reporter = new Reporter({
+    intervalMs: limits.statusMs,
     arena,
     control,
     threads,

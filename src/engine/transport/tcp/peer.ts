@@ -43,6 +43,8 @@ export class Peer {
   /** Payloads of the last packets that were sent, until they are acknowledged. */
   readonly #unacknowledged: Uint8Array[] = [];
   #connections = 0;
+  /** True if bytes have arrived since the last tick. */
+  #hasHeard = false;
   /** True once the peer's port has answered a probe: only then does a closed port mean that the peer has ended. */
   #canProbe = false;
   #isProbing = false;
@@ -88,6 +90,8 @@ export class Peer {
   }
 
   tick(): void {
+    if (this.#hasHeard) this.#step({ kind: 'heard' });
+    this.#hasHeard = false;
     this.#step({ kind: 'tick' });
     const isWaiting = !this.isConnected && !this.isLost && !this.#isAborting;
     if (isWaiting && this.#canProbe && this.#options.nowMs() >= this.#probeAtMs) this.#probe();
@@ -116,7 +120,7 @@ export class Peer {
     this.#connections += 1;
     connection.promote({
       onFrame: (frame) => this.#step({ kind: 'frame', frame }),
-      heard: () => this.#step({ kind: 'heard' }),
+      heard: () => void (this.#hasHeard = true),
       onClose: (reason) => {
         if (this.#connection !== connection) return;
         this.#detach();
@@ -168,8 +172,8 @@ export class Peer {
       this.#packets.packetsSent += 1;
       this.#unacknowledged.push(input.packet.payload);
     }
-    this.#releaseAcknowledged();
-    if (this.#isDispatching) return;
+    if (this.#unacknowledged.length > 0) this.#releaseAcknowledged();
+    if (this.#isDispatching || this.#outputs.length === 0) return;
     this.#isDispatching = true;
     try {
       for (let i = 0; i < this.#outputs.length; i++) this.#handleOutput(this.#outputs[i]!);
