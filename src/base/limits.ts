@@ -184,6 +184,8 @@ export const limits = {
   emptyRowsMax: 1_048_576,
   /** A push that neither returns nor polls for this long is taken for an endless loop. */
   pushTimeoutMs: 30_000,
+  /** A worker that waits this long for another worker's signal is taken for deadlocked. */
+  signalMs: 1_800_000,
   /** Time from a stop request until threads that do not answer are terminated. */
   stopGraceMs: 100,
   /** Time from a stop request until the host process exits with its job unfinished. */

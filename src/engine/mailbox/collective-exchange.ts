@@ -36,8 +36,11 @@ const eagerBytes = limits.wireBytes;
 function groupByHost(triples: readonly number[]): Map<number, Pending[]> {
   const byHost = new Map<number, Pending[]>();
   for (let index = 0; 3 * index < triples.length; index++) {
-    const [host = 0, at = 0, bytes = 0] = triples.slice(3 * index, 3 * index + 3);
-    byHost.set(host, [...(byHost.get(host) ?? []), { index, at, bytes, done: 0 }]);
+    const host = triples[3 * index]!;
+    const pending = { index, at: triples[3 * index + 1]!, bytes: triples[3 * index + 2]!, done: 0 };
+    const queue = byHost.get(host);
+    if (queue === undefined) byHost.set(host, [pending]);
+    else queue.push(pending);
   }
   return byHost;
 }
@@ -63,6 +66,10 @@ export class CollectiveExchange {
     this.#words = new Uint32Array(ports.memory.buffer);
   }
 
+  get isReceiving(): boolean {
+    return this.#receives.size > 0;
+  }
+
   /** A rank that the current exchange waits for. */
   get waitsFor(): number | undefined {
     return [...this.#receives.keys(), ...this.#sends.keys()][0];
@@ -84,8 +91,8 @@ export class CollectiveExchange {
       releasePayload(payload);
     }
     for (;;) {
-      while ([...this.#sends.keys()].filter((to) => this.#sendSegment(to, request)).length > 0);
-      if (this.waitsFor === undefined) break;
+      while (this.#sends.size > 0 && this.#sendToEach(request));
+      if (this.#sends.size === 0 && !this.isReceiving) break;
       yield;
     }
     this.#request = undefined;
@@ -123,6 +130,13 @@ export class CollectiveExchange {
     this.#words[request.replyAt / 4 + 1 + pending.index] = segment.bytes;
     queue.shift();
     if (queue.length === 0) this.#receives.delete(from);
+  }
+
+  /** Sends the next segment to each rank. Returns false if none could be sent. */
+  #sendToEach(request: ExchangeRequest): boolean {
+    let hasSent = false;
+    for (const to of this.#sends.keys()) hasSent = this.#sendSegment(to, request) || hasSent;
+    return hasSent;
   }
 
   /** Returns false if nothing can be sent to this rank now. */

@@ -14,6 +14,7 @@
 //   host ── piece ──▶ host                        announces a piece, so that the receiver allocates it
 //   host ── shared ──▶ host                       bytes of spaces (src/engine/runtime/spaces.ts)
 //   host ── flush ──▶ host, ◀── flushed ──        confirms that all earlier shared bytes have arrived
+//   host ── signal ──▶ host                       lets a worker continue (src/engine/runtime/scheduled/signals.ts)
 //   host ── segment ──▶ host, ◀── posted ──       messages of collectives (collective-exchange.ts)
 //   host ── report ──▶ rank 0                     the partial result of a worker
 import type { CreatedTable } from '../runtime/created-tables.ts';
@@ -84,7 +85,7 @@ export type RouterMessageBody =
       /** Triples [spaceId, offset, bytes]; the payload has their bytes, one after the other. */
       readonly ranges: readonly number[];
     }
-  | { readonly kind: 'flush' | 'flushed'; readonly worker: number }
+  | { readonly kind: 'flush' | 'flushed' | 'signal'; readonly worker: number }
   | {
       readonly kind: 'work';
       readonly worker: number;

@@ -15,6 +15,7 @@ import { acquirePayloadCopy, releasePayload } from '../transport/payloads.ts';
 import { openRingReader, openRingWriter } from '../memory/ring.ts';
 import type { ActorContext } from '../runtime/context.ts';
 import type { ClusterPlan } from '../runtime/plan.ts';
+import { raiseSignal } from '../runtime/scheduled/signals.ts';
 import { createSpaces } from '../runtime/spaces.ts';
 import { recordMailbox } from '../runtime/record/mailbox-log.ts';
 import type { PeerMessage, RouterMessage } from './messages.ts';
@@ -148,6 +149,7 @@ function createRouterParticipant(
             outgoing: createReceiver<SchedulerMessage>(reader(ring(scheduler, 'reports')), wake),
           }
         : undefined,
+    raiseSignal: (thread) => raiseSignal(actor, thread),
     wake,
   });
   return {

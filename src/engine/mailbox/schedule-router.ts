@@ -54,6 +54,8 @@ type RouterPorts = {
   readonly scheduler:
     | { readonly inbox: Sender<WorkerReport>; readonly outgoing: Receiver<SchedulerMessage> }
     | undefined;
+  /** `thread`: the index of a worker on this host. */
+  raiseSignal(thread: number): void;
   wake(): void;
 };
 
@@ -62,6 +64,8 @@ type Forwarder = Generator<void, void>;
 
 /** A range of a space on another host, and the address of its bytes on this one. */
 type AddressedRange = SpaceRange & { readonly at: number };
+
+const emptyPayload = new Uint8Array(0);
 
 export class ScheduleRouter {
   /** Bytes sent, by table. */
@@ -165,18 +169,21 @@ export class ScheduleRouter {
     }
   }
 
-  /** Handles a packet of this run from another host. */
+  /** Handles a packet of this run from another host. Only packets that may end a wait are followed by `pump`. */
   packet(from: number, packet: Packet): void {
     const message = packet.header as RouterMessage;
     switch (message.kind) {
       case 'piece':
-        this.#ports.spaces.allocatePiece(message.spaceId, message.bytes, message.capacityBytes);
-        break;
+        return this.#ports.spaces.allocatePiece(
+          message.spaceId,
+          message.bytes,
+          message.capacityBytes,
+        );
       case 'shared':
-        this.#storeShared(message.ranges, packet.payload);
-        break;
+        return this.#storeShared(message.ranges, packet.payload);
       case 'segment':
         this.#exchange.receive(from, message, packet.payload);
+        if (this.#exchange.isReceiving) return;
         break;
       case 'posted':
         this.#exchange.notePosted(from, message.sequence);
@@ -187,6 +194,9 @@ export class ScheduleRouter {
       case 'flushed':
         this.#unflushed.get(message.worker)?.delete(from);
         break;
+      case 'signal':
+        this.#ports.raiseSignal(message.worker - this.#ports.cluster.firstWorker);
+        return this.#ports.wake();
       case 'work':
         this.#assign({ ...message, work: unpackValue(message.work, packet.payload) });
         break;
@@ -225,6 +235,7 @@ export class ScheduleRouter {
       const message = ring.take();
       if (message === undefined) yield;
       else if (message.kind === 'exchange') yield* this.#exchange.run(message);
+      else if (message.kind === 'signal') this.#send(this.#findRank(message.worker), message);
       else if (message.kind === 'shared' || message.kind === 'passed') {
         if (message.kind === 'passed') yield* this.#transferPiece(message);
         else yield* this.#share([message.to], message.ranges);
@@ -387,7 +398,7 @@ export class ScheduleRouter {
     return Array.from({ length: size }, (_, to) => to).filter((to) => to !== rank);
   }
 
-  #send(to: number, body: RouterMessageBody, payload: Uint8Array = new Uint8Array(0)): void {
+  #send(to: number, body: RouterMessageBody, payload: Uint8Array = emptyPayload): void {
     const header: RouterMessage = { ...body, run: this.#ports.cluster.run };
     this.#ports.outbox.send(to, { header, payload });
   }

@@ -119,6 +119,17 @@ export type Sharing = {
   pass(name: string, piece: number, to: number): void;
 };
 
+/** Lets a push of a scheduled program wait for one other worker, where a clock or a collective would wait for all. */
+export type Signals = {
+  /** Calls `flush`, and signals worker `to`. The signal arrives after all that this push has sent to its host so far. */
+  signal(to: number): void;
+  /**
+   * Continues the push when this worker has a signal, and consumes that signal. What `finish` returns replaces the push's
+   * result. It may use buffers and pieces, but no tables, and may call `afterSignal` again.
+   */
+  afterSignal(finish: () => unknown): void;
+};
+
 /** Named typed arrays that a partition keeps between pushes. */
 export type OwnState = Readonly<Record<string, SharedArray>>;
 
@@ -149,6 +160,7 @@ export type OwnRows = {
 export type PushContext<Options, State> = Context<Options> &
   OwnRows &
   Sharing &
+  Signals &
   Collectives & {
     /** The worker's private state, which `start` returned. */
     readonly state: State;

@@ -55,6 +55,9 @@ export type PieceTransfer = {
   readonly bytes: number;
 };
 
+/** A signal for a worker on another host. */
+export type Signal = { readonly kind: 'signal'; readonly worker: number };
+
 /** One step of a collective operation. */
 export type ExchangeRequest = {
   readonly kind: 'exchange';
@@ -69,7 +72,7 @@ export type ExchangeRequest = {
 };
 
 /** Messages of a worker to its mailbox. Its report is the last of a clock. */
-export type WorkerMessage = ExchangeRequest | SharedBytes | PieceTransfer | Report;
+export type WorkerMessage = ExchangeRequest | SharedBytes | PieceTransfer | Signal | Report;
 
 /** Messages of the scheduler to its mailbox. Workers are numbered through all hosts. */
 export type SchedulerMessage =

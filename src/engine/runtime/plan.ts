@@ -11,6 +11,7 @@ import type { Policy } from '../parameter-server/freshness.ts';
 import type { LockOrderBuffer } from './record/lock-order.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import { planBoard } from './scheduled/board.ts';
+import { planSignals } from './scheduled/signals.ts';
 import { planScratch, type ScratchPlan } from './scratch.ts';
 import { fillTables } from '../parameter-server/initial.ts';
 import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
@@ -79,6 +80,8 @@ export type RunPlan = ScratchPlan & {
   readonly logs: { readonly at: number; readonly bytes: number; readonly first: number };
   /** In a scheduled run: address of the workers' barrier for collectives, see scheduled/board.ts. */
   readonly board: number;
+  /** In a scheduled run: address of the workers' signal counters, see scheduled/signals.ts. */
+  readonly signals: number;
   /** The program has a schedule. */
   readonly scheduled: boolean;
   /** For a scheduled program: number of clocks that may be scheduled ahead of the clock that is pulled next. */
@@ -188,6 +191,7 @@ type PlannedKey =
   | 'planned'
   | 'scheduled'
   | 'board'
+  | 'signals'
   | 'created'
   | 'tables'
   | 'lockStep'
@@ -485,6 +489,7 @@ function allocatePlan(
     pieces: call('pieces', () => planShardedState(arena, program, setup)),
     scratch,
     board: isScheduled ? planBoard(arena, workers) : 0,
+    signals: isScheduled ? planSignals(arena, workers) : 0,
   };
   checkReplaced(tables, lockStep && !isScheduled && !request.audit);
   const run = { workers, scheduler: threads, cluster, pipeline, scheduled: isScheduled };

@@ -2,7 +2,7 @@
 // return the clock, rows, state and random numbers of the current push.
 import type { Collectives } from '../collectives/operations.ts';
 import { requireSync } from '../program/module.ts';
-import type { PushContext } from '../program/program.ts';
+import type { PushContext, Signals } from '../program/program.ts';
 import type { BoundsChecker } from './bounds.ts';
 import { createPushPrng } from '../../base/push-prng.ts';
 import { createContext, type ProgramActorContext, type Views } from './context.ts';
@@ -29,7 +29,7 @@ type PushServices = {
   readonly bounds: BoundsChecker;
   readonly createdTables: TableDirectory;
   readonly sharing: SharingBuffer;
-  readonly collectives: Collectives;
+  readonly calls: Collectives & Signals;
   readonly flush: () => void;
 };
 
@@ -75,7 +75,7 @@ export function createPushContext(
     send: services.sharing.send,
     pass: services.sharing.pass,
     flush: services.flush,
-    ...services.collectives,
+    ...services.calls,
   };
   return {
     ctx,

@@ -8,13 +8,14 @@ import { createViews, type ProgramActorContext } from './context.ts';
 import { openTableDirectory, type TableDirectory } from './created-tables.ts';
 import { createGate, type Gate } from './freshness-gate.ts';
 import { runPieceTask, type PieceTask } from './checkpoint/piece-tasks.ts';
-import type { PieceTransfer, SharedBytes } from './messages.ts';
+import type { PieceTransfer, SharedBytes, Signal, WorkerMessage } from './messages.ts';
 import { createProgramArrays } from './program-arrays.ts';
 import { findStateRange, partitionStateBuffer } from './partition-state.ts';
 import { ledgerTable, logAddress, findWorkerPartitions, toGlobalWorker } from './plan.ts';
 import { createPushContext, type PushSlot } from './push-context.ts';
 import { createTableReader } from './table-reader.ts';
 import { createCollectiveQueue, type CollectiveQueue } from './scheduled/collectives.ts';
+import { createSignalQueue, type SignalQueue } from './scheduled/signals.ts';
 import { createSharing } from './sharing.ts';
 
 export type Pusher = {
@@ -36,6 +37,7 @@ export type Pusher = {
   /** In an audited run, counts this worker's finished clock in the ledger table, via the delta log of its last push. */
   updateLedger(): void;
   readonly runCollectives: CollectiveQueue['run'];
+  readonly waitForSignal: SignalQueue['wait'];
   /** Bytes that the last push of a scheduled program shared with other hosts, and the deltas of that push. */
   takeShared(): readonly (SharedBytes | PieceTransfer)[];
 };
@@ -62,11 +64,26 @@ function createLogLookup({ arena, plan }: ProgramActorContext, bounds: BoundsChe
   };
 }
 
-/** Creates the pusher, and the program's private state of this worker. `sendEarly` takes what a push flushes. */
-export function createPusher(
+type SendEarly = (messages: readonly WorkerMessage[]) => void;
+
+/** Everything with which a push reaches other workers. */
+function createCommunication(
   actor: ProgramActorContext,
-  sendEarly?: (shared: readonly (SharedBytes | PieceTransfer)[]) => void,
-): Pusher {
+  bounds: BoundsChecker,
+  sendEarly?: SendEarly,
+) {
+  const sharing = createSharing(actor.arena, actor.plan);
+  const collectives = createCollectiveQueue(actor, bounds);
+  const flush = (signal?: Signal) =>
+    sendEarly?.(signal ? [...sharing.take(), signal] : sharing.take());
+  const signals = createSignalQueue(actor, bounds, flush);
+  const calls = { ...collectives.calls, ...signals.calls };
+  const waits = { runCollectives: collectives.run, waitForSignal: signals.wait };
+  return { sharing, calls, waits, flush: () => flush() };
+}
+
+/** Creates the pusher, and the program's private state of this worker. `sendEarly` takes what a push flushes. */
+export function createPusher(actor: ProgramActorContext, sendEarly?: SendEarly): Pusher {
   const { arena, plan, program } = actor;
   const worker = toGlobalWorker(plan, actor.thread);
   const views = createViews(actor);
@@ -75,10 +92,8 @@ export function createPusher(
   const createdTables = openTableDirectory(actor);
   const gate = createGate(actor);
   const reader = createTableReader(actor, { views, bounds, gate });
-  const sharing = createSharing(arena, plan);
-  const { calls: collectives, run: runCollectives } = createCollectiveQueue(actor, bounds);
-  const flush = () => sendEarly?.(sharing.take());
-  const services = { views, arrays, bounds, createdTables, sharing, collectives, flush };
+  const { sharing, calls, waits, flush } = createCommunication(actor, bounds, sendEarly);
+  const services = { views, arrays, bounds, createdTables, sharing, calls, flush };
   const context = createPushContext(actor, services);
   const { ctx } = context;
 
@@ -92,7 +107,7 @@ export function createPusher(
     lags: reader.lags,
     gate,
     createdTables,
-    runCollectives,
+    ...waits,
     prepare(work, slot) {
       context.begin(slot);
       const log = getLog(slot);

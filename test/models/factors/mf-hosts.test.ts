@@ -1,4 +1,4 @@
-// mf on several hosts with sharded ratings: the order of the rotation, what travels, and the model of a single host.
+// mf on several hosts with sharded ratings: what travels, and the model of a single host.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -9,7 +9,6 @@ import { spillAlways } from '../../../src/jobs/memory/disk.ts';
 import { removeSpill } from '../../../src/jobs/spill.ts';
 import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { mf } from '../../../src/models/factors/mf/model.ts';
-import { iterateRounds } from '../../../src/models/factors/mf/rotation.ts';
 import { createLoaderPool } from '../../helpers/fit-cluster.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
 import { createTestSession, createTrainRequest, hashClusterTensors } from '../../helpers/models.ts';
@@ -19,54 +18,6 @@ import { resumeTraining, takeAllCheckpoints } from '../../helpers/resumed.ts';
 const { folder, disk } = createDiskFixture();
 const names = writeRatings(join(folder, 'names.csv'), 'names');
 const held = writeRatings(join(folder, 'held.csv'), 'names');
-
-/** The rounds of a pass on hosts of one worker each. */
-function listRounds(grid: number, workers: number, items = 1000) {
-  const hosts = upTo(workers).map((first) => ({ first, last: first + 1 }));
-  const data = { kind: 'ratings', count: 1, items };
-  const setup = { hosts, workers, data, options: { blocks: grid, rank: 1024, bias: false } };
-  return [...iterateRounds(setup as never, () => 1)];
-}
-
-test('rotation: a block follows the previous blocks of its users and items, on its worker or in an earlier round', () => {
-  for (const [grid, workers] of [
-    [8, 2],
-    [8, 3],
-    [8, 9],
-    [16, 3],
-    [13, 2],
-    [64, 5],
-  ] as const) {
-    const done = new Map<number, { round: number; worker: number }>();
-    listRounds(grid, workers).forEach((lists, round) =>
-      lists.forEach((blocks, worker) => {
-        for (const block of blocks) {
-          const [row, column] = [Math.floor(block / grid), block % grid];
-          const previous = [
-            row * grid + ((column + grid - 1) % grid),
-            ((row + 1) % grid) * grid + column,
-          ];
-          for (const other of row === column ? [] : previous) {
-            const before = done.get(other);
-            assert.ok(
-              before && (before.round < round || before.worker === worker),
-              `${other} before ${block}`,
-            );
-          }
-          assert.not.ok(done.has(block));
-          done.set(block, { round, worker });
-        }
-      }),
-    );
-    assert.is(done.size, grid * grid);
-  }
-});
-
-test('rotation: workers with many parts take fewer rounds, unless the item parts are large', () => {
-  assert.is(listRounds(8, 2).length, 4);
-  assert.is(listRounds(64, 4).length, 6);
-  assert.is(listRounds(8, 2, 40_000).length, 8);
-});
 
 test('rank 0 trains sgd alone if many items have few ratings each', () => {
   const choose = (count: number, items: number, options = {}, hosts = 2) =>

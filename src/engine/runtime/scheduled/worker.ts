@@ -71,7 +71,9 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       let pushMs = nowMs() - sinceMs;
       for (;;) {
         if (backlog.length > 0) yield wait(drainBacklog);
-        const finish = yield* pusher.runCollectives({ clock, active, send });
+        const finish =
+          (yield* pusher.waitForSignal()) ??
+          (yield* pusher.runCollectives({ clock, active, send }));
         if (finish === undefined) break;
         control.setActivity(worker, 'pushing');
         const resumedMs = nowMs();

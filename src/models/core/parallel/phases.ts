@@ -16,6 +16,7 @@ import type {
 } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import { balance, ranges } from '../../../engine/scheduler/rotation.ts';
+import { listRoundBlocks, pushRound, type Round } from './rotation.ts';
 
 /** A phase, with the partitions [first, last) that a worker carries it out for. */
 export type PartitionTask<Phase> = Phase & Range;
@@ -133,6 +134,21 @@ export const onStratum = (
     cost,
   );
 
+/** The blocks of a round, on the hosts of their row parts. A single stratum is balanced over a host's workers by `cost`. */
+export function onRound(
+  topology: Topology,
+  round: Round,
+  cost: (block: number) => number,
+): Assignment {
+  const { grid, first, last } = round;
+  if (last - first > 1)
+    return ranges(grid, topology.workers).map((rows) => listRoundBlocks(rows, round));
+  // The block of a host's first row part comes first, because its column part leaves the host.
+  return onStratum(topology, { grid, t: first }, cost).map((blocks) =>
+    blocks.toSorted((a, b) => a - b),
+  );
+}
+
 /** Says why two blocks must not run at once, if they conflict. `rows`, `columns`: the axis names for the message. */
 export function blockConflict(
   [a, b]: readonly [number, number],
@@ -153,6 +169,8 @@ export type PhaseTask = {
   readonly phase: string;
   readonly items: readonly number[];
   readonly argument: unknown;
+  /** Set if the items are the blocks of a round of a rotation. */
+  readonly round?: Round;
 };
 export type Scheduler<Options, Answer = void> = ScheduleContext<
   Options,
@@ -177,6 +195,16 @@ export type PhaseRunner<Phases, Answer = void> = <Name extends keyof Phases & st
   ...argument: unknown extends MapArgument<Phases[Name]> ? [] : [MapArgument<Phases[Name]>]
 ) => PhaseSteps<readonly Answer[], Answer>;
 
+/** `runPhase` for the `blocks` that `onRound` has assigned. */
+export function* runRound<Answer>(
+  phase: string,
+  { round, blocks }: { readonly round: Round; readonly blocks: Assignment },
+  argument: unknown,
+): PhaseSteps<readonly Answer[], Answer> {
+  const answers = yield blocks.map((items) => ({ phase, items, argument, round }));
+  return answers.flat();
+}
+
 /** Reports items as in flight, for watchers, while a phase runs. */
 export function* inFlight<T, Answer>(
   ctx: Pick<ScheduleContext<unknown, unknown>, 'clock' | 'began' | 'ended'>,
@@ -200,13 +228,15 @@ export const definePhases = <Options, State, Answer = void>(
   endsEarly: true,
   tables: () => [],
   deltaBytes: () => 0,
-  push: (
+  push(
     ctx: PushContext<Options, State>,
-    { phase, items, argument }: PhaseTask,
-  ): readonly Answer[] =>
-    items.map((item) => {
+    { phase, items, argument, round }: PhaseTask,
+  ): readonly Answer[] {
+    const process = (item: number) => {
       ctx.poll();
       return phases[phase]!(ctx, item, argument as never);
-    }),
+    };
+    return round ? pushRound(ctx, { round, blocks: items }, process) : items.map(process);
+  },
   ...stepwise<Options, PhaseTask, readonly Answer[]>(steps),
 });

@@ -7,7 +7,9 @@
 // users, so that each item gets a row, however rare it is. Each solver supplies its own loop over the ratings.
 import {
   onParts,
+  onRound,
   runPhase,
+  runRound,
   type PhaseRunner,
   type Scheduler,
   type PhaseSteps,
@@ -24,7 +26,7 @@ import {
   type Side,
 } from './layout.ts';
 import type { MfContext } from './context.ts';
-import { forwardItems, iterateRounds } from './rotation.ts';
+import { forwardItems, listPassRounds } from './rotation.ts';
 import { getPartIds, ensurePiece, getPartRows } from './shards.ts';
 import { choiceRank, choiceRowBytes, choiceWidth } from './choice-sizes.ts';
 import { call } from '../../core/parallel/call.ts';
@@ -188,8 +190,9 @@ export function* learnGridChoices(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
       yield* run('choose', blocks, { side, share });
       return;
     }
-    for (const blocks of iterateRounds(ctx, (block) => countBlockRatings(ctx, block))) {
-      yield* run('choose', blocks, { side, share });
+    for (const round of listPassRounds(ctx)) {
+      const blocks = onRound(ctx, round, (block) => countBlockRatings(ctx, block));
+      yield* runRound<void>('choose', { round, blocks }, { side, share });
     }
   });
 }

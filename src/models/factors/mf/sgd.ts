@@ -25,7 +25,10 @@ import { walkPasses } from '../../../engine/program/passes.ts';
 import { defineProgram } from '../../../engine/program/program.ts';
 import { createCosts, type Costs } from '../../../engine/scheduler/costs.ts';
 import {
+  blockConflict,
   inFlight,
+  onRound,
+  runRound,
   onParts,
   definePhases,
   runPhase,
@@ -58,7 +61,8 @@ import {
 import { mfBuffers } from './buffers.ts';
 import { sortTestRatings, computeTestError, testPhases } from './test-error.ts';
 import { buildPart, commonPhases, countAndOrder, sortRatings, startWorker } from './prepare.ts';
-import { findRoundConflict, findStratum, forwardItems, iterateRounds } from './rotation.ts';
+import { findStratum, listFirstStratum } from '../../core/parallel/rotation.ts';
+import { forwardItems, listPassRounds } from './rotation.ts';
 import { inboxPieces } from './redistribute.ts';
 import type { MfContext, MfState } from './context.ts';
 import { writePopularItems, rankGridPart, sumRankingMetrics } from './rank-phases.ts';
@@ -184,7 +188,7 @@ function processBlock(
       });
   arena.f64[ctx.buffer('losses') / 8 + block] = loss;
   forwardItems(ctx, block, step ? ['items', 'itemRates'] : ['items']);
-  ctx.share('losses', block * 8, 8);
+  if (findStratum(block, grid) === grid - 1) ctx.share('losses', row * grid * 8, grid * 8);
 }
 
 /** Adds up Σ n ‖row‖² of part a's users and items, for the penalty. */
@@ -222,12 +226,14 @@ function sumBuffer({ arena, buffer }: Scheduler<MfOptions>, name: string, count:
 
 /** Processes each block once, and returns the loss. Without `state` it only measures. */
 function* runStrata(ctx: Scheduler<MfOptions>, costs: Costs, state?: State): PhaseSteps<number> {
-  for (const blocks of iterateRounds(ctx, costs.estimate)) {
+  for (const round of listPassRounds(ctx)) {
+    const blocks = onRound(ctx, round, costs.estimate);
+    const body = runRound<void>('blocks', { round, blocks }, { step: state && { ...state } });
     if (state === undefined) {
-      yield* run('blocks', blocks, { step: undefined });
+      yield* body;
       continue;
     }
-    yield* inFlight(ctx, blocks, run('blocks', blocks, { step: { ...state } }));
+    yield* inFlight(ctx, [listFirstStratum(round)], body);
     blocks.forEach((workerBlocks, worker) => costs.recordTime(workerBlocks, ctx.pushMs(worker)));
   }
   return sumBuffer(ctx, 'losses', mfShape(ctx).grid ** 2);
@@ -322,6 +328,7 @@ export const mfSgd = defineProgram({
   scratchBytes: (setup) =>
     Math.max(limits.runScratchBytes, rankerBytes(getRatings(setup).items, rankingTopK)),
   start: (ctx) => startWorker(ctx),
-  conflict: findRoundConflict,
+  conflict: (setup, a, b) =>
+    blockConflict([a, b], { grid: mfShape(setup).grid, rows: 'user', columns: 'item' }),
   ...definePhases<MfOptions, MfState>(phases, steps),
 });

@@ -2,9 +2,12 @@
 // model.ts.
 //
 //   schedule   stratum t: part a of the documents samples the words of block (a + t) mod G
-//   push       collapsed Gibbs sampling, exact except for n_k: each part has a copy from the beginning of the stratum
+//   push       collapsed Gibbs sampling, exact except for n_k: each part works on a copy
 //   pull       adds the changes of all copies to n_k; Δ_t = (1/(G·M)) Σ_p ‖s̃_p − s‖₁, in [0, 2], measures how
 //              far the copies differed from n_k
+//
+// The copies are merged after every stratum. On a large corpus n_k changes little after the first pass, so they are
+// merged once for each window instead, and hosts need no barrier between strata.
 //
 // The first pass assigns a topic to every token, from the counts of earlier tokens and a larger β; a warm start adds
 // the counts of its model, and for new documents in all later passes too (../shared/warm-start.ts).
@@ -26,7 +29,8 @@ import {
   blockConflict,
   inFlight,
   onParts,
-  onStratum,
+  onRound,
+  runRound,
   onWorkers,
   definePhases,
   runPhase,
@@ -35,6 +39,12 @@ import {
   type Scheduler as Scheduling,
   type PhaseSteps as Walking,
 } from '../../core/parallel/phases.ts';
+import {
+  findStratum,
+  listFirstStratum,
+  listRounds,
+  type Round,
+} from '../../core/parallel/rotation.ts';
 import { allocateWorkerCounts, sumWordCounts } from '../shared/word-counts.ts';
 import {
   blockStart,
@@ -59,7 +69,13 @@ import {
   updatePriors,
   computeWordGradient,
 } from './measure.ts';
-import { allocateInboxes, createBlockSender, inboxCount, receiveBlock } from './rotation.ts';
+import {
+  allocateBoxes,
+  createBlockSender,
+  planRotation,
+  receiveBlock,
+  type RotationPlan,
+} from './rotation.ts';
 import { bindPlan, writePlan, samplerBytes, getSampler, withPriorCounts } from './sampler.ts';
 import {
   buildPart,
@@ -80,23 +96,36 @@ type Walk<T> = Walking<T, CountCheck>;
 /** Approximate number of tokens in one call of the sampler: a few milliseconds. */
 const tokensPerCall = 65_536;
 
-/**
- * Samples one block, and sends its words to the host that samples them next. `round`: number of strata sampled so far in
- * all windows, which selects the random numbers.
- */
+/** The G strata of one window in one pass. */
+type Sweep = {
+  /** Number of strata sampled before, in all windows. */
+  readonly firstStep: number;
+  /** Number of strata between two merges of the copies of n_k. */
+  readonly mergeInterval: number;
+  readonly depth: number;
+};
+
+/** Minimum tokens, in all and for each topic, of a corpus whose n_k is merged once for each window. */
+const [stableTokens, stableTopicTokens] = [1_000_000, 5000];
+
+const hasStableTotals = ({ data, options }: Scheduler): boolean =>
+  asCorpus(data).tokens >= Math.max(stableTokens, stableTopicTokens * options.topics);
+
+/** Samples one block, and sends its words to the host that samples them next. */
 function sampleBlock(
   ctx: LdaContext,
   block: number,
-  { round }: { readonly round: number },
+  { firstStep, mergeInterval, depth }: Sweep,
 ): CountCheck {
   const { arena, seed, partitions: grid } = ctx;
   const { topics } = ctx.state.shape;
   const [row, column] = [Math.floor(block / grid), block % grid];
-  receiveBlock(ctx, { block: column, round });
-  const sendWords = createBlockSender(ctx, row, { block: column, round });
+  const step = firstStep + findStratum(block, grid);
+  receiveBlock(ctx, column, { step, depth });
+  const sender = createBlockSender(ctx, { part: row, block: column }, { step, depth });
   const copy = ctx.buffer('copies') + row * topics * 4;
-  arena.copy(copy, ctx.buffer('totals'), topics * 4);
-  const isFirstPass = round < ctx.options.windows * grid;
+  if (step % mergeInterval === 0) arena.copy(copy, ctx.buffer('totals'), topics * 4);
+  const isFirstPass = step < ctx.options.windows * grid;
   const { from } = ctx.options;
   const prior = isFirstPass || from?.isPrior === true ? from : undefined;
   if (prior !== undefined) ctx.kernels.i32_add(topics, prior.totals, copy);
@@ -107,7 +136,7 @@ function sampleBlock(
   });
   const sampler = getSampler(ctx);
   sampler.begin(plan);
-  const prng = createPrng(seed, round * grid + row);
+  const prng = createPrng(seed, step * grid + row);
   const [first, last] = [blockStart(ctx, column), blockStart(ctx, column + 1)];
   const tokens = arena.i32[ctx.buffer('blockTokens') / 4 + block]!;
   const calls = ranges(last - first, Math.max(1, Math.ceil(tokens / tokensPerCall)));
@@ -123,10 +152,11 @@ function sampleBlock(
         ? sample()
         : withPriorCounts(ctx, { ...prior, ...words, block: column }, sample);
     isConsistent &&= changed >= 0;
-    sendWords?.(call);
+    sender?.send(call);
   }
+  sender?.close();
   if (prior !== undefined) ctx.kernels.lda_gain(topics, prior.totals, copy, copy);
-  ctx.share('copies', row * topics * 4, topics * 4);
+  if ((step + 1) % mergeInterval === 0) ctx.share('copies', row * topics * 4, topics * 4);
   return isConsistent;
 }
 
@@ -140,11 +170,6 @@ const partPhases = {
     computeWindowSizes(ctx, part);
     const bytes = ctx.options.windows * descriptorBytes;
     ctx.share('windows', part * bytes, bytes);
-  },
-  build(ctx: LdaContext, part: number) {
-    buildPart(ctx, part);
-    buildBlock(ctx, part);
-    allocateInboxes(ctx, part);
   },
   enter: enterWindow,
   documents: measureDocuments,
@@ -163,8 +188,13 @@ type PartPhase = keyof typeof partPhases;
 const phases = {
   ...partPhases,
   sumWordCounts,
+  build(ctx: LdaContext, part: number, rotation: RotationPlan) {
+    buildPart(ctx, part);
+    buildBlock(ctx, part);
+    allocateBoxes(ctx, part, rotation);
+  },
   sample: sampleBlock,
-  receive: (ctx: LdaContext, block: number, round: number) => receiveBlock(ctx, { block, round }),
+  receive: receiveBlock,
 };
 const run: PhaseRunner<typeof phases, CountCheck> = runPhase;
 
@@ -207,23 +237,24 @@ function* prepare(ctx: Scheduler): Walk<void> {
   yield* run('sumWordCounts', onWorkers(ctx));
   partitionWords(ctx);
   initializePriors(ctx);
-  yield* runOnParts(ctx, 'build');
+  yield* run('build', onParts(ctx, ctx.partitions), planRotation(ctx));
   if (!swapsWindows(ctx)) yield* runOnParts(ctx, 'enter');
 }
 
-/** Samples stratum `t` of a window and returns Δ_t. `round`: number of strata sampled so far. */
-function* sampleStratum(ctx: Scheduler, t: number, round: number): Walk<number> {
+/** Samples the strata of a round. Returns Δ_t, or 0 if no merge is due. */
+function* sampleRound(ctx: Scheduler, round: Round, position: Sweep): Walk<number> {
   const { kernels, arena, partitions: grid } = ctx;
   const { topics } = ldaShape(ctx);
   const { tokens } = asCorpus(ctx.data);
   const cost = (block: number) => arena.i32[ctx.buffer('blockTokens') / 4 + block]!;
-  // In the order of parts, a worker begins with the block that leaves its host.
-  const blocks = onStratum(ctx, { grid, t }, cost).map((items) => items.toSorted((a, b) => a - b));
-  const checks = yield* inFlight(ctx, blocks, run('sample', blocks, { round }));
+  const blocks = onRound(ctx, round, cost);
+  const body = runRound<CountCheck>('sample', { round, blocks }, position);
+  const checks = yield* inFlight(ctx, [listFirstStratum(round)], body);
   assert(!checks.includes(false), 'lda: Σ_k n_wk = N_w after a stratum');
   const results = viewResults(ctx);
   const sampled = blocks.flat().reduce((total, block) => total + cost(block), 0);
   results[resultFields.sampled] = Math.min(tokens, results[resultFields.sampled]! + sampled);
+  if (round.last % position.mergeInterval !== 0) return 0;
   const [totals, copies] = [ctx.buffer('totals'), ctx.buffer('copies')];
   const distance = kernels.lda_fold(topics, grid, results[resultFields.sampled]!, totals, copies);
   assert(distance >= 0, 'lda: Σ_k n_k is the tokens that have a topic');
@@ -235,12 +266,15 @@ function* sampleStratum(ctx: Scheduler, t: number, round: number): Walk<number> 
 function* sweep(ctx: Scheduler, pass: number, extraPhases: readonly PartPhase[]): Walk<number> {
   const { options, partitions: grid } = ctx;
   const { windows } = options;
+  const { depth } = planRotation(ctx);
+  const mergeInterval = pass > 1 && hasStableTotals(ctx) ? grid : 1;
   let drift = 0;
   for (let window = 0; window < windows; window++) {
     if (swapsWindows(ctx)) yield* runOnParts(ctx, 'enter', window);
-    const rounds = ((pass - 1) * windows + window) * grid;
-    for (let t = 0; t < grid; t++)
-      drift = Math.max(drift, yield* sampleStratum(ctx, t, rounds + t));
+    const position = { firstStep: ((pass - 1) * windows + window) * grid, mergeInterval, depth };
+    for (const round of listRounds(grid, Math.min(depth, mergeInterval))) {
+      drift = Math.max(drift, yield* sampleRound(ctx, round, position));
+    }
     for (const phase of extraPhases) yield* runOnParts(ctx, phase, window);
     if (!isInMemory(ctx)) yield* runOnParts(ctx, 'leave', window);
   }
@@ -250,7 +284,9 @@ function* sweep(ctx: Scheduler, pass: number, extraPhases: readonly PartPhase[])
 /** Unpacks the blocks that have come back to their home hosts at the end of a pass. */
 function* receiveBlocks(ctx: Scheduler, pass: number): Walk<void> {
   const { hosts, options, partitions: grid } = ctx;
-  if (hosts.length > 1) yield* run('receive', onParts(ctx, grid), pass * options.windows * grid);
+  if (hosts.length === 1) return;
+  const { depth } = planRotation(ctx);
+  yield* run('receive', onParts(ctx, grid), { step: pass * options.windows * grid, depth });
 }
 
 /** Measures the documents of all windows, if the last pass has not done so. */
@@ -332,8 +368,11 @@ export const ldaRotation = defineProgram({
   name: 'lda-rotation',
   buffers: ldaBuffers,
   pieces({ partitions }) {
-    const names = [...wordPieces, 'documents', 'docTopics'];
-    return { ...Object.fromEntries(names.map((name) => [name, partitions])), inbox: inboxCount };
+    const names = [...wordPieces, 'documents', 'docTopics', 'outbox'];
+    return {
+      ...Object.fromEntries(names.map((name) => [name, partitions])),
+      inbox: partitions + 1,
+    };
   },
   scratchBytes: (setup) => samplerBytes(ldaShape(setup)),
   start(ctx): LdaState {

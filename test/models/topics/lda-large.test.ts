@@ -1,0 +1,42 @@
+// lda on a corpus so large that the topic totals are merged once a pass. Hosts are simulated.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import {
+  parseTrainJob,
+  resumeTraining,
+  takeAllCheckpoints,
+  trainOnSite,
+} from '../../helpers/resumed.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-lda-large-'));
+test.after(() => rmSync(folder, { recursive: true }));
+
+// 1.2 million tokens. Document d has the words that are congruent to d modulo 5.
+const prng = createPrng(1);
+const writeDocument = (d: number) =>
+  `0 ${upTo(50)
+    .map((i) => `${1 + 5 * (4 * i + prng.below(4)) + (d % 5)}:8`)
+    .join(' ')}`;
+const file = join(folder, 'corpus.svm');
+writeFileSync(file, upTo(3000).map(writeDocument).join('\n'));
+const line = `lda ${file} --topics 5 --passes 4`;
+
+test('lda: later passes take one clock on several hosts, and give the bits of one host', async () => {
+  const train = (threads: readonly number[]) =>
+    trainOnSite(parseTrainJob(line), { threads }, () => ({}));
+  const [one, several] = [await train([1]), await train([2, 1, 2])];
+  assert.is(several.modelHash, one.modelHash);
+  assert.ok(several.clocks < one.clocks - 15, `${several.clocks} clocks for ${one.clocks}`);
+  const { states } = await takeAllCheckpoints(line, { threads: [1, 1] });
+  assert.is(
+    (await resumeTraining(line, { threads: [1, 1, 1] }, states[1]!)).modelHash,
+    one.modelHash,
+  );
+});
+
+test.run();
