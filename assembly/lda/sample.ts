@@ -104,6 +104,23 @@ export function findEntry(k: i32, n: i32, mask: i32, entries: usize): i32 {
 }
 
 /**
+ * Reads the cache lines of the documents of tokens [first, last), in a loop so short that their misses overlap. The words
+ * go to `sink`, so that the compiler keeps the loads.
+ */
+// @ts-ignore: decorator
+@inline
+function prefetchDocuments(first: i32, last: i32, places: usize, documents: usize, sink: usize): void {
+  let words = 0;
+  for (let i = first; i < last; i++) {
+    const document = documents + <usize>load<i32>(places + (<usize>i << 2));
+    const quarter = <usize>load<i32>(document) & ~3;
+    words |= load<i32>(document + quarter, 4) | load<i32>(document + 2 * quarter, 4);
+    words |= load<i32>(document + 3 * quarter, 4) | load<i32>(document + 4 * quarter, 4);
+  }
+  store<i32>(sink, words);
+}
+
+/**
  * One pass over the tokens of the listed words [first, last) in one part of the documents. `state` starts the random
  * stream. Returns the number of tokens whose topic changed, or −1 if the sum of a word's counts is wrong.
  */
@@ -120,7 +137,7 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
   let total: f64 = 0, changes = 0, broken = 0;
   for (let t = 0; t <= (k - 1) >> 10; t++) total += load<f64>(tops + (<usize>t << 3));
   const inverseBeta = <f32>1 / beta;
-  let prefetched = 0;
+  const tokensEnd = load<i32>(starts + (<usize>last << 3), 4);
   for (let word = starts + (<usize>first << 3); word < starts + (<usize>last << 3); word += 8) {
     const w = load<i32>(word), from = load<i32>(word, 4), to = load<i32>(word, 12);
     const row = load<usize>(plan, ENTRIES) + (<usize>load<i32>(load<usize>(plan, ROWS) + (<usize>w << 2)) << 3);
@@ -142,8 +159,7 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
     for (let i = from; i < to; i++) {
       const old = load<i32>(topics + (<usize>i << 2));
       const document = documents + <usize>load<i32>(places + (<usize>i << 2));
-      // Reads the next token's document early, so that it is in the cache when it is needed.
-      prefetched |= load<i32>(documents + <usize>load<i32>(places + (<usize>min(i + 1, to - 1) << 2)));
+      if ((i & 15) == 0) prefetchDocuments(i, min(i + 16, tokensEnd), places, documents, running);
       const entries = document + 8;
       let n = load<i32>(document);
       const oldAt = <usize>old << 2;
@@ -270,6 +286,5 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
     store<i32>(length, newLength);
     broken |= balance;
   }
-  // `prefetched` is never negative. It is tested only so that the compiler does not remove the prefetching loads.
-  return broken || prefetched < 0 ? -1 : changes;
+  return broken ? -1 : changes;
 }

@@ -3,6 +3,29 @@
 // from rows that are already packed, so gemm.ts would take twice as long.
 import { hsum, madd, sums4 } from '../simd';
 
+/** Rows that `prefetchRows` takes at once; a power of two. */
+// @ts-ignore: decorator
+@inline
+const PREFETCH_ROWS: usize = 64;
+
+/**
+ * For a loop over the byte offsets j < end of `ids`: reads the cache lines of the next rows, every PREFETCH_ROWS steps.
+ * Their misses overlap in this short loop, but not in one that computes. WebAssembly has no prefetch instruction, so the
+ * words are written to `sink`.
+ */
+// @ts-ignore: decorator
+@inline
+function prefetchRows(j: usize, end: usize, ids: usize, rows: usize, rowBytes: usize, sink: usize): void {
+  if (j & (4 * PREFETCH_ROWS - 1)) return;
+  let words = 0;
+  const second = min<usize>(64, rowBytes - 4), third = min<usize>(128, rowBytes - 4);
+  for (const last = min(end, j + 4 * PREFETCH_ROWS); j < last; j += 4) {
+    const row = rows + <usize>load<u32>(ids + j) * rowBytes;
+    words |= load<i32>(row) | load<i32>(row + second) | load<i32>(row + third);
+  }
+  store<i32>(sink, words);
+}
+
 /**
  * Copies the first `bytes` bytes of the rows ids[j], multiplied by √w_j, to `out`, for m ratings. A row of `rows` has
  * rowBytes bytes.
@@ -31,6 +54,7 @@ export function gatherBlocks(
 ): void {
   const lanes = bytes * <usize>blocks, step = <usize>m * bytes;
   for (let j: usize = 0; j < <usize>m << 2; j += 4) {
+    prefetchRows(j, <usize>m << 2, ids, rows, lanes, out);
     let row = rows + <usize>load<u32>(ids + j) * lanes, target = out, q = p;
     const w = weights ? v128.load32_splat(weights + j) : f32x4.splat(1);
     let sum = f32x4.splat(0);
