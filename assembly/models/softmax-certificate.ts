@@ -110,15 +110,15 @@ export function mlr_dual_uncentre(
 /**
  * Scores `count` rows in f64 with the weights w (d rows, and one for the intercept). Adds {Σ loss, number of rows,
  * number of misclassified rows, Σ KL(α ‖ p)} to the four f64 at `sums`, and Σ (α − e_y) to the K f64 at r.
- * work: 2 · (d + 16) · 4 + 2 · rowBytes bytes.
+ * work: 2 · (d + 16) · 4 + 2 · rowBytes bytes. costs: f64 weights of the rows' terms, or 0 for all 1.
  */
 export function mlr_dual_score(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: i32,
-  intercept: i32, w: usize, alpha: usize, sums: usize, r: usize, work: usize,
+  intercept: i32, w: usize, alpha: usize, sums: usize, r: usize, work: usize, costs: usize,
 ): void {
   const z = work, pairs = work + 2 * rowBytes;
   const bias = intercept ? w + <usize>d * <usize>rowBytes : 0;
-  let losses: f64 = 0, gaps: f64 = 0, wrong = 0;
+  let losses: f64 = 0, gaps: f64 = 0, wrong: f64 = 0;
   for (let i = 0; i < count; i++) {
     const y = load<i32>(directory, 12);
     const n = openRow(storage, directory, d, scale, pairs);
@@ -137,18 +137,19 @@ export function mlr_dual_score(
     let sum: f64 = 0;
     for (let k = 0; k < K; k++) sum += exp64(load<f64>(z + (<usize>k << 3)) - top);
     const lse = log64(sum) + top;
-    losses += lse - load<f64>(z + (<usize>y << 3));
-    wrong += i32(best != y);
+    const cost: f64 = costs ? load<f64>(costs + (<usize>i << 3)) : 1;
+    losses += cost * (lse - load<f64>(z + (<usize>y << 3)));
+    if (best != y) wrong += cost;
     for (let k = 0; k < K; k++) {
       const a = <f64>load<f32>(alpha + (<usize>k << 2)) / total;
-      if (a > 0) gaps += a * (log64(a) - load<f64>(z + (<usize>k << 3)) + lse);
+      if (a > 0) gaps += cost * a * (log64(a) - load<f64>(z + (<usize>k << 3)) + lse);
       const cell = r + (<usize>k << 3);
-      store<f64>(cell, load<f64>(cell) + a - f64(k == y));
+      store<f64>(cell, load<f64>(cell) + cost * a - cost * f64(k == y));
     }
     alpha += rowBytes;
   }
   store<f64>(sums, load<f64>(sums) + losses);
   store<f64>(sums, load<f64>(sums, 8) + <f64>count, 8);
-  store<f64>(sums, load<f64>(sums, 16) + <f64>wrong, 16);
+  store<f64>(sums, load<f64>(sums, 16) + wrong, 16);
   store<f64>(sums, load<f64>(sums, 24) + gaps, 24);
 }

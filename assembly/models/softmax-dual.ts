@@ -134,12 +134,13 @@ function negativeEntropy(bytes: usize, p: usize): f32 {
  *   dots, norms   m_i and ‖x_i − x̄‖², f32            il            1/(λn)
  *   boost         B²                                 sigma         number of partitions
  *   intercept     0: no bias and no centring (dots are 0)
+ *   costs         f64 weights of the rows, which scale their terms of W, gap and loss; 0: all are 1
  *   work          4 rows + 2 (d + 16) · 4 bytes
  */
 export function mlr_dual_pass(
   storage: i32, first: i32, last: i32, n: i32, a: i32, c: i32, directory: usize, d: i32, scale: f32,
   K: i32, rowBytes: i32, intercept: i32, w: usize, state: usize, alpha: usize, negEntropy: usize,
-  dots: usize, norms: usize, M: f32, il: f32, boost: f32, sigma: f32, sums: usize, work: usize,
+  dots: usize, norms: usize, M: f32, il: f32, boost: f32, sigma: f32, sums: usize, work: usize, costs: usize,
 ): void {
   const bytes = <usize>rowBytes;
   const mask = lastMask(K);
@@ -149,6 +150,7 @@ export function mlr_dual_pass(
   for (let j = first; j < last; j++) {
     const i = <usize>((<u64>a * <u64>j + <u64>c) % <u64>n);
     const entry = directory + (i << 4);
+    const cost: f64 = costs ? load<f64>(costs + (i << 3)) : 1;
     const count = openRow(storage, entry, d, scale, pairs);
     const columns = rowColumns(storage, entry, pairs), values = rowValues(storage, entry, d, pairs);
     const m = load<f32>(dots + (i << 2));
@@ -164,10 +166,10 @@ export function mlr_dual_pass(
     for (let at = <usize>K << 2; at < bytes; at += 4) store<f32>(z + at, -100);
     const lse = computeSoftmax(bytes, mask, z, p);
     const oldEntropy = load<f32>(negEntropy + (i << 2));
-    gap += <f64>(oldEntropy - dot(bytes, ai, z) + lse);
-    loss += <f64>(lse - load<f32>(z + (<usize>load<i32>(entry, 12) << 2)));
+    gap += cost * <f64>(oldEntropy - dot(bytes, ai, z) + lse);
+    loss += cost * <f64>(lse - load<f32>(z + (<usize>load<i32>(entry, 12) << 2)));
 
-    const q = (load<f32>(norms + (i << 2)) + boost) * il * sigma;
+    const q = (load<f32>(norms + (i << 2)) + boost) * il * sigma * <f32>cost;
     if (q > 1) {
       const half = f32x4.splat(0.5), epsilon = f32x4.splat(1e-12);
       for (let at: usize = 0; at < bytes; at += 16) {
@@ -198,7 +200,7 @@ export function mlr_dual_pass(
       entropy = negativeEntropy(bytes, p);
     }
     store<f32>(negEntropy + (i << 2), entropy);
-    const rate = f32x4.splat(-il * sigma);
+    const rate = f32x4.splat(-il * sigma * <f32>cost);
     const boosted = f32x4.splat(boost), ms = f32x4.splat(m);
     for (let at: usize = 0; at < bytes; at += 16) {
       const pi = v128.load(p + at);

@@ -131,6 +131,7 @@ export function placeDual(
       sigma,
       sums,
       work,
+      0,
     );
     lab.check(label);
     const [gap, loss] = lab.f64(sums, 2) as unknown as [number, number];

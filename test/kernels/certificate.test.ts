@@ -218,6 +218,7 @@ onEveryBuild('mlr_dual_score: loss, rows, wrong rows, KL and balance, all storag
           sums,
           rAt,
           work,
+          0,
         );
         lab.check(label);
         const got = lab.f64(sums, 4);

@@ -11,9 +11,9 @@ import { countLocalRows } from './parallel/rows.ts';
 /** Bytes of a row's label, weight, length and start in the shuffled copy. */
 const copiedRowBytes = 28;
 
-/** Bytes that a shuffle of rows in memory allocates on this host. */
+/** Bytes that a shuffle allocates on this host. Spilled rows are copied within their file. */
 export const estimateShuffleBytes = (data: Samples): number =>
-  countLocalRows(data) * (copiedRowBytes + countCopiedBytes(data) / data.rows);
+  countLocalRows(data) * (copiedRowBytes + (data.spill ? 0 : countCopiedBytes(data) / data.rows));
 
 /** Adds the shuffle to a model's training, and its copy of the rows to the model's estimates of memory and disk. */
 export function addShuffling<Data extends Dataset>(model: Model<Data>): Model<Data> {

@@ -142,6 +142,33 @@ for (const [model, file] of Object.entries({ svm: sorted, svr: trend })) {
   });
 }
 
+test('consensus: mlr with class weights finds the weighted optimum', async () => {
+  const skewed = writeRows('skewed.svm', (score) => toThree(score - 1.5));
+  const line = `mlr ${skewed} --lambda 0.05 --class-weight balanced`;
+  const { done, programs } = await traceSolvers(line, [1, 1]);
+  assert.equal(programs, ['consensus']);
+  await checkOptimum(line, done);
+  const expected = (await train(line, [1])).metrics['trainAccuracy']!;
+  assert.ok(Math.abs(done.metrics['trainAccuracy']! - expected) < 0.005);
+});
+
+test('consensus: sorted rows on disk need about as many passes as in memory', async () => {
+  // Each of the four partitions has several blocks.
+  const file = writeRows('disk.svm', toThree, { isSorted: true, length: 5 * rows });
+  for (const model of ['svm', 'mlr']) {
+    const line = `${model} ${file} --lambda 0.002 --partitions 4 --passes 60`;
+    const [memory, disk] = [
+      await train(line, [1, 1]),
+      await train(`${line} --spill ${folder}`, [1, 1]),
+    ];
+    assert.ok(
+      disk.converged && disk.passes <= 1.3 * memory.passes,
+      `${model}: ${disk.passes} for ${memory.passes}`,
+    );
+    assert.ok(Math.abs(disk.objective / memory.objective - 1) <= disk.gap! + memory.gap!);
+  }
+});
+
 test('consensus: another solver takes over when the gap stalls', async () => {
   // Each partition has labels of its own, so the replicas disagree. The zigzag hides that from the test for sorted rows.
   const zigzag = writeRows('zigzag.svm', (_, row) => row + (row % 2) * 0.55 * rows);

@@ -22,3 +22,6 @@ export function planMerges(rows: number, replicas: number): { rounds: number; si
 
 /** B² for rows with mean ‖x‖² `meanNorm`. Measured: a value a few times larger or smaller is also fast. */
 export const chooseInterceptScale = (meanNorm: number): number => 0.09 * meanNorm || 1;
+
+/** Number of a file's blocks that a replica has in memory at once, and visits in turns. */
+export const residentBlocks = 16;

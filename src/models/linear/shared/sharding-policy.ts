@@ -1,7 +1,9 @@
 // Decides whether the per-column vectors are sharded over the hosts (sharded-vectors.ts). Sharding suits wide sparse
 // rows. Columns with large values, such as raw counts or standardized rare columns, need other solvers.
 import { collective } from '../../../base/collective.ts';
+import { maxBy, sumBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { createBlockCopier } from '../../../engine/dataset/rows/file-blocks.ts';
 import type { Session } from '../../core/model.ts';
 import {
   canShardVectors,
@@ -44,16 +46,18 @@ export const shouldShardL1 = (hosts: number, { rows, columns, nonzeros }: Sample
 
 /**
  * Returns one partition, and so one host, for wide data that is not large. The multi-host solvers of mlr, svm and svr
- * take three to ten times as much CPU time as the single-host solvers. A loss that is not smooth gets one host at any
- * size: its solver cannot shard the vectors, and sends a whole copy for each partition.
+ * take three to ten times as much CPU time as the single-host solvers. A loss that is not smooth takes hundreds of
+ * all-reduces of whole vectors, so it gets several hosts only for data that is both large and narrow.
  */
 export function preferSingleHost(
   data: Samples,
   hosts: number,
   isSmooth = true,
 ): number | undefined {
-  const isSlower = !isSmooth || data.nonzeros < largeData.entries;
-  return hosts > 1 && canShardVectors(data) && isSlower ? 1 : undefined;
+  const entries = data.storage === 'csr' ? data.nonzeros : data.rows * data.columns;
+  const [isWide, isSmall] = [canShardVectors(data), entries < largeData.entries];
+  const isSlower = isSmooth ? isWide && isSmall : isWide || isSmall;
+  return hosts > 1 && isSlower ? 1 : undefined;
 }
 
 /**
@@ -72,23 +76,26 @@ export function chooseLogisticPartitions(
 /** Rows count as short if their mean ‖x‖²/nλ is at most this. */
 export const maxMeanNorm = 100;
 
-/** The mean ‖x‖²/nλ of the rows of all hosts. `data` must be sparse and in memory. */
+/** The mean ‖x‖²/nλ of the rows of all hosts. `data` must be sparse. */
 export async function computeMeanNorm(
   { host, world }: Session,
   data: Samples,
   lambda: number,
 ): Promise<number> {
   const { arena, kernels } = host;
-  const blockSquares = data.blocks.map(({ rows, rowStart, value }) => {
+  const copier = data.spill && createBlockCopier(host, data, data.spill);
+  const mark = arena.mark();
+  const buffer = copier ? arena.allocate(maxBy(data.blocks, copier.copiedBytes, 0)) : 0;
+  const blockSquares = data.blocks.map((block) => {
+    const { rows, rowStart, value } = copier?.copy([block], buffer)[0] ?? block;
     const [first, last] = [arena.i32[rowStart / 4]!, arena.i32[rowStart / 4 + rows]!];
     return kernels.f32_sum_squares(last - first, value + first * 4);
   });
-  const sumValues = (values: readonly number[]) =>
-    values.reduce((total, squares) => total + squares, 0);
+  arena.release(mark);
   const hostSquares = await collective(world, 'lengths', (comm) =>
-    comm.allGather(sumValues(blockSquares)),
+    comm.allGather(sumBy(blockSquares)),
   );
-  return sumValues(hostSquares) / (data.rows ** 2 * lambda);
+  return sumBy(hostSquares) / (data.rows ** 2 * lambda);
 }
 
 /** True if the vectors are sharded over the hosts. A resumed run follows its checkpoint. */

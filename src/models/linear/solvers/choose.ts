@@ -24,7 +24,7 @@ import {
   maxEntriesPerColumn,
 } from '../shared/sharding-policy.ts';
 import { consensusProgramName, getShape, type ConsensusOptions } from './consensus/layout.ts';
-import { canShardVectors, largeData, maxNarrowColumns } from './newton/layout.ts';
+import { canShardVectors, isVeryWide, largeData, maxNarrowColumns } from './newton/layout.ts';
 import type { LassoOptions } from './working-set/layout.ts';
 
 /** Folds, scaled columns and other schedules need the whole vectors on every host. */
@@ -53,26 +53,29 @@ const maxSmallWeights = 1 << 20;
 /** Entries per column that suffice for large data with one output: under a weak penalty, other solvers take four times the passes. */
 const minSingleOutputEntries = 8;
 
+/** With sample weights, softmax-batch has only its descent, which takes several times as long. */
+const lacksSerialAscent = ({ weights }: Samples, loss: ConsensusOptions['loss']): boolean =>
+  loss === 'softmax' && weights !== undefined;
+
 /**
  * True if the consensus solver suits the shape of the data. Every host holds and merges whole vectors, so these must be
- * small beside the rows. A single host takes it only for a single output: with several, its threads already share the
- * work of the other solvers.
+ * small beside the rows. A single host takes it only for rows in memory. With several outputs it prefers a serial ascent,
+ * whose work its threads already share.
  */
 export function fitsConsensus(
   data: Samples,
   loss: ConsensusOptions['loss'],
   hosts: number,
 ): boolean {
-  const { storage, spill, columns, nonzeros, weights } = data;
-  if (storage !== 'csr' || spill !== undefined || columns <= maxNarrowColumns) return false;
+  const { storage, spill, columns, nonzeros } = data;
+  if (storage !== 'csr' || columns <= maxNarrowColumns) return false;
   const { width } = getShape({ data, options: { loss } });
   const values = columns * width > maxSmallWeights ? columns * width : columns;
   const isLarge = nonzeros >= largeData.entries;
   const minEntries = isLarge && width === 1 ? minSingleOutputEntries : maxEntriesPerColumn;
   if (nonzeros < minEntries * values) return false;
-  if (loss === 'softmax' && weights !== undefined) return false;
-  if (hosts > 1) return isLarge || canShardVectors(data);
-  return isLarge && width === 1;
+  if (hosts > 1) return isLarge || isVeryWide(data);
+  return isLarge && spill === undefined && (width === 1 || lacksSerialAscent(data, loss));
 }
 
 /** The consensus solver computes in f32, which cannot certify a smaller gap. */
@@ -93,7 +96,9 @@ export async function shouldTryConsensus(
   const hosts = countTrainingHosts(session);
   if (!fitsConsensus(data, problem.loss, hosts)) return false;
   const meanNorm = await computeMeanNorm(session, data, problem.lambda);
-  return meanNorm <= maxMeanNorm && (hosts > 1 || meanNorm >= minSingleHostNorm);
+  const hasRival =
+    hosts === 1 && meanNorm < minSingleHostNorm && !lacksSerialAscent(data, problem.loss);
+  return meanNorm <= maxMeanNorm && !hasRival;
 }
 
 /**

@@ -7,7 +7,7 @@ import type { FitResult } from '../../core/fit-result.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
 import { bufferAddress, run } from '../../core/run.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
-import { residentBlocks } from '../solvers/dual-svm/ascent.ts';
+import { residentBlocks } from '../shared/replicas.ts';
 import { results, type MarginOptions } from '../solvers/dual-svm/layout.ts';
 import { dualSvmProgram } from '../solvers/dual-svm/program.ts';
 import { chooseSvmSolver, fitsConsensus, shouldTryConsensus } from '../solvers/choose.ts';

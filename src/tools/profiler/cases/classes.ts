@@ -118,7 +118,12 @@ export const classes: TimingCases = {
   mlr_gradient: { per: 'entry', bytes: 8, args: softmax },
   mlr_evaluate: { per: 'entry', bytes: 8, args: softmax },
   softmax_gradient: { per: 'entry', bytes: 8, args: softmax },
-  mlr_dual_pass: { per: 'entry', bytes: 8, hasSmallCopies: true, args: dual },
+  mlr_dual_pass: {
+    per: 'entry',
+    bytes: 8,
+    hasSmallCopies: true,
+    args: (lab, entries) => ({ ...dual(lab, entries), costs: 0 }),
+  },
   logistic_ascent: { per: 'entry', bytes: 8, args: ascent },
   logistic_gram: {
     per: 'element',

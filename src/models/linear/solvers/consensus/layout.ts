@@ -9,7 +9,7 @@ import { defineResultTable } from '../../shared/results.ts';
 export const consensusProgramName = 'consensus';
 
 export type ConsensusOptions = {
-  /** `hinge` and `tube` (ε-insensitive) are squared, and take the data's row weights. `softmax` takes none. */
+  /** `hinge` and `tube` (ε-insensitive) are squared. All losses take the data's row weights. */
   readonly loss: 'hinge' | 'tube' | 'softmax';
   readonly epsilon: number;
   readonly lambda: number;

@@ -14,7 +14,7 @@
 // estimate that ignores correlated columns. If the gap rises, θ_j is lowered towards the safe 1/N. If the gap stalls, the
 // caller takes another solver.
 //
-// The replicas must see similar rows. On a single host each one draws from all rows. On several hosts a replica has the
+// The replicas must see similar rows. For a margin loss on one host each draws from all rows. Otherwise a replica has the
 // rows of its partition, so files that are sorted by label are shuffled (row-order.ts). Sums follow the reduction tree:
 // results are bit-identical on any number of threads, and on any number of several hosts.
 import { findPartIndex } from '../../../../base/ranges.ts';
@@ -155,10 +155,10 @@ function describeMerge(state: State): Merge {
 
 /** Runs the rounds of a pass. Returns the rows' sums during it, and the penalty and the rest of the gap after it. */
 function* ascend(ctx: Scheduler, state: State) {
-  const { n, d, width } = getShape(ctx);
+  const { data, n, d, width } = getShape(ctx);
   const { passes: pass, rounds } = state;
   const [l2, merge] = [computePenalty(ctx), describeMerge(state)];
-  const isMixed = state.isMixed && ctx.hosts.length === 1;
+  const isMixed = state.isMixed && ctx.hosts.length === 1 && data.spill === undefined;
   const plan = { pass, rounds, isMixed, interceptStep: merge.interceptStep };
   let [rowGaps, loss, squares, residuals] = [0, 0, 0, 0];
   for (let round = 0; round < rounds; round++) {

@@ -1,11 +1,12 @@
-// Decides whether the consensus solver shuffles the rows first. On several hosts a replica sees only its own range of
-// rows, and the replicas of a file that is sorted by label do not agree in time.
+// Decides whether the consensus solver shuffles the rows first. On several hosts, and with a softmax, a replica sees only
+// its own range of rows, and the replicas of a file that is sorted by label do not agree in time.
 import { broadcast, collective } from '../../../../base/collective.ts';
 import { sumBy } from '../../../../base/lists.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { readLabels } from '../../../core/evaluate.ts';
 import type { Session } from '../../../core/model.ts';
 import { estimateShuffleBytes } from '../../../core/shuffling.ts';
+import type { ConsensusOptions } from './layout.ts';
 
 /** Above this correlation of adjacent labels, the rows count as sorted. */
 const maxAutocorrelation = 0.15;
@@ -36,7 +37,7 @@ type RowOrder = 'keep' | 'shuffle' | 'handover';
 export async function chooseRowOrder(
   { host, world, keeping, countFreeBytes }: Session,
   data: Samples,
-  solverBytes: number,
+  { solverBytes, loss }: Pick<ConsensusOptions, 'loss'> & { readonly solverBytes: number },
 ): Promise<RowOrder> {
   if (keeping?.next !== undefined) {
     // The duals of a checkpoint are in the order in which it was trained. Only rank 0 has its state.
@@ -44,7 +45,7 @@ export async function chooseRowOrder(
     const order = state?.isShuffled === true ? 'shuffle' : 'keep';
     return broadcast(world, () => Promise.resolve<RowOrder>(order));
   }
-  if (world.size === 1) return 'keep';
+  if (world.size === 1 && loss !== 'softmax') return 'keep';
   const classes = data.labels === 'number' ? 0 : data.classes.length;
   const own = {
     ...summarizeLabels(readLabels(host.arena, data), classes),

@@ -2,11 +2,13 @@
 import { sumBy } from '../../../../base/lists.ts';
 import { defaultPartitionCount, singleHostWorld } from '../../../../base/world.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import { leasedBytes } from '../../../../engine/dataset/rows/file-blocks.ts';
 import { withShuffledRows } from '../../../../data/shuffle/samples.ts';
 import { nothingToAudit, type Session, type TrainRequest } from '../../../core/model.ts';
 import { bufferAddress, run } from '../../../core/run.ts';
 import { countTreeVectors, type SizeEstimate } from '../../../core/size-estimate.ts';
 import type { InitialWeights } from '../../../core/warm-start-checks.ts';
+import { residentBlocks } from '../../shared/replicas.ts';
 import {
   dualsPieceName,
   getShape,
@@ -41,7 +43,8 @@ export function estimateConsensusBytes(
   // The all-reduce stages about two more vectors.
   const vectors = countTreeVectors(estimate, partitions) + (hosts > 1 ? 2 : 0);
   const buffers = listConsensusBuffers(problem).reduce((sum, { bytes }) => sum + bytes, 0);
-  return buffers + vectors * length * 4 + Math.ceil(n / hosts) * dualBytes;
+  const leased = data.spill === undefined ? 0 : leasedBytes(data, threads * residentBlocks);
+  return buffers + leased + vectors * length * 4 + Math.ceil(n / hosts) * dualBytes;
 }
 
 /** Removes the padding from the weights at `at`, in place. */
@@ -72,7 +75,8 @@ export async function solveConsensus(
     world,
   } = session;
   const sizes = { data, threads, workers: sumBy(world.threads), hosts: world.size };
-  const order = await chooseRowOrder(session, data, estimateConsensusBytes(sizes, options.loss));
+  const solverBytes = estimateConsensusBytes(sizes, options.loss);
+  const order = await chooseRowOrder(session, data, { solverBytes, loss: options.loss });
   if (order === 'handover') return { handover: { passes: 0 } as Handover };
   const bytes = getShape({ data, options }).length * 4;
   const mark = arena.mark();

@@ -1,11 +1,11 @@
 // The workers' side of the consensus solver. Every worker takes part in every phase.
 import { splitRange } from '../../../../base/ranges.ts';
-import { writeRowIndex } from '../../../../engine/dataset/rows/row-index.ts';
+import { createRowReader } from '../../../../engine/dataset/rows/blocks.ts';
 import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
 import type { Context } from '../../../../engine/program/program.ts';
 import { call } from '../../../core/parallel/call.ts';
 import { hostOfWorker, rangeItems } from '../../../core/parallel/phases.ts';
-import { partitionRows, unpackBytes } from '../../../core/parallel/rows.ts';
+import { unpackBytes } from '../../../core/parallel/rows.ts';
 import {
   countDualBytes,
   dualsPieceName,
@@ -20,7 +20,8 @@ import {
 import {
   ascendReplica,
   computeInversePenalty,
-  describeRows,
+  chunkRows,
+  findRows,
   forEachChunk,
   initDuals,
   measureReplica,
@@ -33,6 +34,7 @@ export function startWorker(ctx: Context<ConsensusOptions>): WorkerState {
   return {
     work: ctx.arena.allocate(unpackBytes(data, 16 * width + 64)),
     sums: ctx.array('f64', 4 + width),
+    rows: createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows }),
   };
 }
 
@@ -54,15 +56,13 @@ function reduceVector(
 
 /** Opens the rows, and sums each column's stiffness. Replies with Σ c ‖x‖². */
 function open(ctx: Push): Reply {
-  const { data, n, d } = getShape(ctx);
+  const { d } = getShape(ctx);
   return reduceVector(ctx, { buffer: 'stiffness', length: d }, (partition, out) => {
-    const range = partitionRows(n, ctx.partitions, partition);
-    writeRowIndex(ctx, data, range, ctx.buffer('directory') + range.first * 16);
+    ctx.state.rows.open(findRows(ctx, partition));
     ctx.pieces(dualsPieceName).make(partition, countDualBytes(ctx, partition));
     let norms = 0;
-    forEachChunk(ctx, { first: 0, last: range.last - range.first }, (first, last) => {
-      const { directory, costs } = describeRows(ctx, partition, first);
-      norms += ctx.kernels.consensus_stiffness(last - first, directory, costs, out);
+    forEachChunk(ctx, partition, ({ count, directory, costs }) => {
+      norms += ctx.kernels.consensus_stiffness(count, directory, costs, out);
     });
     return [norms];
   });

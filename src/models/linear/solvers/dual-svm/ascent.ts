@@ -7,13 +7,13 @@ import { createPrng } from '../../../../base/prng.ts';
 import { splitRange, type Range } from '../../../../base/ranges.ts';
 import { drawOrder } from '../../../core/parallel/orders.ts';
 import { storageCode } from '../../../core/parallel/rows.ts';
+import { residentBlocks } from '../../shared/replicas.ts';
 import { updateMultipliers } from './intercepts.ts';
 import {
   blockRows,
   cell,
   secondOrderLimits,
   unitRecordBytes,
-  unitPartAddress,
   blockStartsAddress,
   weightsAddress,
 } from './layout.ts';
@@ -21,10 +21,10 @@ import { call } from '../../../core/parallel/call.ts';
 import type { PhaseOfKind, Push, Unit } from './unit.ts';
 
 /** Address of the replica's weights: a copy, or the problem's weights themselves if there is only one replica. */
-function prepareReplicaWeights(ctx: Push, { shape, unit, problem }: Unit): number {
+function prepareReplicaWeights(ctx: Push, { shape, term, problem }: Unit): number {
   const shared = weightsAddress(ctx, shape, problem);
   if (ctx.partitions === 1) return shared;
-  const copy = unitPartAddress(ctx, shape, unit);
+  const copy = term('parts');
   ctx.arena.copy(copy, shared, shape.bytes);
   return copy;
 }
@@ -78,6 +78,7 @@ export function ascend(ctx: Push, unit: Unit, phase: PhaseOfKind<'ascend'>): voi
   if (ctx.partitions > 1) {
     if (phase.round === 0) beginPass(ctx, unit);
     runRound(ctx, unit, phase, w);
+    ctx.kernels.f64_axpy(shape.length, -1, weightsAddress(ctx, shape, problem), w);
     return;
   }
   // A single replica needs no merging, so it runs passes until the gap is worth measuring or the phase's budget is spent.
@@ -148,9 +149,6 @@ function visitBlocks(ctx: Push, unit: Unit, phase: PhaseOfKind<'ascend'>, w: num
  * so they are shuffled from the first pass on.
  */
 const shuffleAfterPasses = 24;
-
-/** Number of a file's blocks that are in memory at once. */
-export const residentBlocks = 16;
 
 type RowList = Readonly<Record<'w' | 'list' | 'directory' | 'size', number>>;
 

@@ -21,14 +21,9 @@ function* runProductPhase(
   problems: readonly ProblemRef[],
   part: 'product' | 'diagonal',
 ): Phases<void> {
-  const { kernels, partitions } = ctx;
-  const { length, bytes } = getShape(ctx);
+  const { bytes } = getShape(ctx);
   for (const { number } of problems) ctx.share('point', number * bytes, bytes);
   yield* runSecondOrderPhase(ctx, problems, () => ({ part }));
-  for (const problem of problems) {
-    const sums = rhsAddress(ctx, problem.number);
-    kernels.f64_sum_parts(length, partitions, sums, sums);
-  }
 }
 
 /** Preconditioners: the diagonals of the matrices, and the means of the columns. */

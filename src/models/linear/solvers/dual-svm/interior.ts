@@ -8,7 +8,7 @@ import {
   cell,
   gramBytes,
   unitRecordAddress,
-  unitPartAddress,
+  columnSumsAddress,
   getShape,
   sumCell,
   weightsAddress,
@@ -57,9 +57,9 @@ export function* runSecondOrderPhase<State extends ProblemRef>(
 }
 
 const gramAddress = (ctx: Scheduler, number: number) =>
-  ctx.buffer('grams') + number * ctx.partitions * gramBytes(getShape(ctx));
+  ctx.buffer('grams') + number * gramBytes(getShape(ctx));
 export const rhsAddress = (ctx: Scheduler, number: number) =>
-  unitPartAddress(ctx, getShape(ctx), number * ctx.partitions);
+  columnSumsAddress(ctx, getShape(ctx), number);
 
 /** Builds and factorizes the Crammer–Singer system. */
 function factorizeCrammerSinger(ctx: Scheduler, l2: number): boolean {
@@ -81,22 +81,20 @@ function factorizeCrammerSinger(ctx: Scheduler, l2: number): boolean {
 
 /** Adds up the right-hand side of a problem's system. */
 export function sumRhs(ctx: Scheduler, { number }: ProblemRef): void {
-  const { kernels, partitions } = ctx;
+  const { kernels } = ctx;
   const shape = getShape(ctx);
-  const { d, length, cells } = shape;
+  const { d, cells } = shape;
   const r = rhsAddress(ctx, number);
-  kernels.f64_sum_parts(length, partitions, r, r);
   kernels.f64_axpy(d * cells, -penaltyFactor(ctx), weightsAddress(ctx, shape, number), r);
 }
 
 /** Factorizes a problem's system; false if rounding errors leave no solution. */
 export function factorize(ctx: Scheduler, { number }: ProblemRef): boolean {
-  const { kernels, arena, partitions, options } = ctx;
+  const { kernels, arena, options } = ctx;
   const shape = getShape(ctx);
   const { d, length, together } = shape;
   const l2 = penaltyFactor(ctx);
   const G = gramAddress(ctx, number);
-  kernels.f64_sum_parts(gramBytes(shape) / 8, partitions, G, G);
   if (together) return factorizeCrammerSinger(ctx, l2);
   const { f64 } = arena;
   for (let j = 0; j < length; j++) {
@@ -155,13 +153,12 @@ function computeStepLength(ctx: Scheduler, { number }: InteriorState) {
 
 /** Chooses μ for the corrector step: the more progress the predictor makes, the lower μ. */
 function chooseMu(ctx: Scheduler, state: InteriorState): void {
-  const { kernels, partitions } = ctx;
+  const { kernels } = ctx;
   const { length, bytes } = getShape(ctx);
   const { number } = state;
   const { mean, meanAfter } = computeStepLength(ctx, state);
   state.mu = mean * Math.max(0, meanAfter / mean) ** 3;
-  const correctorTerms = ctx.buffer('besides') + number * partitions * 2 * bytes;
-  kernels.f64_sum_parts(2 * length, partitions, correctorTerms, correctorTerms);
+  const correctorTerms = ctx.buffer('besides') + number * 2 * bytes;
   const r = rhsAddress(ctx, number);
   kernels.f64_axpy(length, 1, correctorTerms, r);
   kernels.f64_axpy(length, state.mu, correctorTerms + bytes, r);
@@ -225,13 +222,12 @@ export function* stepInteriorPoint(
 
 /** Ends the interior point method: stores its duals, and recomputes the weights from them. */
 export function* endInteriorPoint(ctx: Scheduler, states: readonly InteriorState[]): Phases<void> {
-  const { kernels, arena, partitions } = ctx;
+  const { kernels, arena } = ctx;
   const shape = getShape(ctx);
-  const { d, length, cells } = shape;
+  const { d, cells } = shape;
   yield* runSecondOrderPhase(ctx, states, ({ step, mu }) => ({ part: 'end', step, mu }));
   for (const { number } of states) {
     const [r, w] = [rhsAddress(ctx, number), weightsAddress(ctx, shape, number)];
-    kernels.f64_sum_parts(length, partitions, r, r);
     arena.f64.fill(0, w / 8, w / 8 + d * cells);
     kernels.f64_axpy(d * cells, 1 / penaltyFactor(ctx), r, w);
   }

@@ -68,7 +68,8 @@ export type Phase =
   | { readonly kind: 'measure'; readonly sides: readonly number[] }
   /** Sends the state of the rows to the scheduler. */
   | { readonly kind: 'gather'; readonly inside: boolean };
-export type Work = Phase & { readonly units: readonly number[] };
+/** A worker runs the phase for these problems, on its partitions or on the only one. */
+export type Work = Phase & { readonly problems: readonly number[] };
 export type Scheduler = ScheduleContext<MarginOptions, StepState<Work, void>>;
 export type Phases<T> = ScheduleSteps<Work, void, T>;
 
@@ -216,17 +217,22 @@ export function marginBuffers(setup: Setup<MarginOptions>): readonly BufferSpec[
     { name: 'lines', bytes: units * unitRecordBytes },
     { name: 'off', bytes: partitions * cells * 8 },
     { name: 'motion', bytes: problems * interceptStateBytes(cells) },
-    // `vector`: the problems' weights. `point`: the weights rounded to f32, for measuring. `parts`: the units' copies.
+    // `vector`: the problems' weights. `point`: the weights rounded to f32, for measuring. `parts`: see sums.ts.
     { name: 'vector', bytes: problems * bytes },
     { name: 'point', bytes: problems * bytes },
-    { name: 'parts', bytes: units * bytes },
+    { name: 'parts', bytes: problems * bytes },
     { name: 'sides', bytes: secondOrder * problems * n * getSideBytes(setup) },
     { name: 'scores', bytes: secondOrder * problems * n * scoreBytes(shape) },
-    { name: 'grams', bytes: secondOrder * units * gramBytes(shape) },
+    { name: 'grams', bytes: secondOrder * problems * gramBytes(shape) },
     { name: 'system', bytes: secondOrder * systemBytes(shape) },
     { name: 'gradients', bytes: shape.products ? problems * vectorNames.length * bytes : 0 },
     // Two vectors that the corrector adds to the predictor's right-hand side: one as it is, one times μ.
-    { name: 'besides', bytes: secondOrder * units * 2 * bytes },
+    { name: 'besides', bytes: secondOrder * problems * 2 * bytes },
+    {
+      name: 'packed',
+      bytes:
+        partitions > 1 ? problems * (bytes + secondOrder * Math.max(bytes, gramBytes(shape))) : 0,
+    },
     { name: 'out', bytes: (d + 1) * width * 4 },
     { name: 'results', bytes: results.rowBytes },
     // Scores of the rows that are held out, as rows of f32.
@@ -287,8 +293,8 @@ export const unitRecordAddress = (ctx: Buffers, unit: number) =>
   ctx.buffer('lines') + unit * unitRecordBytes;
 export const weightsAddress = (ctx: Buffers, { bytes }: Shape, problem: number) =>
   ctx.buffer('vector') + problem * bytes;
-export const unitPartAddress = (ctx: Buffers, { bytes }: Shape, unit: number) =>
-  ctx.buffer('parts') + unit * bytes;
+export const columnSumsAddress = (ctx: Buffers, { bytes }: Shape, problem: number) =>
+  ctx.buffer('parts') + problem * bytes;
 
 /** Σ of a cell over the replicas of a problem, in their order. */
 export function sumCell(

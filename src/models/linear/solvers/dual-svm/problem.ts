@@ -8,7 +8,7 @@ import {
   cell,
   unitRecordAddress,
   dualSum,
-  unitPartAddress,
+  columnSumsAddress,
   results,
   getShape,
   sumCell,
@@ -17,6 +17,7 @@ import {
   type Phases,
   type Scheduler,
 } from './layout.ts';
+import { listSums } from './sums.ts';
 
 export type Problem = {
   readonly number: number;
@@ -45,22 +46,20 @@ export function* runOnUnits(
   phase: Phase,
 ): Phases<void> {
   const { partitions, workers, hosts, arena } = ctx;
-  const listUnits = (first: number, last: number) =>
-    problems.flatMap((problem) =>
-      Array.from({ length: last - first }, (_, i) => problem * partitions + first + i),
-    );
-  if (hosts.length > 1) {
-    const assignments = ranges(partitions, workers).map(({ first, last }) =>
-      listUnits(first, last),
-    );
-    yield assignments.map((units) => ({ ...phase, units }));
-    return;
+  const assign = (lists: readonly (readonly number[])[]) =>
+    lists.map((list) => ({ ...phase, problems: list }));
+  if (partitions > 1) {
+    yield assign(Array.from({ length: workers }, () => problems));
+    for (const { at, offset, bytes } of listSums(ctx, phase, problems)) {
+      arena.copy(at, ctx.buffer('packed') + offset, bytes);
+    }
+  } else if (hosts.length > 1) {
+    yield assign(ranges(1, workers).map(({ first, last }) => (last > first ? problems : [])));
+  } else {
+    // The assignment of work to threads does not change the result.
+    const cost = (unit: number) => arena.f64[unitRecordAddress(ctx, unit) / 8 + cell.active]! || 1;
+    yield assign(balance(problems, Math.min(workers, problems.length), cost));
   }
-  const units = listUnits(0, partitions);
-  // The assignment of work to threads does not change the result.
-  const cost = (unit: number) => arena.f64[unitRecordAddress(ctx, unit) / 8 + cell.active]! || 1;
-  const assignments = balance(units, Math.min(workers, units.length), cost);
-  yield assignments.map((workerUnits) => ({ ...phase, units: workerUnits }));
 }
 
 export const penaltyFactor = (ctx: Scheduler): number => ctx.options.lambda * getShape(ctx).n;
@@ -95,13 +94,12 @@ function computeUnscaledDual(ctx: Scheduler, { number }: Problem, squares: numbe
 
 /** The dual value with the duals of one sign scaled down until all sum to 0. */
 function computeBalancedDual(ctx: Scheduler, problem: Problem, side: number): number {
-  const { kernels, partitions } = ctx;
-  const { d, length } = getShape(ctx);
+  const { kernels } = ctx;
+  const { d } = getShape(ctx);
   const { number } = problem;
   const l2 = penaltyFactor(ctx);
   const w = weightsAddress(ctx, getShape(ctx), number);
-  const e = unitPartAddress(ctx, getShape(ctx), number * partitions);
-  kernels.f64_sum_parts(length, partitions, e, e);
+  const e = columnSumsAddress(ctx, getShape(ctx), number);
   const readSum = (sign: 'up' | 'down', index: number) => sumCell(ctx, number, cell[sign] + index);
   const [heavier, lighter] = side > 0 ? (['up', 'down'] as const) : (['down', 'up'] as const);
   const ratio = Math.abs(readSum(lighter, dualSum.mass) / readSum(heavier, dualSum.mass));

@@ -9,7 +9,7 @@
 //            other losses switch to an interior point method (interior.ts) once the ascent has taken as long as that
 //            would. With many columns, squared losses switch to Newton's method after many passes (ascent-budget.ts)
 //
-// Replicas are the partitions, and sums are taken in their order: the same bits on any number of threads and
+// Replicas are the partitions, and sums follow the reduction tree: the same bits on any number of threads and
 // hosts. Each one-vs-rest class is a separate problem, so threads can divide the classes among them.
 import { assert } from '../../../../base/assert.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
@@ -31,7 +31,7 @@ import {
   unitRecordBytes,
   unitRecordAddress,
   marginBuffers,
-  unitPartAddress,
+  columnSumsAddress,
   getShape,
   weightsAddress,
   type MarginOptions,
@@ -160,8 +160,8 @@ function* ascend(
     yield* runOnUnits(ctx, numbers, { kind: 'ascend', round, ...ascentArgs });
     if (partitions === 1) continue;
     for (const number of numbers) {
-      const parts = unitPartAddress(ctx, shape, number * partitions);
-      kernels.f64_merge(length, partitions, 1 / sigma, parts, weightsAddress(ctx, shape, number));
+      const parts = columnSumsAddress(ctx, shape, number);
+      kernels.f64_axpy(length, 1 / sigma, parts, weightsAddress(ctx, shape, number));
     }
   }
   if (partitions > 1) for (const number of numbers) updateMultipliers(ctx, shape, number);

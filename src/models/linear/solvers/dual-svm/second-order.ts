@@ -2,14 +2,7 @@
 // assembly/margin: newton.ts for squared losses, interior.ts for the others, collective.ts for Crammer–Singer.
 import { storageCode } from '../../../core/parallel/rows.ts';
 import { call } from '../../../core/parallel/call.ts';
-import {
-  cell,
-  gramBytes,
-  unitPartAddress,
-  scoreBytes,
-  getSideBytes,
-  type SecondOrderCall,
-} from './layout.ts';
+import { cell, scoreBytes, getSideBytes, type SecondOrderCall } from './layout.ts';
 import { forEachChunk, type Push, type Unit } from './unit.ts';
 
 /** f64 cells of the measures of a step: see measureSide in interior.ts. */
@@ -37,37 +30,21 @@ const crammerSingerKernels = {
   end: 'together_end',
 } as const;
 
-/** The stages that accumulate a vector with a sum for each column. */
-const accumulatingStages: ReadonlySet<string> = new Set([
-  'system',
-  'descend',
-  'product',
-  'diagonal',
-  'end',
-]);
-
 export function runSecondOrderStage(
   ctx: Push,
   unit: Unit,
   { part, ...stageArgs }: SecondOrderCall,
 ): void {
   const { arena, options, state } = ctx;
-  const { unit: unitIndex, problem, line, shape } = unit;
-  const { data, d, K, cells, bytes, products, together } = shape;
-  const clear = (at: number, length: number) => arena.wipe(at, length);
-  const [w, G] = [ctx.buffer('point') + problem * bytes, ctx.buffer('grams')];
-  const [sums, r] = [line + cell.loss * 8, unitPartAddress(ctx, shape, unitIndex)];
-  const correctorTerms = ctx.buffer('besides') + unitIndex * 2 * bytes;
-  const gram = products ? 0 : G + unitIndex * gramBytes(shape);
-  if (part === 'system' || part === 'descend') clear(gram, gramBytes(shape));
-  if (accumulatingStages.has(part)) clear(r, bytes);
-  if (part === 'foretell') clear(correctorTerms, 2 * bytes);
-  if (part !== 'begin' && part !== 'system') clear(sums, sumCells * 8);
+  const { problem, line, shape } = unit;
+  const { data, d, K, cells, bytes, together } = shape;
+  const [w, sums] = [ctx.buffer('point') + problem * bytes, line + cell.loss * 8];
+  const r = unit.term(part === 'foretell' ? 'besides' : 'parts');
+  if (part !== 'begin' && part !== 'system') arena.wipe(sums, sumCells * 8);
   const source = { storage: storageCode[data.storage], d, scale: data.scale };
   const labels = { K, rowBytes: cells * 8, wanted: shape.positiveClass(problem) };
   const scalars = { first: 0, step: 0, mu: 0, delta: 0, epsilon: options.epsilon, ...stageArgs };
-  const right = part === 'foretell' ? correctorTerms : r;
-  const addresses = { w, v: w, G: gram, sums, r: right, out: right, work: state.work };
+  const addresses = { w, v: w, G: unit.term('grams'), sums, r, out: r, work: state.work };
   forEachChunk(ctx, unit, (row, count, directory) => {
     const at = (name: string, rowBytes: number) => unit.at(name, rowBytes) + row * rowBytes;
     const [duals, sides] = [at('duals', cells * 8), at('sides', getSideBytes(ctx))];

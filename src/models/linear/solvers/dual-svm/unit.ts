@@ -2,6 +2,7 @@
 import type { PushContext } from '../../../../engine/program/program.ts';
 import { visitRows, type RowReader } from '../../../../engine/dataset/rows/blocks.ts';
 import type { MarginOptions, Phase, Shape } from './layout.ts';
+import type { SumName } from './sums.ts';
 
 export type MarginState = { readonly work: number; readonly rows: RowReader };
 
@@ -18,6 +19,8 @@ export type Unit = {
   readonly first: number;
   readonly last: number;
   readonly line: number;
+  /** Address of this unit's zeroed term of a sum; 0 if the phase has no such sum. */
+  term(name: SumName): number;
   /** Address of this unit's first row in a buffer with `rowBytes` bytes per row. */
   at(name: string, rowBytes: number): number;
 };

@@ -1,6 +1,8 @@
 // The workers' side of models with a margin: each phase for one unit, a replica of a problem. The formulas are above
 // the kernels in assembly/margin/.
+import { sumBy } from '../../../../base/lists.ts';
 import { createPrng } from '../../../../base/prng.ts';
+import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
 import type { Context } from '../../../../engine/program/program.ts';
 import { createRowReader } from '../../../../engine/dataset/rows/blocks.ts';
 import {
@@ -16,18 +18,17 @@ import { shareInterceptState } from './intercepts.ts';
 import {
   cell,
   chunkRows,
-  gramBytes,
   holdoutStride,
   listRowStateBuffers,
   unitRecordBytes,
   unitRecordAddress,
   marginBuffers,
-  unitPartAddress,
   getShape,
   type MarginOptions,
   type Phase,
   type Work,
 } from './layout.ts';
+import { listSums } from './sums.ts';
 import { type MarginState, type Push, type PhaseOfKind, type Unit, forEachChunk } from './unit.ts';
 
 export function startMargin(ctx: Context<MarginOptions>): MarginState {
@@ -44,11 +45,10 @@ export function startMargin(ctx: Context<MarginOptions>): MarginState {
 /** Per-row buffers that have a separate section for each problem. */
 const perProblemBuffers = ['list', 'duals', 'sides', 'scores'];
 
-function createUnit(ctx: Push, unitIndex: number): Unit {
+function createUnit(ctx: Push, problem: number, partition: number, term: Unit['term']): Unit {
   const shape = getShape(ctx);
   const { data, n } = shape;
-  const problem = Math.floor(unitIndex / ctx.partitions);
-  const partition = unitIndex % ctx.partitions;
+  const unitIndex = problem * ctx.partitions + partition;
   const { first, last } = partitionRows(data.rows, ctx.partitions, partition);
   return {
     unit: unitIndex,
@@ -57,6 +57,7 @@ function createUnit(ctx: Push, unitIndex: number): Unit {
     shape,
     first,
     last,
+    term,
     line: unitRecordAddress(ctx, unitIndex),
     at: (name, rowBytes) =>
       ctx.buffer(name) + (first + (perProblemBuffers.includes(name) ? problem * n : 0)) * rowBytes,
@@ -124,12 +125,11 @@ function begin(ctx: Push, unit: Unit): void {
 
 function measure(ctx: Push, unit: Unit, { sides }: PhaseOfKind<'measure'>): void {
   const { arena, options, state } = ctx;
-  const { unit: unitIndex, problem, partition, line, shape } = unit;
+  const { problem, partition, line, shape } = unit;
   const { data, d, K, cells, bytes, width, together } = shape;
   arena.f64.fill(0, line / 8 + cell.loss, line / 8 + cell.passes);
   const side = sides[problem] ?? 0;
-  const e = unitPartAddress(ctx, shape, unitIndex);
-  if (side !== 0) arena.f64.fill(0, e / 8, (e + bytes) / 8);
+  const e = unit.term('parts');
   const imbalance = ctx.buffer('off') + partition * cells * 8;
   if (together) arena.f64.fill(0, imbalance / 8, imbalance / 8 + cells);
   const stride = holdoutStride(width) * 4;
@@ -188,7 +188,7 @@ const phases = {
     shareRowState(ctx, unit, inside),
 };
 
-/** Shares a unit's results of a phase, except the per-row buffers. */
+/** Shares a unit's results of a phase, except its sums and per-row buffers. */
 function shareUnit(
   ctx: Push,
   { unit: unitIndex, partition, problem, shape }: Unit,
@@ -197,25 +197,37 @@ function shareUnit(
   const { bytes, cells } = shape;
   ctx.share('lines', unitIndex * unitRecordBytes, unitRecordBytes);
   if (kind === 'measure') ctx.share('off', partition * cells * 8, cells * 8);
-  if (kind === 'inside') {
-    ctx.share('grams', unitIndex * gramBytes(shape), gramBytes(shape));
-    ctx.share('besides', unitIndex * 2 * bytes, 2 * bytes);
-  }
   if (ctx.partitions === 1) {
     ctx.share('vector', problem * bytes, bytes);
     shareInterceptState(ctx, shape, problem);
   }
-  if (kind !== 'begin') ctx.share('parts', unitIndex * bytes, bytes);
 }
 
 /** Phases that deal with a partition's rows, not with a particular problem. */
 const rowPhases: ReadonlySet<Phase['kind']> = new Set(['open', 'weigh', 'gather']);
 
-/** Runs a phase over a worker's units, and returns the parts that other hosts need. */
+/** Runs a phase over a worker's units, and sums their terms. */
 export function pushMargin(ctx: Push, work: Work): void {
-  for (const unitIndex of work.units) {
-    const unit = createUnit(ctx, unitIndex);
-    phases[work.kind](ctx, unit, work as never);
-    if (!rowPhases.has(work.kind)) shareUnit(ctx, unit, work.kind);
+  const sums = listSums(ctx, work, work.problems);
+  const runUnits = (partition: number, packed?: number) => {
+    for (const problem of work.problems) {
+      const unit = createUnit(ctx, problem, partition, (name) => {
+        const sum = sums.find((each) => each.problem === problem && each.name === name);
+        if (sum === undefined) return 0;
+        return packed === undefined ? sum.at : packed + sum.offset;
+      });
+      phases[work.kind](ctx, unit, work as never);
+      if (!rowPhases.has(work.kind)) shareUnit(ctx, unit, work.kind);
+    }
+  };
+  if (ctx.partitions === 1) {
+    for (const { name, at, bytes } of sums) {
+      ctx.arena.wipe(at, bytes);
+      ctx.share(name, at - ctx.buffer(name), bytes);
+    }
+    return runUnits(0);
   }
+  const vector = { type: 'f64', length: sumBy(sums, ({ bytes }) => bytes) / 8 } as const;
+  const terms = sumPartitions(ctx, vector, runUnits);
+  if (vector.length > 0) ctx.allReduce({ ...vector, terms, into: ctx.buffer('packed') });
 }

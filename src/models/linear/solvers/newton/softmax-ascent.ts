@@ -99,6 +99,7 @@ export function ascendSoftmax(
   for (let from = pass.from; from < to; from += chunkRows) {
     ctx.poll();
     call(ctx, 'mlr_dual_pass', {
+      costs: 0,
       ...pass,
       ...termArgs,
       ...shape,

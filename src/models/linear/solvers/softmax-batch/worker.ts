@@ -155,6 +155,7 @@ function dualRound(ctx: Push, p: number, plan: RoundPlan): void {
   for (let from = plan.from + range.first; from < last; from += chunkRows) {
     ctx.poll();
     call(ctx, 'mlr_dual_pass', {
+      costs: 0,
       ...plan,
       ...commonArguments(ctx),
       ...locateDuals(ctx, 0),
@@ -212,7 +213,7 @@ function score(ctx: Push, p: number): void {
   const w = ctx.buffer('out');
   forEachSlice(ctx, p, (slice) => {
     const { alpha } = locateDuals(ctx, slice.row);
-    call(ctx, 'mlr_dual_score', { ...sliceArguments(ctx, slice), w, alpha, sums, r });
+    call(ctx, 'mlr_dual_score', { costs: 0, ...sliceArguments(ctx, slice), w, alpha, sums, r });
   });
 }
 
