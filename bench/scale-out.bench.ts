@@ -1,11 +1,12 @@
 // Do more hosts train faster? Whole commands on hosts of one thread, each pinned to a core; Linux only.
 //
 //   two hosts     wall time, over loopback and over a 1 Gbit/s link with TLS between network namespaces (needs root)
+//   control       the gain in throughput from two independent runs at once: what a second core of this machine is worth
 //   eight hosts   share the cores, so their figure is the processor time of the busiest: a bound for separate machines
 //   predicted     what `perpetuum simulate` says, on one core
 //
 // PERPETUUM_BENCH_REPEATS: runs of each command, default 3. PERPETUUM_BENCH_ROWS selects what is measured
-// (peers/result-cache.ts): `hosts JOB`, `predicted JOB`, `distributed PEER`, `small JOB` or `stalls`.
+// (peers/result-cache.ts): `hosts JOB`, `predicted JOB`, `peers`, `small JOB` or `stalls`.
 import type { SimulateDone, TrainDone } from '../src/jobs/job.ts';
 import { whyNoNamespaces, whyNoRates, withNet } from '../test/helpers/namespaces.ts';
 import { digits, smoke, table } from './bench.ts';
@@ -50,14 +51,21 @@ async function reportFailure(name: string, measure: () => Promise<void>): Promis
 const trainOverLink = (args: readonly string[]) =>
   withNet(2, (hosts) => {
     for (const host of hosts) host.rate(1000);
-    return trainPinned(2, args, hosts);
+    return trainPinned(2, args, { network: hosts });
   });
+
+/** Two independent runs on one host each, at the same time. Returns the slower one. */
+async function trainSideBySide(args: readonly string[]): Promise<HostsRun> {
+  const [a, b] = await Promise.all([0, 1].map((firstCore) => trainPinned(1, args, { firstCore })));
+  return a!.wall > b!.wall ? a! : b!;
+}
 
 type Measured = {
   readonly job: ScaleOutJob;
   readonly args: readonly string[];
   readonly one: HostsRun;
   readonly two: HostsRun;
+  readonly sideBySide: HostsRun;
   readonly linked: HostsRun | undefined;
   readonly eight: HostsRun;
 };
@@ -74,12 +82,19 @@ async function measureLargeJobs(): Promise<readonly Measured[]> {
     }
     await reportFailure(job.name, async () => {
       const runs = await loadOrMeasure(`hosts ${job.name}`, async () => {
-        const [one, two, linked] = await runInTurns([
+        const [sideBySide, one, two, linked] = await runInTurns([
+          () => trainSideBySide(args),
           () => trainPinned(1, args),
           () => trainPinned(2, args),
           ...(whyNoLink === undefined ? [() => trainOverLink(args)] : []),
         ]);
-        return { one: one!, two: two!, linked, eight: await trainPinned(8, args) };
+        return {
+          one: one!,
+          two: two!,
+          sideBySide: sideBySide!,
+          linked,
+          eight: await trainPinned(8, args),
+        };
       });
       if (runs !== undefined) results.push({ job, args, ...runs });
     });
@@ -104,8 +119,17 @@ function printSpeedUps(results: readonly Measured[]): void {
   );
   table(
     'Two hosts: seconds of the whole command',
-    ['job', '1 host', '2 hosts', 'speed-up', 'at 1 Gbit/s', 'speed-up', 'MB sent by rank 0'],
-    results.map(({ job, one, two, linked }) => [
+    [
+      'job',
+      '1 host',
+      '2 hosts',
+      'speed-up',
+      'at 1 Gbit/s',
+      'speed-up',
+      'MB sent by rank 0',
+      'control',
+    ],
+    results.map(({ job, one, two, linked, sideBySide }) => [
       job.name,
       digits(one.wall),
       digits(two.wall),
@@ -113,6 +137,15 @@ function printSpeedUps(results: readonly Measured[]): void {
       digits(linked?.wall ?? NaN),
       ratio(one.wall, linked?.wall),
       digits(two.done.bytesSent / 1e6),
+      ratio(2 * one.wall, sideBySide.wall),
+    ]),
+  );
+  table(
+    'Peak memory of the largest host, MB',
+    ['job', '1 host', '2 hosts', '8 hosts'],
+    results.map(({ job, one, two, eight }) => [
+      job.name,
+      ...[one, two, eight].map(({ bytes }) => digits(Math.max(...bytes) / 1e6)),
     ]),
   );
   table(
@@ -131,23 +164,29 @@ function printSpeedUps(results: readonly Measured[]): void {
   );
 }
 
-async function printPeers({ args, one, two }: Measured): Promise<void> {
-  const row = (name: string, [single, pair]: readonly { wall: number }[], loss: number) => [
-    name,
-    digits(single!.wall),
-    digits(pair!.wall),
-    ratio(single!.wall, pair!.wall),
-    loss.toFixed(4),
-  ];
-  const rows = [row('Perpetuum', [one, two], two.done.objective)];
-  for (const peer of listBoostingPeers()) {
-    const variants = ([1, 2] as const).map(
-      (workers) => () => trainPeer(peer, args[1]!, { trees: boostingTrees, workers }),
-    );
-    const runs = await loadOrMeasure(`distributed ${peer}`, () => runInTurns(variants));
-    if (runs === undefined) continue;
-    rows.push(row(`${peer} ${runs[0]!.version}`, runs, runs[0]!.loss));
-  }
+async function printPeers({ args }: Measured): Promise<void> {
+  const train = async (name: string, workers: 1 | 2) => {
+    if (name === 'Perpetuum') {
+      const { wall, done } = await trainPinned(workers, args);
+      return { name, wall, loss: done.objective };
+    }
+    const run = await trainPeer(name, args[1]!, { trees: boostingTrees, workers });
+    return { ...run, name: `${name} ${run.version}` };
+  };
+  const names = ['Perpetuum', ...listBoostingPeers()];
+  const variants = names.flatMap((name) => [() => train(name, 1), () => train(name, 2)]);
+  const runs = await loadOrMeasure('peers', () => runInTurns(variants));
+  if (runs === undefined) return;
+  const rows = names.map((_, i) => {
+    const [one, two] = [runs[2 * i]!, runs[2 * i + 1]!];
+    return [
+      one.name,
+      digits(one.wall),
+      digits(two.wall),
+      ratio(one.wall, two.wall),
+      one.loss.toFixed(4),
+    ];
+  });
   table(
     'Boosting beside its peers',
     ['program', '1 host', '2 hosts', 'speed-up', 'training log loss'],

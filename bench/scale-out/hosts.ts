@@ -26,6 +26,8 @@ export type HostsRun = {
   readonly wall: number;
   /** Processor seconds by rank. */
   readonly cpu: readonly number[];
+  /** Peak memory by rank. */
+  readonly bytes: readonly number[];
   readonly done: TrainDone;
 };
 
@@ -68,16 +70,16 @@ export function parseDone<Done>(output: string): Done {
   return JSON.parse(output.split('\n').find((line) => line.includes('"event":"done"'))!) as Done;
 }
 
-const sumUsage = (folder: string) =>
+const sumUsage = (folder: string, name: keyof Usage) =>
   readdirSync(folder)
     .map((file) => JSON.parse(readFileSync(join(folder, file), 'utf8')) as Usage)
-    .reduce((sum, { seconds }) => sum + seconds, 0);
+    .reduce((sum, usage) => sum + usage[name], 0);
 
 /** `network`: the namespaces of the hosts; by default they use the loopback interface. */
 export async function trainPinned(
   hosts: number,
   args: readonly string[],
-  network?: readonly NetHost[],
+  { network, firstCore = 0 }: { network?: readonly NetHost[]; firstCore?: number } = {},
 ): Promise<HostsRun> {
   process.stderr.write(`${args.join(' ')} on ${hosts}${network ? ', over the link' : ''} …\n`);
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-scale-out-'));
@@ -109,12 +111,13 @@ export async function trainPinned(
         const place = ['--host-rank', `${rank}`, '--world-size', `${hosts}`, '--master', master];
         const options = [...(hosts > 1 ? place : []), ...(network ? ['--secret', secret] : [])];
         const command = [...(network?.[rank]!.within ?? []), ...node, ...train, ...options];
-        return runPinned(rank, command, { PERPETUUM_BENCH_USAGE });
+        return runPinned(firstCore + rank, command, { PERPETUUM_BENCH_USAGE });
       }),
     );
     const wall = (performance.now() - startMs) / 1000;
     process.stderr.write(`  ${wall.toFixed(1)} s\n`);
-    return { wall, cpu: usage.map(sumUsage), done: parseDone(outputs[0]!) };
+    const sum = (name: keyof Usage) => usage.map((path) => sumUsage(path, name));
+    return { wall, cpu: sum('seconds'), bytes: sum('bytes'), done: parseDone(outputs[0]!) };
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -5,6 +5,8 @@ import { makeData } from '../../scale-out/data.ts';
 import { python, torchPython } from '../python.ts';
 import {
   command,
+  coreUses,
+  type Cores,
   findScript,
   folder,
   library,
@@ -44,10 +46,10 @@ const generate = (name: string, ...sources: string[]) =>
 const listImages = (part: string) =>
   ['images-idx3', 'labels-idx1'].map((kind) => join(fashion, `${part}-${kind}-ubyte`));
 
-const boost = (data: string, trees: number, threads = 2) =>
+const boost = (data: string, trees: number, cores: Cores = '2 threads') =>
   train(
     words(`boosting ${data} --test ${data.replace('.', '.test.')} --trees ${trees} --depth 6`),
-    { quality: 'logLoss', threads },
+    { quality: 'logLoss', cores },
   );
 
 const treeJobs: readonly Job[] = [
@@ -57,8 +59,7 @@ const treeJobs: readonly Job[] = [
     prepare() {
       generate('dense');
       return [
-        boost('dense.csv', 100),
-        boost('dense.csv', 100, 1),
+        ...coreUses.map((cores) => boost('dense.csv', 100, cores)),
         peer('LightGBM, quantized', words('lightgbm dense 100 use_quantized_grad=true')),
       ];
     },
@@ -186,12 +187,17 @@ const vectorJobs: readonly Job[] = [
   },
 ];
 
-function trainNetwork(kind: string, epochs: number, layers: readonly string[], threads = 2) {
+function trainNetwork(
+  kind: string,
+  epochs: number,
+  layers: readonly string[],
+  cores: Cores = '2 threads',
+) {
   const files = [...listImages('train'), ...listImages('t10k').flatMap((file) => ['--test', file])];
   const options = '--held-out 0 --batch-size 128 --learning-rate 0.002 --lambda 0 --no-standardize';
   return train([kind, ...files, '--passes', `${epochs}`, ...words(options), ...layers], {
     quality: 'accuracy',
-    threads,
+    cores,
   });
 }
 
@@ -201,7 +207,7 @@ const gradientJobs: readonly Job[] = [
     quality: 'test accuracy',
     needs: fashion,
     prepare: () => [
-      ...[2, 1].map((threads) => trainNetwork('dnn', 3, words('--layers 512,256'), threads)),
+      ...coreUses.map((cores) => trainNetwork('dnn', 3, words('--layers 512,256'), cores)),
       peer('PyTorch', ['network', 'dnn', fashion, '3'], torchPython),
     ],
   },
@@ -236,7 +242,7 @@ const gradientJobs: readonly Job[] = [
     quality: 'objective',
     prepare() {
       const args = ['svm', makeData('clicks.svm', 4_000_000), '--lambda', '5e-5'];
-      return [2, 1].map((threads) => train(args, { quality: 'objective', threads }));
+      return coreUses.map((cores) => train(args, { quality: 'objective', cores }));
     },
   },
 ];

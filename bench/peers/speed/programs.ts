@@ -50,8 +50,11 @@ export function runCommand([command, ...args]: readonly string[]) {
   return { wall, lastLine: done.stdout.trimEnd().split('\n').at(-1) ?? '' };
 }
 
-export const perpetuum = (args: readonly string[]) =>
-  runCommand([process.execPath, fromRoot('build/perpetuum.mjs'), ...args]);
+/** Runs the rest of a command line twice at the same time. */
+const twice = ['sh', '-c', '"$@" & "$@" && wait $!', 'sh'];
+
+export const perpetuum = (args: readonly string[], prefix: readonly string[] = []) =>
+  runCommand([...prefix, process.execPath, fromRoot('build/perpetuum.mjs'), ...args]);
 
 const script = (name: string, command: readonly string[]): Program => ({
   name,
@@ -72,23 +75,28 @@ type TrainOptions = {
   readonly quality?: string;
   /** The work is scoring the test set, as for nearest neighbours. */
   readonly countsTest?: boolean;
-  readonly threads?: number;
+  readonly cores?: Cores;
 };
+
+/** Two independent runs show what the machine's second core is worth. The slower one counts. */
+export const coreUses = ['2 threads', '1 thread', '1 thread, two runs at once'] as const;
+export type Cores = (typeof coreUses)[number];
 
 export const train = (
   args: readonly string[],
-  { quality = '', countsTest = false, threads = 2 }: TrainOptions = {},
+  { quality = '', countsTest = false, cores = '2 threads' }: TrainOptions = {},
 ): Program => ({
-  name: threads === 2 ? 'Perpetuum' : `Perpetuum, ${threads} thread`,
+  name: cores === '2 threads' ? 'Perpetuum' : `Perpetuum, ${cores}`,
   run() {
-    const { wall, lastLine } = perpetuum([
+    const line = [
       'train',
       ...args,
       '--threads',
-      `${threads}`,
+      cores === '2 threads' ? '2' : '1',
       '--json',
       '--quiet',
-    ]);
+    ];
+    const { wall, lastLine } = perpetuum(line, cores === '1 thread, two runs at once' ? twice : []);
     const { seconds, metrics, objective } = JSON.parse(lastLine) as TrainDone;
     return {
       wall,
