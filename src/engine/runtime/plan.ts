@@ -11,7 +11,6 @@ import type { Policy } from '../parameter-server/freshness.ts';
 import type { LockOrderBuffer } from './record/lock-order.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import { planBoard } from './scheduled/board.ts';
-import { planSignals } from './scheduled/signals.ts';
 import { planScratch, type ScratchPlan } from './scratch.ts';
 import { fillTables } from '../parameter-server/initial.ts';
 import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
@@ -489,7 +488,7 @@ function allocatePlan(
     pieces: call('pieces', () => planShardedState(arena, program, setup)),
     scratch,
     board: isScheduled ? planBoard(arena, workers) : 0,
-    signals: isScheduled ? planSignals(arena, workers) : 0,
+    signals: isScheduled ? allocateCleared(arena, workers * 4) : 0,
   };
   checkReplaced(tables, lockStep && !isScheduled && !request.audit);
   const run = { workers, scheduler: threads, cluster, pipeline, scheduled: isScheduled };

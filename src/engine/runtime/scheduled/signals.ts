@@ -2,16 +2,12 @@
 // it directly. A signal for another host follows the sender's shared bytes, and that host's mailbox raises it.
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { allocateCleared, type Arena } from '../../memory/arena.ts';
 import { requireSync } from '../../program/module.ts';
 import type { Signals } from '../../program/program.ts';
 import type { BoundsChecker } from '../bounds.ts';
 import type { ActorContext } from '../context.ts';
 import type { Step } from '../loop.ts';
 import type { Signal } from '../messages.ts';
-
-export const planSignals = (arena: Arena, workers: number): number =>
-  allocateCleared(arena, workers * 4);
 
 /** `thread`: the index of a worker on this host. */
 export function raiseSignal({ arena, plan }: ActorContext, thread: number): void {
