@@ -16,7 +16,7 @@ import { getPartRows, describeCheckpointRows } from '../shards.ts';
 import { pilotStride, rowsShape, type RowsOptions } from './layout.ts';
 import { fetchNeededRows, assignRoundParts, countRounds } from './row-cache.ts';
 import { noisePenalty, penaltyForPass } from './penalty.ts';
-import { isLeftOut, selectRows, type SolveTask } from './solve.ts';
+import { selectRows, type SolveTask } from './solve.ts';
 import { run } from './phases.ts';
 import { computeMoments, computeObjective } from './objective.ts';
 
@@ -39,7 +39,9 @@ type PassContext = { readonly ctx: Scheduler<RowsOptions>; readonly costs: Costs
 function* solveSide({ ctx, costs }: PassContext, task: SolveTask): PhaseSteps<void> {
   const { grid } = rowsShape(ctx);
   const costIndex = (part: number) => (task.side === 'user' ? part : grid + part);
-  const cost = (part: number) => (isLeftOut(task, part) ? 0 : costs.estimate(costIndex(part)));
+  const activeFactor = (part: number) =>
+    task.pilot && task.side === 'user' && part % pilotStride !== 0 ? 0 : 1;
+  const cost = (part: number) => activeFactor(part) * costs.estimate(costIndex(part));
   for (let round = 0; round < countRounds(ctx); round++) {
     yield* fetchNeededRows(ctx, selectRows(task), round);
     const parts = assignRoundParts(ctx, round, cost);

@@ -37,7 +37,7 @@ import { countAndOrder, sortRatings } from '../prepare.ts';
 import { gatherItemRows } from '../shards.ts';
 import { writePopularItems, sumRankingMetrics } from '../rank-phases.ts';
 import { rankerBytes, rankingTopK } from '../ranking.ts';
-import { pilotStride, rowsPieces, rowsShape, type RowsOptions } from './layout.ts';
+import { rowsPieces, rowsShape, type RowsOptions } from './layout.ts';
 import { rowsBuffers } from './buffers.ts';
 import {
   fetchNeededRows,
@@ -48,7 +48,7 @@ import {
 } from './row-cache.ts';
 import { startRowsWorker } from './prepare.ts';
 import type { RowsState } from './context.ts';
-import { findLongestRow, isLeftOut, selectChoiceRows } from './solve.ts';
+import { findLongestRow, selectChoiceRows } from './solve.ts';
 import { phases, run } from './phases.ts';
 import { computeObjective } from './objective.ts';
 import { runPasses } from './passes.ts';
@@ -91,14 +91,12 @@ function computeRatingScale(ctx: Scheduler<RowsOptions>): void {
   ctx.share('results', 0, resultsBytes);
 }
 
-/** Learns the choice factors. The users of the pilot are the sample, if they are enough. */
+/** Learns the choice factors from all users. The pilot's are ranges of ids, which may miss whole groups of users. */
 const learnRowChoices = (ctx: Scheduler<RowsOptions>) =>
-  learnChoices(ctx, rowsShape(ctx).grid, function* (side, share) {
-    const task = { side, pilot: rowsShape(ctx).pilot && share <= 1 / pilotStride };
-    const cost = (part: number) => (isLeftOut(task, part) ? 0 : 1);
+  learnChoices(ctx, rowsShape(ctx).grid, function* (side) {
     for (let round = 0; round < countRounds(ctx); round++) {
-      yield* fetchNeededRows(ctx, selectChoiceRows(task), round);
-      yield* run('choose', assignRoundParts(ctx, round, cost), task);
+      yield* fetchNeededRows(ctx, selectChoiceRows(side), round);
+      yield* run('choose', assignRoundParts(ctx, round), { side });
     }
   });
 

@@ -51,12 +51,6 @@ export type SolveTask = {
 
 const rowsPerCall = 256;
 
-/** True for the user parts that a pilot skips. */
-export const isLeftOut = (
-  { side, pilot }: Pick<SolveTask, 'side' | 'pilot'>,
-  part: number,
-): boolean => pilot && side === 'user' && part % pilotStride !== 0;
-
 /** Selects what a phase reads of the other side: whole rows if it recomputes the residuals, otherwise one block. */
 export const selectRows = ({ side, applied, blocks, pilot }: SolveTask): RowSelection => ({
   side,
@@ -108,7 +102,7 @@ export function solvePart(ctx: RowsContext, part: number, task: SolveTask): void
   const sums = ctx.buffer(`${side}Sums`) + part * 16;
   arena.f64.fill(0, sums / 8, sums / 8 + 2);
   ctx.share(`${side}Sums`, part * 16, 16);
-  if (isLeftOut(task, part)) return;
+  if (pilot && side === 'user' && part % pilotStride !== 0) return;
   const { first, last } = partRange(ctx, side, part);
   const descriptor = openPart(ctx, side, part, pilot);
   writePlan(ctx, part, task);
@@ -169,25 +163,25 @@ export function measureRows(
   ctx.share(`${side}Sums`, part * 16, 16);
 }
 
-type ChoiceTask = Pick<SolveTask, 'side' | 'pilot'>;
-
-export const selectChoiceRows = (task: ChoiceTask): RowSelection => ({
-  ...task,
+export const selectChoiceRows = (side: Side): RowSelection => ({
+  side,
   name: 'Choices',
   block: -1,
 });
 
 /** Computes the choice factors of a part: see ../choices.ts. */
-export function computeChoiceRows(ctx: RowsContext, part: number, task: ChoiceTask): void {
-  const { side, pilot } = task;
-  if (isLeftOut(task, part)) return;
+export function computeChoiceRows(
+  ctx: RowsContext,
+  part: number,
+  { side }: { readonly side: Side },
+): void {
   const { first, last } = partRange(ctx, side, part);
   // Mean of the ratings as stored, that is, after subtracting the result cell `mean`.
   const storedMean = getRatings(ctx).mean - readResult(ctx, 'mean');
   const unit = readResult(ctx, 'scale') || 1;
-  const descriptor = openPart(ctx, side, part, pilot);
+  const descriptor = openPart(ctx, side, part);
   const { rows } = getPartRows(ctx, side, part, `${side}Choices`);
-  const others = locateCachedRows(ctx, selectChoiceRows(task)).rows;
+  const others = locateCachedRows(ctx, selectChoiceRows(side)).rows;
   call(ctx, 'mf_choice_rows', {
     n: last - first,
     rowBytes: choiceRowBytes(ctx),
