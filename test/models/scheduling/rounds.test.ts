@@ -61,7 +61,7 @@ test('each block runs once, after the previous blocks of its row part and its co
 test('a pass is one round, unless its column parts are large', () => {
   const count = (mebibytes: number) =>
     listRounds(8, chooseDepth(createTopology(8), 8, mebibytes * 2 ** 20)).length;
-  assert.equal([1, 10, 100].map(count), [1, 3, 8]);
+  assert.equal([1, 5, 10].map(count), [1, 3, 8]);
 });
 
 test.run();

@@ -24,9 +24,9 @@ const writeDocument = (d: number) =>
     .join(' ')}`;
 const file = join(folder, 'corpus.svm');
 writeFileSync(file, upTo(3000).map(writeDocument).join('\n'));
-const line = `lda ${file} --topics 5 --passes 4`;
+const line = `lda ${file} --topics 5 --passes 16`;
 
-test('lda: later passes take one clock on several hosts, and give the bits of one host', async () => {
+test('lda: later passes take one clock on several hosts, and the model is bit-identical to one host’s', async () => {
   const train = (threads: readonly number[]) =>
     trainOnSite(parseTrainJob(line), { threads }, () => ({}));
   const [one, several] = [await train([1]), await train([2, 1, 2])];
@@ -34,9 +34,15 @@ test('lda: later passes take one clock on several hosts, and give the bits of on
   assert.ok(several.clocks < one.clocks - 15, `${several.clocks} clocks for ${one.clocks}`);
   const { states } = await takeAllCheckpoints(line, { threads: [1, 1] });
   assert.is(
-    (await resumeTraining(line, { threads: [1, 1, 1] }, states[1]!)).modelHash,
+    (await resumeTraining(line, { threads: [1, 1, 1] }, states.at(-2)!)).modelHash,
     one.modelHash,
   );
+});
+
+test('lda: the totals are merged after every stratum while they still drift', async () => {
+  const train = (threads: readonly number[]) =>
+    trainOnSite(parseTrainJob(`lda ${file} --topics 5 --passes 2`), { threads }, () => ({}));
+  assert.ok((await train([1, 1])).clocks >= (await train([1])).clocks);
 });
 
 test.run();

@@ -19,7 +19,7 @@ type Topology = Pick<Setup<unknown>, 'hosts' | 'workers'>;
 export type Round = Range & { readonly grid: number };
 
 /** Bytes of the column parts that may pile up on a slow host during a round. One part is always allowed. */
-const maxRoundBytes = 32 * 2 ** 20;
+const maxRoundBytes = 16 * 2 ** 20;
 
 /** Maximum number of strata in a round, if a column part in transit takes `partBytes`. */
 export const chooseDepth = ({ hosts }: Topology, grid: number, partBytes: number): number =>
@@ -32,9 +32,12 @@ export const listRounds = (grid: number, depth: number): readonly Round[] =>
 export const findStratum = (block: number, grid: number): number =>
   ((block % grid) - Math.floor(block / grid) + grid) % grid;
 
-/** The blocks that may all run at once when a round begins. Later ones are ordered by signals. */
-export const listFirstStratum = ({ grid, first }: Round): readonly number[] =>
-  listRoundBlocks({ first: 0, last: grid }, { grid, first, last: first + 1 });
+/** Those of the assigned blocks that may all run at once. Signals order the round's later strata. */
+export const listUnorderedBlocks = (
+  blocks: readonly number[],
+  { grid, first, last }: Round,
+): readonly number[] =>
+  blocks.filter((block) => findStratum(block, grid) <= first || findStratum(block, grid) >= last);
 
 /** The blocks of a worker's row parts in a round, in the order drawn above. */
 export function listRoundBlocks(rows: Range, { grid, first, last }: Round): readonly number[] {

@@ -61,7 +61,7 @@ import {
 import { mfBuffers } from './buffers.ts';
 import { sortTestRatings, computeTestError, testPhases } from './test-error.ts';
 import { buildPart, commonPhases, countAndOrder, sortRatings, startWorker } from './prepare.ts';
-import { findStratum, listFirstStratum } from '../../core/parallel/rotation.ts';
+import { findStratum, listUnorderedBlocks } from '../../core/parallel/rotation.ts';
 import { forwardItems, listPassRounds } from './rotation.ts';
 import { inboxPieces } from './redistribute.ts';
 import type { MfContext, MfState } from './context.ts';
@@ -233,7 +233,7 @@ function* runStrata(ctx: Scheduler<MfOptions>, costs: Costs, state?: State): Pha
       yield* body;
       continue;
     }
-    yield* inFlight(ctx, [listFirstStratum(round)], body);
+    yield* inFlight(ctx, [listUnorderedBlocks(blocks.flat(), round)], body);
     blocks.forEach((workerBlocks, worker) => costs.recordTime(workerBlocks, ctx.pushMs(worker)));
   }
   return sumBuffer(ctx, 'losses', mfShape(ctx).grid ** 2);

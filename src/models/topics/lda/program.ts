@@ -6,7 +6,7 @@
 //   pull       adds the changes of all copies to n_k; Δ_t = (1/(G·M)) Σ_p ‖s̃_p − s‖₁, in [0, 2], measures how
 //              far the copies differed from n_k
 //
-// The copies are merged after every stratum. On a large corpus n_k changes little after the first pass, so they are
+// The copies are merged after every stratum. Once Δ_t shows that n_k of a large corpus changes little, they are
 // merged once for each window instead, and hosts need no barrier between strata.
 //
 // The first pass assigns a topic to every token, from the counts of earlier tokens and a larger β; a warm start adds
@@ -41,7 +41,7 @@ import {
 } from '../../core/parallel/phases.ts';
 import {
   findStratum,
-  listFirstStratum,
+  listUnorderedBlocks,
   listRounds,
   type Round,
 } from '../../core/parallel/rotation.ts';
@@ -108,7 +108,11 @@ type Sweep = {
 /** Minimum tokens, in all and for each topic, of a corpus whose n_k is merged once for each window. */
 const [stableTokens, stableTopicTokens] = [1_000_000, 5000];
 
-const hasStableTotals = ({ data, options }: Scheduler): boolean =>
+/** Bound on Δ_t times the strata of a window. Merging less often at a larger drift lowers the likelihood. */
+const maxWindowDrift = 0.015;
+
+const hasStableTotals = ({ data, options, partitions }: Scheduler, drift: number): boolean =>
+  drift * partitions <= maxWindowDrift &&
   asCorpus(data).tokens >= Math.max(stableTokens, stableTopicTokens * options.topics);
 
 /** Samples one block, and sends its words to the host that samples them next. */
@@ -249,7 +253,7 @@ function* sampleRound(ctx: Scheduler, round: Round, position: Sweep): Walk<numbe
   const cost = (block: number) => arena.i32[ctx.buffer('blockTokens') / 4 + block]!;
   const blocks = onRound(ctx, round, cost);
   const body = runRound<CountCheck>('sample', { round, blocks }, position);
-  const checks = yield* inFlight(ctx, [listFirstStratum(round)], body);
+  const checks = yield* inFlight(ctx, [listUnorderedBlocks(blocks.flat(), round)], body);
   assert(!checks.includes(false), 'lda: Σ_k n_wk = N_w after a stratum');
   const results = viewResults(ctx);
   const sampled = blocks.flat().reduce((total, block) => total + cost(block), 0);
@@ -263,11 +267,15 @@ function* sampleRound(ctx: Scheduler, round: Round, position: Sweep): Walk<numbe
 }
 
 /** Samples all windows once, then runs `extraPhases` on their documents. Returns the largest Δ_t. */
-function* sweep(ctx: Scheduler, pass: number, extraPhases: readonly PartPhase[]): Walk<number> {
+function* sweep(
+  ctx: Scheduler,
+  { pass, isStable }: State,
+  extraPhases: readonly PartPhase[],
+): Walk<number> {
   const { options, partitions: grid } = ctx;
   const { windows } = options;
   const { depth } = planRotation(ctx);
-  const mergeInterval = pass > 1 && hasStableTotals(ctx) ? grid : 1;
+  const mergeInterval = isStable === true ? grid : 1;
   let drift = 0;
   for (let window = 0; window < windows; window++) {
     if (swapsWindows(ctx)) yield* runOnParts(ctx, 'enter', window);
@@ -297,8 +305,8 @@ function* measureAll(ctx: Scheduler): Walk<void> {
   }
 }
 
-/** Number of the next pass. Buffers hold the rest of the state. */
-type State = { pass: number };
+/** Number of the next pass, and whether n_k has become stable. Buffers hold the rest of the state. */
+type State = { pass: number; isStable?: true };
 
 /** Samples all tokens once, with the measurements and updates due in this pass; returns true after the last pass. */
 function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
@@ -307,11 +315,12 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   const pass = state.pass++;
   const isMeasured = pass % evaluateInterval === 0 || pass === passes;
   const fitsPriors = optimizeInterval > 0 && pass % optimizeInterval === 0 && pass < passes;
-  const drift = yield* sweep(ctx, pass, [
+  const drift = yield* sweep(ctx, { ...state, pass }, [
     ...(isMeasured ? (['documents'] as const) : []),
     ...(fitsPriors ? (['documentSlopes'] as const) : []),
   ]);
   results[resultFields.drift] = drift;
+  if (hasStableTotals(ctx, drift)) state.isStable = true;
   const endsEarly = pass < passes && ctx.ending;
   if (endsEarly && !isMeasured) yield* measureAll(ctx);
   if (isMeasured || endsEarly || fitsPriors) yield* receiveBlocks(ctx, pass);
