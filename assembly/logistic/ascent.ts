@@ -101,3 +101,17 @@ export function logistic_ascent(
   store<f64>(sums, load<f64>(sums) + gapEstimate);
   store<f64>(sums, load<f64>(sums, 8) + loss, 8);
 }
+
+/**
+ * Merges replicas: w ← w + share · Σ_p (x_p − w), for `parts` vectors x_p of n values that lie one after the other. For
+ * custom programs, through `ctx.kernels`.
+ */
+export function f64_merge(n: i32, parts: i32, share: f64, x: usize, w: usize): void {
+  const bytes = <usize>n << 3;
+  for (let at: usize = 0; at < bytes; at += 8) {
+    const from = load<f64>(w + at);
+    let sum: f64 = 0;
+    for (let p: usize = 0; p < <usize>parts; p++) sum += load<f64>(x + p * bytes + at) - from;
+    store<f64>(w + at, from + share * sum);
+  }
+}

@@ -118,7 +118,7 @@ export type TrainJob = {
   readonly search?: SearchSpec | undefined;
   /** The class of interest, and the threshold for it. */
   readonly wish?: ThresholdSpec | undefined;
-  /** The run is watched: every host reports its state several times a second, or once if only `status` lists it. */
+  /** The run is watched: every host reports its state several times a second, or every second if it is only `listed`. */
   readonly watched?: boolean | 'listed' | undefined;
   /** The run is profiled: every thread reports its times at its end. */
   readonly profiled?: boolean | undefined;

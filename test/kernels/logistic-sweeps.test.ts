@@ -173,4 +173,23 @@ onEveryBuild('logistic_cycle and what belongs to it: a turn over columns', (lab)
   allClose(states(), shifted, 1e-10, 'shifted');
 });
 
+onEveryBuild('f64_merge: a share of what every part has moved', (lab) => {
+  for (const [n, parts] of [
+    [1, 1],
+    [7, 3],
+  ] as const) {
+    lab.reset();
+    const [from, moved] = [noise(n, 1), noise(n * parts, 2)];
+    const w = lab.output(from);
+    lab.kernels.f64_merge(n, parts, 0.4, lab.input(moved), w);
+    lab.check(`n=${n}`);
+    const want = from.map((value, i) => {
+      let sum = value;
+      for (let p = 0; p < parts; p++) sum += 0.4 * (moved[p * n + i]! - value);
+      return sum;
+    });
+    allClose(lab.f64(w, n), want, 1e-14, `n=${n}`);
+  }
+});
+
 test.run();

@@ -69,6 +69,7 @@ export const modelArguments = {
   losses_evaluate: ['loss', 'shape', 'storage', 'count', 'directory', 'd', 'scale', 'c0', 'c1', 'weights', 'offsets', 'w', 'z', 'h', 'g', 'apart', 'sums', 'work'],
   logistic_norms: ['count', 'directory', 'norms'],
   logistic_ascent: ['first', 'last', 'groups', 'a', 'c', 'count', 'directory', 'd', 'c0', 'c1', 'inverse', 'boost', 'lanes', 'w', 'alpha', 'norms', 'sums'],
+  f64_merge: ['n', 'parts', 'share', 'x', 'w'],
   logistic_cycle: ['count', 'list', 'partitions', 'places', 'l1', 'l2', 'w', 'g', 'diagonal', 'step', 'sum'],
   logistic_violations: ['d', 'l1', 'l2', 'near', 'w', 'g', 'out', 'fresh'],
   logistic_gram: ['storage', 'count', 'directory', 'd', 'scale', 'spacing', 'h', 'map', 'k', 'G', 'work'],

@@ -63,7 +63,7 @@ function open(rank: number, size = 3) {
       dropPiece: (space) => void moved.push(`${space} leaves after ${sent.length} packets`),
     },
     tableCount: 1,
-    raiseSignal: (thread) => void moved.push(`thread ${thread} has a signal`),
+    raiseSignal: () => undefined,
     workers: messages.map((list, worker) => ({
       messages: { take: () => list.shift() },
       inbox: { offer: (message) => room.inbox && (handed[worker]?.push(message) ?? 0) > 0 },

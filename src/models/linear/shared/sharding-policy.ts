@@ -86,15 +86,16 @@ export async function computeMeanNorm(
   const copier = data.spill && createBlockCopier(host, data, data.spill);
   const mark = arena.mark();
   const buffer = copier ? arena.allocate(maxBy(data.blocks, copier.copiedBytes, 0)) : 0;
-  const blockSquares = data.blocks.map((block) => {
+  let squares = 0;
+  for (const block of data.blocks) {
     const { rows, rowStart, value } = copier?.copy([block], buffer)[0] ?? block;
     const [first, last] = [arena.i32[rowStart / 4]!, arena.i32[rowStart / 4 + rows]!];
-    return kernels.f32_sum_squares(last - first, value + first * 4);
-  });
+    squares += kernels.f32_sum_squares(last - first, value + first * 4);
+    // This is the supervisor's thread, which must keep sending heartbeats while a long file is read.
+    if (copier) await new Promise((resolve) => setImmediate(resolve));
+  }
   arena.release(mark);
-  const hostSquares = await collective(world, 'lengths', (comm) =>
-    comm.allGather(sumBy(blockSquares)),
-  );
+  const hostSquares = await collective(world, 'lengths', (comm) => comm.allGather(squares));
   return sumBy(hostSquares) / (data.rows ** 2 * lambda);
 }
 

@@ -96,9 +96,9 @@ export async function shouldTryConsensus(
   const hosts = countTrainingHosts(session);
   if (!fitsConsensus(data, problem.loss, hosts)) return false;
   const meanNorm = await computeMeanNorm(session, data, problem.lambda);
-  const hasRival =
+  const isSerialFaster =
     hosts === 1 && meanNorm < minSingleHostNorm && !lacksSerialAscent(data, problem.loss);
-  return meanNorm <= maxMeanNorm && !hasRival;
+  return meanNorm <= maxMeanNorm && !isSerialFaster;
 }
 
 /**

@@ -79,8 +79,8 @@ function factorizeCrammerSinger(ctx: Scheduler, l2: number): boolean {
   return kernels.cholesky(length, A) === 0;
 }
 
-/** Adds up the right-hand side of a problem's system. */
-export function sumRhs(ctx: Scheduler, { number }: ProblemRef): void {
+/** Completes the right-hand side of a problem's system. */
+export function addPenaltyToRhs(ctx: Scheduler, { number }: ProblemRef): void {
   const { kernels } = ctx;
   const shape = getShape(ctx);
   const { d, cells } = shape;
@@ -206,7 +206,7 @@ export function* stepInteriorPoint(
   yield* runSecondOrderPhase(ctx, live, ({ step, mu }) => ({ part: 'system', step, mu }));
   for (const state of live) {
     state.step = 0;
-    sumRhs(ctx, state);
+    addPenaltyToRhs(ctx, state);
     state.isLive = factorize(ctx, state);
     if (state.isLive) solveSystem(ctx, state);
   }

@@ -12,7 +12,7 @@ import {
   rhsAddress,
   shareWeights,
   solveSystem,
-  sumRhs,
+  addPenaltyToRhs,
   type ProblemRef,
 } from './interior.ts';
 import { penaltyFactor, shareRoundedWeights, type Problem } from './problem.ts';
@@ -136,7 +136,7 @@ export function* stepNewton(
   const isLast = steps + 1 === Math.min(maxSteps, ctx.options.passes) || ctx.ending;
   const shape = getShape(ctx);
   for (const state of live) {
-    sumRhs(ctx, state);
+    addPenaltyToRhs(ctx, state);
     state.isLive =
       !isLast && !hasConverged(ctx, state) && (shape.products || factorize(ctx, state));
   }

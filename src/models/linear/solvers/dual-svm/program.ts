@@ -9,7 +9,7 @@
 //            other losses switch to an interior point method (interior.ts) once the ascent has taken as long as that
 //            would. With many columns, squared losses switch to Newton's method after many passes (ascent-budget.ts)
 //
-// Replicas are the partitions, and sums follow the reduction tree: the same bits on any number of threads and
+// Replicas are the partitions, and sums follow the reduction tree: results are bit-identical on any number of threads and
 // hosts. Each one-vs-rest class is a separate problem, so threads can divide the classes among them.
 import { assert } from '../../../../base/assert.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
