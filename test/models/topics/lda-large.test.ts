@@ -34,7 +34,7 @@ test('lda: later passes take one clock on several hosts, and the model is bit-id
   assert.ok(several.clocks < one.clocks - 15, `${several.clocks} clocks for ${one.clocks}`);
   const { states } = await takeAllCheckpoints(line, { threads: [1, 1] });
   assert.is(
-    (await resumeTraining(line, { threads: [1, 1, 1] }, states.at(-2)!)).modelHash,
+    (await resumeTraining(line, { threads: [1, 1, 1] }, states[states.length - 2]!)).modelHash,
     one.modelHash,
   );
 });
