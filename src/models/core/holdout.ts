@@ -29,7 +29,7 @@ export const stopByOption = {
 };
 
 /** The metric's key in evaluations, or undefined for the loss. @throws ERR_CONFIG if it does not fit the task */
-export const stopMetric = (stopBy: MetricName | 'loss', task: string): string | undefined =>
+export const stopMetric = (stopBy: MetricName | 'loss', task: string) =>
   stopBy === 'loss' ? undefined : resolveMetricKey('stop-by', stopBy, { task, more: ['loss'] });
 
 export type Holdout = {

@@ -1,5 +1,6 @@
 // The metric names that --stop-by and auto's --by accept, and their keys in evaluations.
 import { SystemError } from '../../base/errors.ts';
+import type { MergeableName } from '../metrics/mergeable.ts';
 
 const metrics = {
   classes: {
@@ -26,9 +27,9 @@ export function resolveMetricKey(
   option: string,
   name: MetricName,
   { task, more = [] }: { readonly task: string; readonly more?: readonly string[] },
-): string {
+): MergeableName {
   const kind = { classification: 'classes', regression: 'numbers' }[task] as keyof typeof metrics;
-  const known: Readonly<Record<string, string>> = kind === undefined ? {} : metrics[kind];
+  const known: Readonly<Record<string, MergeableName>> = kind === undefined ? {} : metrics[kind];
   const key = known[name];
   if (key !== undefined) return key;
   const rule = `--${option} must be one of ${[...more, ...Object.keys(known)].join(', ')} here`;

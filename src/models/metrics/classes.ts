@@ -88,6 +88,17 @@ function* splitScores(
 
 const ratio = (part: number, whole: number) => (whole === 0 ? null : part / whole);
 
+/** The metrics of a class with `actual` rows and `predicted` predictions, of which `correct` agree. */
+export const computeRates = (actual: number, predicted: number, correct: number) => ({
+  precision: ratio(correct, predicted),
+  recall: ratio(correct, actual),
+  f1: ratio(2 * correct, actual + predicted),
+});
+
+/** `probability`: that of the row's true class. */
+export const computeRowLogLoss = (probability: number): number =>
+  -Math.log(Math.max(probability, probabilityMin));
+
 type PredictionBatch = Pick<ScoredRows, 'probabilities' | 'scores'> & { readonly best: Int32Array };
 
 /** Sums over all batches so far. */
@@ -122,7 +133,7 @@ function addRows(
     if (probabilities === undefined) return;
     sums.withProbabilities += 1;
     const probability = isKnown ? probabilities[row * K + label]! : 0;
-    sums.logLossSum -= Math.log(Math.max(probability, probabilityMin));
+    sums.logLossSum += computeRowLogLoss(probability);
     if (!isKnown) sums.brierSum += 1;
     for (let k = 0; k < K; k++) {
       sums.brierSum += (probabilities[row * K + k]! - (k === label ? 1 : 0)) ** 2;
@@ -136,12 +147,17 @@ function buildConfusionMatrix(classes: number, cells: readonly Mistake[]): numbe
   return matrix;
 }
 
-const meanOfDefined = (values: readonly (number | null)[]) => {
+export const meanOfDefined = (values: readonly (number | null)[]) => {
   const known = values.filter((value) => value !== null);
   return known.length === 0
     ? undefined
     : known.reduce((sum, value) => sum + value, 0) / known.length;
 };
+
+export const averageClassMetrics = (classes: readonly Pick<ClassMetrics, 'recall' | 'f1'>[]) => ({
+  balancedAccuracy: meanOfDefined(classes.map(({ recall }) => recall)) ?? 0,
+  macroF1: meanOfDefined(classes.map(({ f1 }) => f1)) ?? 0,
+});
 
 type Cells = readonly Mistake[];
 
@@ -180,9 +196,7 @@ function* computeClassMetrics(
       rows: actual[k]!,
       said: predicted[k]!,
       right: right[k]!,
-      precision: ratio(right[k]!, predicted[k]!),
-      recall: ratio(right[k]!, actual[k]!),
-      f1: ratio(2 * right[k]!, actual[k]! + predicted[k]!),
+      ...computeRates(actual[k]!, predicted[k]!, right[k]!),
       auc: ranking?.auc ?? null,
       averagePrecision: ranking?.averagePrecision ?? null,
     };
@@ -230,8 +244,7 @@ function* buildClassReport(
       .filter(({ from, to }) => from !== to)
       .sort((a, b) => b.rows - a.rows || a.from - b.from || a.to - b.to)
       .slice(0, mistakesMax),
-    balancedAccuracy: meanOfDefined(present.map((entry) => entry.recall)) ?? 0,
-    macroF1: meanOfDefined(classes.map((entry) => entry.f1)) ?? 0,
+    ...averageClassMetrics(classes),
     ...(auc !== undefined && { auc }),
     ...(averagePrecision !== undefined && { averagePrecision }),
     ...(withProbabilities > 0 && {

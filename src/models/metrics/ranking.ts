@@ -38,19 +38,27 @@ export function* rankInSteps(
   negatives: Float64Array,
 ): Steps<Ranking | undefined> {
   if (positives.length === 0 || negatives.length === 0) return undefined;
+  const steps = sweepSorted(yield* sortInSteps(positives), yield* sortInSteps(negatives));
+  return yield* integrateThresholds(steps, positives.length, negatives.length);
+}
+
+/** `positives` and `negatives` count all rows. Undefined if one of them is 0, or if the steps end early. */
+export function* integrateThresholds(
+  steps: Iterable<ThresholdStep>,
+  positives: number,
+  negatives: number,
+): Steps<Ranking | undefined> {
+  if (positives === 0 || negatives === 0) return undefined;
   let [truePositives, falsePositives, ordered, precisions] = [0, 0, 0, 0];
   let count = 0;
-  for (const step of sweepSorted(yield* sortInSteps(positives), yield* sortInSteps(negatives))) {
+  for (const step of steps) {
     if (++count % 8192 === 0) yield;
     const added = step.positives - truePositives;
-    ordered += added * (negatives.length - (falsePositives + step.negatives) / 2);
+    ordered += added * (negatives - (falsePositives + step.negatives) / 2);
     precisions += added * (step.positives / (step.positives + step.negatives));
     truePositives = step.positives;
     falsePositives = step.negatives;
   }
-  if (truePositives < positives.length) return undefined;
-  return {
-    auc: ordered / (positives.length * negatives.length),
-    averagePrecision: precisions / positives.length,
-  };
+  if (truePositives < positives) return undefined;
+  return { auc: ordered / (positives * negatives), averagePrecision: precisions / positives };
 }

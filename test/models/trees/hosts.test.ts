@@ -211,6 +211,17 @@ test('boosting: four hosts hold four times the rows, and send no more for more r
   assert.ok(many.run.bytesSent < 1.05 * few.run.bytesSent, `${many.run.bytesSent} bytes`);
 });
 
+test('boosting: --stop-by sends no more for more rows', async () => {
+  const options = '--trees 3 --depth 3 --held-out 0.5 --stop-by';
+  const files = [10_000, 30_000].map(writeNumbers);
+  for (const metric of ['accuracy', 'auc']) {
+    const countBytes = async (file: string) =>
+      (await measure(`boosting ${file} ${options} ${metric}`, 2)).run.bytesSent;
+    const [few, many] = [await countBytes(files[0]!), await countBytes(files[1]!)];
+    assert.ok(many < 1.1 * few, `${metric}: ${many} bytes against ${few}`);
+  }
+});
+
 longTest('boosting: a copy of the bins by column changes no tree', async () => {
   // One host has 2 MiB of bins, from which on it copies them; two hosts have less each.
   const line = `boosting ${writeNumbers(530_000)} --trees 2 --depth 3`;

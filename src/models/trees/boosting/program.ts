@@ -41,19 +41,19 @@ import {
 } from './worker-group.ts';
 import type { GrowPhase, Phase, RoundParams } from './phases.ts';
 import { describeScores, registerScores } from './scores.ts';
-import { createHoldoutMetric, sendHoldout } from './stop-by.ts';
-import type { HeldRows, HoldoutMetric, HoldoutWork } from './stop-by.ts';
+import { computeHoldoutMetric, evaluateHeldRows, holdoutBuffer, stopsByMetric } from './stop-by.ts';
+import type { HeldRows, HoldoutReply, HoldoutWork } from './stop-by.ts';
 import { rowRange, runWorkerPhase, startWorker, sumCells, type WorkerState } from './worker.ts';
 
 type Work =
   | PartitionTask<Phase | GrowPhase | { readonly kind: 'register' }>
   | TreesWork
   | HoldoutWork;
-type Ctx = ScheduleContext<BoostOptions, StepState<Work, void>> & {
+type Ctx = ScheduleContext<BoostOptions, StepState<Work, HoldoutReply>> & {
   /** Set if the scheduler thread does the work itself. On small tables the work is cheaper than a message. */
   readonly inline?: LocalGrower;
 };
-type Steps<T> = ScheduleSteps<Work, void, T>;
+type Steps<T> = ScheduleSteps<Work, HoldoutReply, T>;
 
 /** State carried from round to round, apart from the scores and the trees. */
 type State = {
@@ -157,7 +157,7 @@ function* computeScales(ctx: Ctx, state: State): Steps<RoundParams['scales']> {
           noise: 0,
           grows: false,
         });
-        yield* evaluateRound(ctx, state, undefined);
+        yield* evaluateRound(ctx, state);
       }
       const growth = turn === 0 ? 1 : Math.exp(maxLogStep);
       return quantizationScales(growth * state.sizes[1], growth * state.sizes[0]);
@@ -192,7 +192,7 @@ function estimateNoise({ options }: Ctx, { loss, weight }: State): number {
 }
 
 /** Evaluates the trees so far. */
-function* evaluateRound(ctx: Ctx, state: State, metric: HoldoutMetric | undefined): Steps<void> {
+function* evaluateRound(ctx: Ctx, state: State): Steps<void> {
   const [sum = 0, weight = 0, holdoutLoss = 0, holdoutWeight = 0, gradientSum = 0, hessianSum = 0] =
     sumPartitions(ctx);
   state.loss = sum;
@@ -201,7 +201,9 @@ function* evaluateRound(ctx: Ctx, state: State, metric: HoldoutMetric | undefine
   if (state.turn === 0) return;
   const { turn, objective } = state;
   const score =
-    metric === undefined || holdoutWeight === 0 ? objective : -(yield* metric(state.offset));
+    stopsByMetric(ctx.options) && holdoutWeight > 0
+      ? -(yield* computeHoldoutMetric(ctx, state.offset))
+      : objective;
   if (score < state.best.score) state.best = { turn, score, objective };
 }
 
@@ -225,7 +227,7 @@ function* growAll(ctx: Ctx, given: RoundParams): Steps<void> {
 }
 
 /** Computes a round; returns true after the last one. */
-function* runRound(ctx: Ctx, metric: HoldoutMetric | undefined, state: State): Steps<boolean> {
+function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const { turns, patience, sample, held, loss } = ctx.options;
   const { turn, offset } = state;
   const scales = yield* computeScales(ctx, state);
@@ -233,9 +235,10 @@ function* runRound(ctx: Ctx, metric: HoldoutMetric | undefined, state: State): S
   const round = { turn, offset, scales, noise: estimateNoise(ctx, state) };
   const stops = () => isLast || (held > 0 && turn - state.best.turn >= patience);
   // The trees share the clock of the gradients, unless the evaluation of the round must come first.
-  const grows = !stops() && metric === undefined && loss.kind !== 'quantile' && !growsLocally(ctx);
+  const grows =
+    !stops() && !stopsByMetric(ctx.options) && loss.kind !== 'quantile' && !growsLocally(ctx);
   yield* runPhase(ctx, { kind: 'turn', ...round, grows });
-  yield* evaluateRound(ctx, state, metric);
+  yield* evaluateRound(ctx, state);
   const trainLoss = state.loss / Math.max(state.weight, 1e-10);
   const curves = held > 0 && { trainLoss, heldOutLoss: state.objective };
   ctx.report({ pass: turn, passes: turns, objective: state.objective, ...curves });
@@ -284,6 +287,7 @@ function buffers(setup: Setup<BoostOptions>) {
     { name: 'sums', bytes: partitions * cells },
     { name: 'total', bytes: cells },
     ...forestBuffers(options),
+    holdoutBuffer(setup),
   ];
 }
 
@@ -304,7 +308,7 @@ export const boostGrow = defineProgram({
   endsEarly: true,
   tables: () => [],
   buffers,
-  pieces: ({ partitions }) => ({ scores: partitions, holdout: 1 }),
+  pieces: ({ partitions }) => ({ scores: partitions }),
   start(ctx) {
     const state = startWorker(ctx);
     const isGrower = growsLocally(ctx) && ctx.worker < countGrowers(ctx);
@@ -312,27 +316,25 @@ export const boostGrow = defineProgram({
       ? createLocalGrower(ctx, { worker: ctx.worker, state })
       : undefined;
     const grower = undefined as Grower | undefined;
-    return { ...state, localGrower, grower, held: undefined as HeldRows | undefined };
+    return { ...state, localGrower, grower, held: new Map() as HeldRows };
   },
-  push(ctx, work: Work): void {
+  push(ctx, work: Work): HoldoutReply {
+    if (work.kind === 'holdout') return evaluateHeldRows(ctx, work);
     if (work.kind === 'trees') ctx.state.localGrower!.grow(work);
-    else if (work.kind === 'holdout') sendHoldout(ctx, work);
     else if (work.kind === 'register') registerScores(ctx, work);
     else if (work.kind === 'grow') growTogether(ctx, work);
     else {
       runWorkerPhase(ctx, work, work);
       if (work.kind === 'turn' && work.grows) growTogether(ctx, work);
     }
+    return undefined;
   },
-  ...stepwise<BoostOptions, Work, void>(function* (ctx: Ctx) {
+  ...stepwise<BoostOptions, Work, HoldoutReply>(function* (ctx: Ctx) {
     yield* onEveryPartition(ctx, { kind: 'register' as const });
-    const { stopBy, held } = ctx.options;
-    const metric =
-      stopBy === undefined || held === 0 ? undefined : createHoldoutMetric(ctx, stopBy);
     const pickContext = createContextPicker(ctx);
-    const last = yield* walkPasses<BoostOptions, Work, void, State>(ctx, {
+    const last = yield* walkPasses<BoostOptions, Work, HoldoutReply, State>(ctx, {
       begin: () => initState(ctx),
-      pass: (state) => runRound(pickContext(state.turn), metric, state),
+      pass: (state) => runRound(pickContext(state.turn), state),
       keeps: ({ forest }) => forestBytes(forest),
       spread: describeScores(ctx),
     });

@@ -1,99 +1,109 @@
-// Early stopping by a metric on the held-out rows, instead of by the loss (--stop-by). Metrics such as AUC are no sums
-// over rows, so the workers send the scores of the held-out rows to the scheduler's host in every round:
+// Early stopping by a metric on the held-out rows, instead of by the loss (--stop-by). Each worker evaluates its own
+// rows (metrics/mergeable.ts), so no scores travel:
 //
-//   piece `holdout`   │ labels │ weights │ scores, `outputs` for each row │        4 bytes each
+//   totals of each partition ──▶ scheduler ──▶ counts, if the metric has any ── all-reduce ──▶ the metric
+import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { PushContext, ScheduleContext } from '../../../engine/program/program.ts';
-import { encodeHoldout, isHeldOut, computeStoppingScore } from '../../core/holdout.ts';
+import type { PushContext, ScheduleContext, Setup } from '../../../engine/program/program.ts';
+import { isHeldOut } from '../../core/holdout.ts';
 import {
   onEveryPartition,
+  rangeItems,
   type PartitionTask,
   type ScheduleSteps,
 } from '../../core/parallel/phases.ts';
+import { signedScore } from '../../metrics/compare.ts';
+import {
+  createMergeableMetric,
+  mergeTotals,
+  type ScoreVisitor,
+  type Totals,
+} from '../../metrics/mergeable.ts';
+import { readPositiveClass } from '../../metrics/positive-class.ts';
+import { inferLink } from './loss.ts';
 import type { BoostOptions } from './worker-group.ts';
 import { rowRange, type WorkerState } from './worker.ts';
-import { inferLink } from './loss.ts';
 
-/** `starts`: the number of held-out rows before each partition, then of all. Labels and weights are sent only once. */
-type HoldoutPhase = {
-  readonly kind: 'holdout';
-  readonly starts: readonly number[];
-  readonly withLabels: boolean;
-};
+/** Asks for each partition's totals; with the `totals` of all rows, for the counts. `offset` is added to regression scores. */
+type HoldoutPhase = { readonly kind: 'holdout'; readonly offset: number; readonly totals?: Totals };
 export type HoldoutWork = PartitionTask<HoldoutPhase>;
+export type HoldoutReply = readonly Totals[] | undefined;
 
-/** A worker's held-out rows, and memory for what it sends of them. */
-export type HeldRows = { readonly rows: readonly number[]; readonly at: number };
+/** The held-out rows of a worker's partitions, by partition. */
+export type HeldRows = Map<number, Int32Array>;
 
-type WorkerContext = PushContext<BoostOptions, WorkerState & { held: HeldRows | undefined }>;
+type WorkerContext = PushContext<BoostOptions, WorkerState & { readonly held: HeldRows }>;
+type Problem = Pick<Setup<BoostOptions>, 'data' | 'options'>;
 
-function listHeldRows(ctx: WorkerContext, work: HoldoutWork): HeldRows {
+export const stopsByMetric = ({ stopBy, held }: BoostOptions): boolean =>
+  stopBy !== undefined && held > 0;
+
+function createMetric({ data, options }: Problem) {
+  const samples = data as Samples;
+  const labels = { classes: samples.classes.length, positive: readPositiveClass(samples) };
+  return createMergeableMetric(options.stopBy!, labels);
+}
+
+export const holdoutBuffer = (setup: Problem) => ({
+  name: 'holdoutCounts',
+  bytes: stopsByMetric(setup.options) ? 4 * createMetric(setup).cells : 0,
+});
+
+/** Leaves out rows of weight 0. */
+function listHeldRows(ctx: WorkerContext, partition: number): Int32Array {
   const { seed, held } = ctx.state.draws;
-  const { first, last } = rowRange(ctx, work);
+  const { first, last } = rowRange(ctx, { first: partition, last: partition + 1 });
+  const weights = ctx.arena.f32.subarray(ctx.options.weights / 4);
   const rows: number[] = [];
-  for (let row = first; row < last; row++) if (isHeldOut(seed, row, held)) rows.push(row);
-  return { rows, at: ctx.arena.allocate(rows.length * (2 + ctx.options.outputs) * 4) };
+  for (let row = first; row < last; row++)
+    if (isHeldOut(seed, row, held) && weights[row]! > 0) rows.push(row);
+  return Int32Array.from(rows);
 }
 
-export function sendHoldout(ctx: WorkerContext, work: HoldoutWork): void {
-  const { i32 } = ctx.arena;
-  const { directory, weights, outputs } = ctx.options;
-  const { rows, at } = (ctx.state.held ??= listHeldRows(ctx, work));
-  const [before, total] = [work.starts[work.first]!, work.starts.at(-1)!];
-  const sections = [
-    { from: directory + 12, stride: 4, width: 1 },
-    { from: weights, stride: 1, width: 1 },
-    { from: ctx.buffer('scores'), stride: outputs, width: outputs },
-  ];
-  for (const [section, { from, stride, width }] of sections.entries()) {
-    if (section < 2 && !work.withLabels) continue;
-    const copy = at + section * rows.length * 4;
-    rows.forEach((row, i) => {
-      for (let k = 0; k < width; k++)
-        i32[copy / 4 + i * width + k] = i32[from / 4 + row * stride + k]!;
-    });
-    const first = 4 * (section * total + before * width);
-    ctx.send(0, { at: copy, bytes: rows.length * width * 4 }, { name: 'holdout', piece: 0, first });
-  }
-}
-
-type Ctx = ScheduleContext<BoostOptions, unknown>;
-
-function countHeldRows({ options, seed }: Ctx): readonly number[] {
-  const limit = encodeHoldout(options);
-  let [row, count] = [0, 0];
-  return options.bounds.map((end) => {
-    for (; row < end; row++) count += Number(isHeldOut(seed, row, limit));
-    return count;
-  });
-}
-
-/** Computes the early-stopping metric of the trees so far, on held-out rows. Larger is better. */
-export type HoldoutMetric = (offset: number) => ScheduleSteps<HoldoutWork, unknown, number>;
-
-export function createHoldoutMetric(ctx: Ctx, name: string): HoldoutMetric {
+function visitHeldRows(ctx: WorkerContext, partition: number, offset: number): ScoreVisitor {
+  const { held } = ctx.state;
+  if (!held.has(partition)) held.set(partition, listHeldRows(ctx, partition));
   const { i32, f32 } = ctx.arena;
-  const { outputs, loss } = ctx.options;
-  const data = ctx.data as Samples;
-  const starts = countHeldRows(ctx);
-  const count = starts.at(-1)!;
-  const at = ctx.pieces('holdout').make(0, count * (2 + outputs) * 4) / 4;
-  const truth = (data.classes.length > 0 ? i32 : f32).subarray(at, at + count);
-  const isExp = inferLink(loss) === 'exp';
-  const inverseLink = (score: number) => (isExp ? Math.exp(score) : score);
-  let withLabels = true;
-  return function* (offset) {
-    yield* onEveryPartition<HoldoutPhase, unknown>(ctx, { kind: 'holdout', starts, withLabels });
-    withLabels = false;
-    const scores = (i: number) => {
-      const first = at + 2 * count + i * outputs;
-      const rowScores = f32.subarray(first, first + outputs);
-      return data.classes.length > 0 ? rowScores : [inverseLink(offset + rowScores[0]!)];
-    };
-    return computeStoppingScore(data, truth, {
-      name,
-      scores,
-      weightOf: (i) => f32[at + count + i]!,
-    });
+  const { directory, outputs, loss } = ctx.options;
+  const classes = (ctx.data as Samples).classes.length;
+  const labels = (classes > 0 ? i32 : f32).subarray(directory / 4 + 3);
+  const [all, isExp] = [f32.subarray(ctx.buffer('scores') / 4), inferLink(loss) === 'exp'];
+  const scores = new Float64Array(Math.max(1, classes));
+  return (visit) => {
+    const rows = held.get(partition)!;
+    for (let i = 0; i < rows.length; i++) {
+      if (i % 4096 === 0) ctx.poll();
+      const row = rows[i]!;
+      // Two classes have one output, the logit of the second.
+      scores[0] = 0;
+      for (let k = 0; k < outputs; k++)
+        scores[scores.length - outputs + k] = all[row * outputs + k]!;
+      if (classes === 0) scores[0] = isExp ? Math.exp(offset + scores[0]) : offset + scores[0];
+      visit(labels[4 * row]!, scores);
+    }
   };
+}
+
+export function evaluateHeldRows(ctx: WorkerContext, work: HoldoutPhase & Range): HoldoutReply {
+  const metric = createMetric(ctx);
+  const partitions = rangeItems(work).map((p) => visitHeldRows(ctx, p, work.offset));
+  if (work.totals === undefined) return partitions.map((rows) => metric.total(rows));
+  const counts = ctx.array('i32', metric.cells);
+  for (const rows of partitions) metric.count(rows, work.totals, counts);
+  const [terms, into] = [counts.byteOffset, ctx.buffer('holdoutCounts')];
+  ctx.allReduce({ type: 'i32', length: metric.cells, terms, into, sparse: true });
+  return undefined;
+}
+
+/** Computes the early-stopping metric of the trees so far. Larger is better. */
+export function* computeHoldoutMetric(
+  ctx: ScheduleContext<BoostOptions, unknown>,
+  offset: number,
+): ScheduleSteps<HoldoutWork, HoldoutReply, number> {
+  const [metric, name] = [createMetric(ctx), ctx.options.stopBy!];
+  const run = (phase: HoldoutPhase) => onEveryPartition<HoldoutPhase, HoldoutReply>(ctx, phase);
+  const totals = mergeTotals((yield* run({ kind: 'holdout', offset })).flatMap((each) => each!));
+  if (metric.cells > 0) yield* run({ kind: 'holdout', offset, totals });
+  const counts = ctx.arena.i32.subarray(ctx.buffer('holdoutCounts') / 4);
+  return signedScore({ [name]: metric.finish(totals, counts) }, name);
 }

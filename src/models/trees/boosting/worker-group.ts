@@ -5,6 +5,7 @@ import { maxBy } from '../../../base/lists.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import type { Holdout } from '../../core/holdout.ts';
+import type { MergeableName } from '../../metrics/mergeable.ts';
 import type { BinnedRows } from '../bins.ts';
 import type { Groups } from '../groups.ts';
 import { locateWorker } from '../shards.ts';
@@ -32,7 +33,7 @@ export type BoostOptions = BinnedRows &
     readonly lambda: number;
     readonly minLeaf: number;
     /** Metric of the held-out rows that picks the best round; if undefined, the loss does. */
-    readonly stopBy: string | undefined;
+    readonly stopBy: MergeableName | undefined;
     /** Share of the rows sampled in each round. */
     readonly sample: number;
     /** Columns that trees may split on. `width` columns are interleaved in memory. */
