@@ -1,9 +1,8 @@
 // Ratings from files: triples `user item rating`, or a Matrix Market coordinate matrix. On several hosts, each parses
 // and keeps a share of the blocks, unless the option `whole` is set. Ids and statistics are the same on all hosts.
-import { assert } from '../base/assert.ts';
 import type { RatingNames, Ratings } from '../engine/dataset/dataset.ts';
 import { minBy, maxBy, sumBy } from '../base/lists.ts';
-import { extendRatings } from './load/extend-ids.ts';
+import { countRatings, extendRatings } from './load/extend-ids.ts';
 import { probeFiles, requireFormat, requireRows } from './load/files.ts';
 import { applySpillPolicy, maySpill } from './load/spill-policy.ts';
 import { countIdEntries } from './load/ids.ts';
@@ -195,8 +194,7 @@ export async function loadRatings(
   const { like, extend } = options;
   if (like === undefined || extend !== true) return readFiles(paths, options, host, like?.columns);
   const batch = await readFiles(paths, { ...options, like: undefined }, host, like.columns);
-  assert(batch.countsByHost === undefined, 'every host holds the whole batch of a warm start');
-  return extendRatings(host.arena, batch, like);
+  return extendRatings(host.arena, batch, like, await countRatings(host, batch));
 }
 
 /** Reads the ratings, and merges repeated pairs as the options say. */

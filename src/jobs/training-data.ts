@@ -19,7 +19,6 @@ import type { JobHost } from '../engine/supervisor/host.ts';
 import { readTrainAndTest, withLoaders, type ReadContext } from './input.ts';
 import { readValidation } from './validation.ts';
 import type { JobHooks, TrainJob } from './job.ts';
-import { holdsAllRatings } from './memory/estimate.ts';
 import { createSpillPolicy, createTestSpillPolicy } from './memory/training.ts';
 import { listValidationFiles } from './job-files.ts';
 import { explainOrigin } from '../models/core/origin.ts';
@@ -124,7 +123,7 @@ export async function readTrainingData(
     ...tableOptions,
     ...selectRowColumns(model, job.options),
     ...(job.legacyWeights && { weightRules: { ...model.weightRules, legacy: true } }),
-    whole: model.whole === true || holdsAllRatings({ model, from }),
+    whole: model.whole === true,
     ids: model.ids,
     manyCategories: job.fewCategories !== true && model.takesManyCategories?.(job.options),
     needsOrigin: job.needsOrigin ?? explainOrigin(model, job.options),

@@ -1,5 +1,7 @@
 // Renumbers the users and items of a warm start's batch by the ids of the saved model. New ids are appended. Integer
 // ids stay a range, which grows at either end, unless it would be mostly gaps: they then become texts.
+import { collective } from '../../base/collective.ts';
+import type { World } from '../../base/world.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { IdTexts, Ratings } from '../../engine/dataset/dataset.ts';
 import type { Preprocessing } from '../preprocessing.ts';
@@ -16,7 +18,9 @@ function listIds({ u8 }: Arena, { size, base, texts }: IdMapping): string[] {
 }
 
 /** The number of ratings of each user and of each item. */
-export function countRatings(arena: Arena, data: Ratings): Readonly<Record<Side, Int32Array>> {
+type RatingCounts = Readonly<Record<Side, Int32Array>>;
+
+function countLocalRatings(arena: Arena, data: Ratings): RatingCounts {
   const counts = { user: new Int32Array(data.users), item: new Int32Array(data.items) };
   const mark = arena.mark();
   const reader = allocateRatingReader(arena, data);
@@ -28,6 +32,24 @@ export function countRatings(arena: Arena, data: Ratings): Readonly<Record<Side,
     }
   }
   arena.release(mark);
+  return counts;
+}
+
+/** Counts the ratings of all hosts. If they are sharded, all hosts must call this. */
+export async function countRatings(
+  { arena, world }: { readonly arena: Arena; readonly world?: World | undefined },
+  data: Ratings,
+): Promise<RatingCounts> {
+  const counts = countLocalRatings(arena, data);
+  if (world === undefined || data.countsByHost === undefined) return counts;
+  await collective(world, 'rating counts', async (comm) => {
+    for (const sums of [counts.user, counts.item]) {
+      const messages = await comm.gather(new Uint8Array(sums.slice().buffer));
+      sums.fill(0);
+      for (const message of messages)
+        new Int32Array(new Uint8Array(message).buffer).forEach((count, id) => (sums[id]! += count));
+    }
+  });
   return counts;
 }
 
@@ -68,8 +90,8 @@ export function extendRatings<Data extends Ratings>(
   arena: Arena,
   data: Data,
   saved: Preprocessing<'ratings'>,
+  counts = countLocalRatings(arena, data),
 ): Data {
-  const counts = countRatings(arena, data);
   const [user, item] = (['user', 'item'] as const).map((side) => {
     const batch = { ids: selectIdMapping(data, side), counts: counts[side], ratings: data.count };
     return extendSide(arena, selectIdMapping(saved, side), batch);

@@ -20,10 +20,6 @@ export type Training = {
   readonly from?: TrainedModel | undefined;
 };
 
-/** True for a warm start on ratings: every host merges the whole batch into the saved model. */
-export const holdsAllRatings = ({ model, from }: Pick<Training, 'model' | 'from'>): boolean =>
-  model.input === 'ratings' && from !== undefined;
-
 export type MemoryEstimate = {
   /** `valueBytes`: bytes of the values of all rows. `spillBytes`: extra bytes that the training writes to the spill file. */
   readonly numbers: number;
@@ -57,7 +53,6 @@ export function computeParallelism(training: Training): Parallelism {
   if (world.size === 1) return { threads };
   if (model.input !== 'ratings') return { threads, hosts: world.size };
   const workers = countWorkers(world);
-  if (holdsAllRatings(training)) return { threads, workers };
   // A host holds the share that it has parsed, and up to two sets of copies on their way to or from other hosts.
   const share = threads / workers;
   return { threads, workers, ratingShare: share * (1 + 2 * (1 - share)) };

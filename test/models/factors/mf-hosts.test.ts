@@ -13,7 +13,12 @@ import { createLoaderPool } from '../../helpers/fit-cluster.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
 import { createTestSession, createTrainRequest, hashClusterTensors } from '../../helpers/models.ts';
 import { createDiskFixture, writeRatings } from '../../helpers/on-disk.ts';
-import { resumeTraining, takeAllCheckpoints } from '../../helpers/resumed.ts';
+import {
+  parseTrainJob,
+  resumeTraining,
+  takeAllCheckpoints,
+  trainOnSite,
+} from '../../helpers/resumed.ts';
 
 const { folder, disk } = createDiskFixture();
 const names = writeRatings(join(folder, 'names.csv'), 'names');
@@ -82,6 +87,34 @@ test('shards: a state of the first pass resumes on hosts that take more clocks t
   const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
   const resumed = await resumeTraining(`${line} --spill ${disk}`, { threads: [1, 1] }, states[0]!);
   assert.is(resumed.modelHash, done.modelHash);
+});
+
+test('shards: a warm start gives the model and the metrics of one host', async () => {
+  const train = (line: string, threads: readonly number[]) =>
+    trainOnSite(
+      parseTrainJob(`mf ${line} --rank 4 --passes 2 --consistency bsp`),
+      { threads },
+      () => ({}),
+    );
+  const saved = join(folder, 'saved');
+  await train(`${names} --out ${saved}`, [1]);
+  // Several files, so that each host parses some. They share users, and bring new users and items.
+  const batch = upTo(4).map((file) => {
+    const path = join(folder, `batch${file}.csv`);
+    const lines = upTo(600).map(
+      (i) => `x${250 + (i % 97)},x${70 + 7 * file + (i % 7)},${1 + (i % 5)}`,
+    );
+    writeFileSync(path, `user,item,rating\n${lines.join('\n')}\n`);
+    return path;
+  });
+  const tests = [held, ...batch].map((path) => `--test ${path}`).join(' ');
+  for (const data of [batch.join(' '), `${batch.join(' ')} --spill ${disk}`, names]) {
+    const line = `${data} --warm-start ${saved} ${tests}`;
+    const [one, three] = [await train(line, [1]), await train(line, [1, 2, 1])];
+    assert.is(three.modelHash, one.modelHash);
+    for (const [name, value] of Object.entries(one.metrics))
+      assert.ok(Math.abs(three.metrics[name]! - value) < 1e-9, name);
+  }
 });
 
 test('als: the pilot gets only the rows of its own users', async () => {

@@ -7,6 +7,7 @@ import type { RankingRequest, Session, TrainedModel } from '../../core/model.ts'
 import type { Metrics } from '../../core/options.ts';
 import { runLocal, sumsBytes, sumPartitions } from '../../core/run.ts';
 import { loadItemCounts } from './counts.ts';
+import { gatherFromShards } from './gather.ts';
 import { getRatings } from './layout.ts';
 import { getMfFacts, minLikedRating, packRows, rankingFactors, packedRowBytes } from './packed.ts';
 import {
@@ -86,14 +87,15 @@ function forEachPair(
 }
 
 /** For each user in `users` the items with a rating of at least `minRating`. */
-function listUserItems(
+async function listUserItems(
   session: Session,
   data: Ratings,
   { minRating, users }: { readonly minRating: number; readonly users: readonly number[] },
-): readonly (readonly number[])[] {
+): Promise<readonly (readonly number[])[]> {
   const itemsByUser = new Map(users.map((user) => [user, [] as number[]]));
   forEachPair(session, data, minRating, (user, item) => itemsByUser.get(user)?.push(item));
-  return [...itemsByUser.values()];
+  const shards = await gatherFromShards(session, data, [...itemsByUser.values()]);
+  return users.map((_, i) => shards.flatMap((lists) => lists[i]!));
 }
 
 /** Items by descending count of training ratings. Older models lack the counts, so `seen` is counted instead. */
@@ -120,12 +122,13 @@ export async function evaluateRanking(
   const minRating = minLikedRating(trained);
   const usersWithLikes = new Set<number>();
   forEachPair(session, data, minRating, (user) => usersWithLikes.add(user));
+  const candidates = await gatherFromShards(session, data, [...usersWithLikes]);
   const users = sampleEvenly(
-    [...usersWithLikes].sort((a, b) => a - b),
+    [...new Set(candidates.flat())].sort((a, b) => a - b),
     rankedUserLimit(facts.items, false),
   );
-  const liked = listUserItems(session, data, { minRating, users });
-  const known = listUserItems(session, seen, { minRating: -Infinity, users });
+  const liked = await listUserItems(session, data, { minRating, users });
+  const known = await listUserItems(session, seen, { minRating: -Infinity, users });
   const lists = users.flatMap((_, i) => [liked[i]!, known[i]!]);
   const { arena } = session.host;
   let end = 0;

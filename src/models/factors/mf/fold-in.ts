@@ -5,8 +5,8 @@
 //   a new item      a_it = Σ_u x_ui p_ut / w_t        w_t = Σ_u p_ut² / Σ_i a_it², the eigenvalue of direction t
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { allocateRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
-import type { Arena } from '../../../engine/memory/arena.ts';
-import type { Tensor, TrainedModel } from '../../core/model.ts';
+import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
+import { sumOverHosts } from '../../core/parallel/host-sums.ts';
 import { storeFloats } from '../../core/row-columns.ts';
 import { loadTensor } from './initial-rows.ts';
 import { sides, type Side } from './layout.ts';
@@ -35,13 +35,45 @@ function sumColumnSquares(rows: Float32Array, rank: number): Float64Array {
   return sums;
 }
 
+/** Terms are rounded to multiples of this. Their sums are then exact, and so the same on any number of hosts. */
+const quantum = 2 ** -26;
+
+type Batch = Readonly<Record<'rank' | 'mean' | 'deviation', number>> & { readonly data: Ratings };
+
+/** For each rating of all hosts, adds x_ui times the row of the other side to the row of `side`. */
+async function addRows(
+  session: Session,
+  { data, rank, mean, deviation }: Batch,
+  { side, to, others }: { readonly side: Side } & Readonly<Record<'to' | 'others', Float32Array>>,
+): Promise<void> {
+  const { arena } = session.host;
+  const mark = arena.mark();
+  const reader = allocateRatingReader(arena, data);
+  const at = arena.allocate(to.length * 8) / 8;
+  const sums = arena.f64.subarray(at, at + to.length).fill(0);
+  for (const block of data.blocks) {
+    const read = reader.read(block);
+    const [ids, otherIds] = side === 'user' ? [read.user, read.item] : [read.item, read.user];
+    for (let k = 0; k < read.count; k++) {
+      const v = (arena.f32[read.value / 4 + k]! - mean) / deviation;
+      const x = (0.5 + v / (1 + 2 * Math.abs(v))) / quantum;
+      const [row, other] = [arena.i32[ids / 4 + k]! * rank, arena.i32[otherIds / 4 + k]! * rank];
+      for (let t = 0; t < rank; t++) sums[row + t]! += Math.floor(x * others[other + t]! + 0.5);
+    }
+  }
+  if (data.countsByHost !== undefined) await sumOverHosts(session, data, sums);
+  sums.forEach((sum, i) => (to[i]! += sum * quantum));
+  arena.release(mark);
+}
+
 /** The choice tensors for the ids of `data`; none if the saved model has none. `known`: see `mapIdsToModelRows`. */
-export function foldInChoices(
-  arena: Arena,
+export async function foldInChoices(
+  session: Session,
   from: TrainedModel,
   data: Ratings,
   known: Readonly<Record<Side, Int32Array>>,
-): readonly Tensor[] {
+): Promise<readonly Tensor[]> {
+  const { arena } = session.host;
   const { choices } = getMfFacts(from);
   if (choices === undefined) return [];
   const { rank, deviation } = choices;
@@ -56,24 +88,12 @@ export function foldInChoices(
     return rows;
   }) as [Float32Array, Float32Array];
   const items = scaleRows(scores.slice(), rank, (squares) => 2 / (1 + Math.sqrt(1 + 4 * squares)));
-  const reader = allocateRatingReader(arena, data);
-  /** For each rating, adds x_ui times the row of the other side to the row of `side`. */
-  const addRows = (side: Side, to: Float32Array, others: Float32Array) => {
-    for (const block of data.blocks) {
-      const read = reader.read(block);
-      const [ids, otherIds] = side === 'user' ? [read.user, read.item] : [read.item, read.user];
-      for (let k = 0; k < read.count; k++) {
-        const v = (arena.f32[read.value / 4 + k]! - mean) / deviation;
-        const x = 0.5 + v / (1 + 2 * Math.abs(v));
-        const [row, other] = [arena.i32[ids / 4 + k]! * rank, arena.i32[otherIds / 4 + k]! * rank];
-        for (let t = 0; t < rank; t++) to[row + t]! += x * others[other + t]!;
-      }
-    }
-    return to;
-  };
-  addRows('user', users, items);
+  const batch = { data, rank, mean, deviation };
+  await addRows(session, batch, { side: 'user', to: users, others: items });
   const [userSquares, itemSquares] = [sumColumnSquares(users, rank), sumColumnSquares(items, rank)];
-  const added = addRows('item', new Float32Array(items.length), users).map(
+  const sums = new Float32Array(items.length);
+  await addRows(session, batch, { side: 'item', to: sums, others: users });
+  const added = sums.map(
     (value, at) => (value * itemSquares[at % rank]!) / (userSquares[at % rank]! || 1),
   );
   scaleRows(added, rank, (squares) => 1 / (1 - Math.min(squares, maxSquaredNorm)));

@@ -7,6 +7,7 @@
 //   warm start  known users and items begin with the model's rows; update.ts merges the result with the model
 //   solvers     sgd on a rotation schedule: src/models/factors/mf/sgd.ts
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
+import { sumBy } from '../../../base/lists.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { improvementTolerance, type Metrics } from '../../core/options.ts';
 import type { NumberPredictions } from '../../core/predictions.ts';
@@ -15,6 +16,7 @@ import { bufferAddress, viewBufferF64, run, runLocal, sumPartitions } from '../.
 import { auditMetrics, type Session, type TrainedModel } from '../../core/model.ts';
 import { choiceRank } from './choice-sizes.ts';
 import { packCounts, packRatedUsers } from './counts.ts';
+import { gatherFromShards } from './gather.ts';
 import { loadWarmStartRows } from './initial-rows.ts';
 import { readResult, type Side } from './layout.ts';
 import { checkShape } from '../../core/warm-start-checks.ts';
@@ -230,7 +232,8 @@ function runPredict(
 
 async function evaluate(session: Session, trained: TrainedModel, data: Ratings): Promise<Metrics> {
   const runResult = await runPredict(session, trained, data, false);
-  const [squares = 0, absolutes = 0] = sumPartitions(session, runResult, 2);
+  const shards = await gatherFromShards(session, data, sumPartitions(session, runResult, 2));
+  const [squares = 0, absolutes = 0] = [0, 1].map((i) => sumBy(shards, (sums) => sums[i]!));
   return { rmse: Math.sqrt(squares / data.count), mae: absolutes / data.count };
 }
 

@@ -101,7 +101,7 @@ export function copyRatings(arena: Arena, data: Ratings): Ratings | undefined {
  */
 export async function planUpdate(session: Session, from: TrainedModel, data: Ratings) {
   const { arena } = session.host;
-  const batch = countRatings(arena, data);
+  const batch = await countRatings({ arena, world: session.world }, data);
   const defaultCount = Math.ceil(data.count / batch.item.filter((count) => count > 0).length);
   const saved = await countSaved(session, from, defaultCount);
   const [user, item] = sides.map((side): Counts => {
@@ -122,7 +122,7 @@ export async function planUpdate(session: Session, from: TrainedModel, data: Rat
     user.before.every((m, row) => m === 0 || user.batch[row]! > 0) &&
     item.before.every((m, row) => item.batch[row]! >= requiredCount(m));
   if (isIncluded) return undefined;
-  const choices = foldInChoices(arena, from, data, { user: user.known, item: item.known });
+  const choices = await foldInChoices(session, from, data, { user: user.known, item: item.known });
   return async (trained: TrainedModel): Promise<TrainedModel> => {
     const isChoice = (name: string) => name.endsWith('Choices');
     const { tensors: all } = await replicateTensors(session, trained, (name) => !isChoice(name));
