@@ -14,14 +14,8 @@ import type { Report } from '../models/metrics/report.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import { readTrueLabels } from '../models/core/evaluate.ts';
 import type { Model, Session, TrainRequest } from '../models/core/model.ts';
-import {
-  readCategories,
-  countOverlap,
-  groupDuplicates,
-  hashRows,
-  type DuplicateCounts,
-  type Grouping,
-} from './row-groups.ts';
+import { countOverlap, groupDuplicates, hashRows, type DuplicateCounts } from './duplicate-rows.ts';
+import { readCategories, type Grouping } from './row-groups.ts';
 import { readColumn } from '../engine/dataset/rows/columns.ts';
 import { evaluateHoldout } from './holdout.ts';
 import type { HarderSplitResult } from './holdout-types.ts';

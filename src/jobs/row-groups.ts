@@ -1,10 +1,7 @@
-// Groups rows by category, or by equality of all their cells.
-import type { SampleBlock, Samples } from '../engine/dataset/dataset.ts';
+// Groups rows by category.
+import type { Samples } from '../engine/dataset/dataset.ts';
 import type { CategoryColumn, CodeColumn } from '../engine/dataset/schema.ts';
 import type { Arena } from '../engine/memory/arena.ts';
-import { readTrueLabels } from '../models/core/evaluate.ts';
-import type { Session } from '../models/core/model.ts';
-import { countLocalRows } from '../models/core/parallel/rows.ts';
 
 /** A column whose categories group the rows. */
 export type Grouping = CategoryColumn | CodeColumn;
@@ -84,104 +81,4 @@ export function maskCategories(arena: Arena, data: Samples, column: Grouping): S
     cells[index] = unknown;
   });
   return rows;
-}
-
-/** Yields each row of a block as 32-bit words; for a sparse row, its indices and its values. */
-function* iterateRowWords({ i32 }: Arena, { storage, stride }: Samples, block: SampleBlock) {
-  const words = storage === 'u8' ? stride / 4 : stride;
-  for (let row = 0; row < block.rows; row++) {
-    if (storage !== 'csr') {
-      const first = block.x / 4 + row * words;
-      yield [i32.subarray(first, first + words)];
-      continue;
-    }
-    const [from, to] = [i32[block.rowStart / 4 + row]!, i32[block.rowStart / 4 + row + 1]!];
-    yield [block.index, block.value].map((at) => i32.subarray(at / 4 + from, at / 4 + to));
-  }
-}
-
-/** A 53-bit hash of 32-bit words. */
-function hashWords(parts: readonly Int32Array[]): number {
-  let [a, b] = [0x811c9dc5, 0x2f0b4c47];
-  for (const part of parts) {
-    // An indexed loop: rows can be long, and an iterator is several times slower.
-    for (let i = 0; i < part.length; i++) {
-      const word = part[i]!;
-      a = Math.imul(a ^ word, 0x01000193);
-      a ^= a >>> 15;
-      b = Math.imul(b ^ word, 0x5bd1e995) ^ (b >>> 15);
-    }
-  }
-  return (a >>> 0) * 2 ** 21 + (b >>> 11);
-}
-
-/** A hash of the cells of each row on this host. */
-function hashLocalRows(arena: Arena, data: Samples): Float64Array {
-  const keys = new Float64Array(countLocalRows(data));
-  let row = 0;
-  for (const block of data.blocks) {
-    for (const cells of iterateRowWords(arena, data, block)) keys[row++] = hashWords(cells);
-  }
-  return keys;
-}
-
-/** Counts of duplicate rows with the same label, and with a different label. */
-export type DuplicateCounts = { same: number; other: number };
-
-/** Maps each row to the first row with the same cells, which may be the row itself. Also counts the duplicates. */
-export function groupDuplicates(arena: Arena, data: Samples) {
-  const labels = readTrueLabels(arena, data);
-  const first = new Map<number, number>();
-  const copies: DuplicateCounts = { same: 0, other: 0 };
-  const groups = Int32Array.from(hashLocalRows(arena, data), (key, row) => {
-    const known = first.get(key);
-    if (known === undefined) first.set(key, row);
-    else copies[labels[known] === labels[row] ? 'same' : 'other'] += 1;
-    return known ?? row;
-  });
-  return { groups, copies };
-}
-
-/** The hash of the cells of each row, and its label. */
-export type HashedRows = { readonly keys: Float64Array; readonly labels: ArrayLike<number> };
-
-/** Hashes the rows of all hosts. Only rank 0 gets them; all hosts must call this. */
-export async function hashRows(
-  { host: { arena }, world }: Pick<Session, 'host' | 'world'>,
-  data: Samples,
-): Promise<HashedRows> {
-  const local = { keys: hashLocalRows(arena, data), labels: readTrueLabels(arena, data) };
-  if (world.size === 1) return local;
-  const { streamRows } = await import('../models/core/stream-rows.ts');
-  const length = world.rank === 0 ? data.rows : 0;
-  const [keys, labels] = [new Float64Array(length), new Float64Array(length)];
-  await streamRows(world, {
-    localRows: local.keys.length,
-    totalRows: data.rows,
-    batches: [{ ...local, rows: local.keys.length }],
-    receive(batch, first) {
-      keys.set(batch.keys, first);
-      labels.set(batch.labels, first);
-    },
-  });
-  return { keys, labels };
-}
-
-/** Number of rows of `data` that have an equal row in `train`, and the number to expect by chance. */
-export function countOverlap(data: HashedRows, train: HashedRows) {
-  const { labels } = train;
-  const known = new Map<number, { readonly label: number; rows: number }>();
-  train.keys.forEach((key, row) => {
-    const entry = known.get(key) ?? { label: labels[row]!, rows: 0 };
-    entry.rows += 1;
-    known.set(key, entry);
-  });
-  let duplicated = 0;
-  for (const { rows } of known.values()) duplicated += rows > 1 ? rows : 0;
-  const copies: DuplicateCounts = { same: 0, other: 0 };
-  data.keys.forEach((key, row) => {
-    const entry = known.get(key);
-    if (entry !== undefined) copies[entry.label === data.labels[row] ? 'same' : 'other'] += 1;
-  });
-  return { copies, byChance: (duplicated / Math.max(1, train.keys.length)) * data.keys.length };
 }

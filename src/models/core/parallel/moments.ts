@@ -23,8 +23,10 @@ import { sumOverHosts } from './host-sums.ts';
 const momentCells = 4;
 /** Number of partitions. It is small for very wide data, because each partition keeps sums for all columns. */
 const partitionCounts = { narrow: 16, wide: 2, wideColumns: 4096 } as const;
-/** Rows of one kernel call, which takes a few milliseconds. */
-const chunkRows = 4096;
+
+/** Rows of one kernel call. Dense rows get short calls, because V8 optimizes a kernel only between two calls. */
+const countChunkRows = ({ storage, columns }: Samples): number =>
+  storage === 'csr' ? 4096 : Math.min(4096, 8 * Math.ceil(2 ** 14 / columns));
 
 type ThreadState = { readonly work: number; readonly rows: RowReader };
 
@@ -41,7 +43,10 @@ export const columnMoments = defineProgram<null, PartitionWork, ThreadState>({
     const data = ctx.data as Samples;
     return {
       work: ctx.arena.allocate(unpackBytes(data, 0)),
-      rows: createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows }),
+      rows: createRowReader(ctx, data, {
+        directory: ctx.buffer('directory'),
+        grain: countChunkRows(data),
+      }),
     };
   },
   push(ctx, { partition, clock }) {

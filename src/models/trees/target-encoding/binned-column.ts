@@ -41,6 +41,14 @@ function overwriteEntries(
   }
 }
 
+export function writeStrided(
+  to: Uint8Array,
+  bytes: Uint8Array,
+  { first, stride }: Readonly<Record<'first' | 'stride', number>>,
+): void {
+  for (let i = 0; i < bytes.length; i++) to[first + i * stride] = bytes[i]!;
+}
+
 export function overwriteColumn(
   arena: Arena,
   { binned, width }: BinnedTable,
@@ -51,6 +59,6 @@ export function overwriteColumn(
   if (binned.sparse) return overwriteEntries(arena, binned.sparse, replacement);
   const rows = rowBins.length;
   const first = binned.bins + Math.floor(column / width) * rows * width + (column % width);
-  for (let row = 0; row < rows; row++) u8[first + row * width] = rowBins[row]!;
+  writeStrided(u8, rowBins, { first, stride: width });
   if (binned.columnBins !== 0) u8.set(rowBins, binned.columnBins + column * rows);
 }

@@ -16,7 +16,7 @@ import { visitSample } from '../../core/visit-sample.ts';
 import { toBinIndex, type Encoding } from '../encodings.ts';
 import type { Groups } from '../groups.ts';
 import { locateWarmStartTrees } from '../table.ts';
-import { declareColumn, overwriteColumn, type BinnedTable } from './binned-column.ts';
+import { declareColumn, overwriteColumn, writeStrided, type BinnedTable } from './binned-column.ts';
 import { readResponses, type ResponseOptions } from './responses.ts';
 import { findSparseValue, type TrainingBins } from './rows.ts';
 import { computePrior, fitBinTable, foldCount, type Categories } from './statistics.ts';
@@ -77,6 +77,14 @@ function assignFolds(
   for (let at = groups.starts / 4; at < groups.starts / 4 + groups.count; at++)
     folds.fill(findFold(i32[at]!), i32[at], i32[at + 1]);
   return folds;
+}
+
+/** The bin of each row, from the result of `fitBinTable`. */
+function lookUpBins(table: Uint8Array, codes: Uint32Array, folds: Uint8Array): Uint8Array {
+  const bins = new Uint8Array(folds.length);
+  for (let row = 0; row < bins.length; row++)
+    bins[row] = table[codes[row]! * (foldCount + 1) + folds[row]!]!;
+  return bins;
 }
 
 export type EncodedColumns = {
@@ -145,8 +153,8 @@ export async function createTargetEncoder(
           { length: count },
           (_, code) => table[code * (foldCount + 1) + foldCount]!,
         );
-        const rowBins = rows.folds.map((fold, row) => table[codes[row]! * (foldCount + 1) + fold]!);
-        rowBins.forEach((bin, row) => (arena.u8[trainingBins.at + row * columns.length + j] = bin));
+        const rowBins = lookUpBins(table, codes, rows.folds);
+        writeStrided(arena.u8, rowBins, { first: trainingBins.at + j, stride: columns.length });
         overwriteColumn(arena, options, {
           column,
           rowBins,

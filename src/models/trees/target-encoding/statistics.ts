@@ -66,10 +66,8 @@ async function sumResponses(
   const { total: sums } = await scanHosts(world, count * (foldCount + 1) * size, (cells) => {
     for (let row = 0; row < folds.length; row++) {
       if (folds[row] === foldCount) continue;
-      const [at, weight] = [
-        (codes[row]! * (foldCount + 1) + folds[row]!) * size,
-        weights?.[row] ?? 1,
-      ];
+      const at = (codes[row]! * (foldCount + 1) + folds[row]!) * size;
+      const weight = weights?.[row] ?? 1;
       cells[at]! += weight;
       responses.add(row, weight, cells, at + 1);
     }
@@ -129,11 +127,9 @@ export async function fitBinTable(
   const point = new Float64Array(dimensions);
   const locate = (code: number, fold: number) => (code * (foldCount + 1) + fold) * size;
   const computePoint = (code: number, fold: number) => {
-    const [all, own, omits] = [
-      locate(code, foldCount),
-      locate(code, fold),
-      fold < foldCount ? 1 : 0,
-    ];
+    const all = locate(code, foldCount);
+    const own = locate(code, fold);
+    const omits = fold < foldCount ? 1 : 0;
     const weight = sums[all]! - omits * sums[own]! + smoothing;
     for (let k = 1; k < size; k++)
       point[k - 1] = (sums[all + k]! - omits * sums[own + k]!) / weight;

@@ -1,0 +1,114 @@
+// Finds rows whose cells are all equal, within a data set or between two, by their hashes.
+import type { Samples } from '../engine/dataset/dataset.ts';
+import type { Arena } from '../engine/memory/arena.ts';
+import { readTrueLabels } from '../models/core/evaluate.ts';
+import type { Session } from '../models/core/model.ts';
+import { countLocalRows } from '../models/core/parallel/rows.ts';
+
+/** A 53-bit hash of `count` words from `first` on, and of as many from `second` on unless that is 0. */
+function hashWords(words: Int32Array, count: number, first: number, second: number): number {
+  let a = 0x811c9dc5 | 0;
+  let b = 0x2f0b4c47;
+  for (let i = 0, end = second === 0 ? count : 2 * count; i < end; i++) {
+    const word = words[i < count ? first + i : second + i - count]!;
+    a = Math.imul(a ^ word, 0x01000193);
+    a ^= a >>> 15;
+    b = Math.imul(b ^ word, 0x5bd1e995) ^ (b >>> 15);
+  }
+  return (a >>> 0) * 2 ** 21 + (b >>> 11);
+}
+
+/** A hash of the cells of each row on this host; for a sparse row, of its indices and values. */
+function hashLocalRows({ i32 }: Arena, data: Samples): Float64Array {
+  const keys = new Float64Array(countLocalRows(data));
+  const [isSparse, width] = [data.storage === 'csr', data.stride / (data.storage === 'u8' ? 4 : 1)];
+  let row = 0;
+  for (const { rows, x, rowStart, index, value } of data.blocks) {
+    for (let i = 0; i < rows; i++) {
+      const from = isSparse ? i32[rowStart / 4 + i]! : i * width;
+      keys[row++] = isSparse
+        ? hashWords(i32, i32[rowStart / 4 + i + 1]! - from, index / 4 + from, value / 4 + from)
+        : hashWords(i32, width, x / 4 + from, 0);
+    }
+  }
+  return keys;
+}
+
+/**
+ * Indexes hashes in a table with linear probing, which is several times faster than a `Map`. `firsts`: for each
+ * row, the first one with its key. `find` returns that row for any key, or −1.
+ */
+function indexKeys(keys: Float64Array) {
+  const slots = new Int32Array(2 ** Math.ceil(Math.log2(1.5 * keys.length + 1))).fill(-1);
+  const mask = slots.length - 1;
+  const findSlot = (key: number): number => {
+    let slot = (key ^ (key / 2 ** 21)) & mask;
+    while (slots[slot]! >= 0 && keys[slots[slot]!] !== key) slot = (slot + 1) & mask;
+    return slot;
+  };
+  const firsts = new Int32Array(keys.length);
+  for (let row = 0; row < keys.length; row++) {
+    const slot = findSlot(keys[row]!);
+    if (slots[slot]! < 0) slots[slot] = row;
+    firsts[row] = slots[slot]!;
+  }
+  return { firsts, find: (key: number): number => slots[findSlot(key)]! };
+}
+
+/** Counts of duplicate rows with the same label, and with a different label. */
+export type DuplicateCounts = { same: number; other: number };
+
+/** Maps each row to the first row with the same cells, which may be the row itself. Also counts the duplicates. */
+export function groupDuplicates(arena: Arena, data: Samples) {
+  const labels = readTrueLabels(arena, data);
+  const { firsts: groups } = indexKeys(hashLocalRows(arena, data));
+  const copies: DuplicateCounts = { same: 0, other: 0 };
+  for (let row = 0; row < groups.length; row++) {
+    if (groups[row] !== row) copies[labels[groups[row]!] === labels[row] ? 'same' : 'other'] += 1;
+  }
+  return { groups, copies };
+}
+
+/** The hash of the cells of each row, and its label. */
+export type HashedRows = { readonly keys: Float64Array; readonly labels: ArrayLike<number> };
+
+/** Hashes the rows of all hosts. Only rank 0 gets them; all hosts must call this. */
+export async function hashRows(
+  { host: { arena }, world }: Pick<Session, 'host' | 'world'>,
+  data: Samples,
+): Promise<HashedRows> {
+  const local = { keys: hashLocalRows(arena, data), labels: readTrueLabels(arena, data) };
+  if (world.size === 1) return local;
+  const { streamRows } = await import('../models/core/stream-rows.ts');
+  const length = world.rank === 0 ? data.rows : 0;
+  const [keys, labels] = [new Float64Array(length), new Float64Array(length)];
+  await streamRows(world, {
+    localRows: local.keys.length,
+    totalRows: data.rows,
+    batches: [{ ...local, rows: local.keys.length }],
+    receive(batch, first) {
+      keys.set(batch.keys, first);
+      labels.set(batch.labels, first);
+    },
+  });
+  return { keys, labels };
+}
+
+/** Number of rows of `data` that have an equal row in `train`, and the number to expect by chance. */
+export function countOverlap(data: HashedRows, train: HashedRows) {
+  const { firsts, find } = indexKeys(train.keys);
+  const hasCopies = new Uint8Array(firsts.length);
+  let duplicated = 0;
+  for (let row = 0; row < firsts.length; row++) {
+    if (firsts[row] === row) continue;
+    // The first copy makes the original count, too.
+    duplicated += 2 - hasCopies[firsts[row]!]!;
+    hasCopies[firsts[row]!] = 1;
+  }
+  const copies: DuplicateCounts = { same: 0, other: 0 };
+  for (let row = 0; row < data.keys.length; row++) {
+    const first = find(data.keys[row]!);
+    if (first >= 0) copies[train.labels[first] === data.labels[row] ? 'same' : 'other'] += 1;
+  }
+  return { copies, byChance: (duplicated / Math.max(1, train.keys.length)) * data.keys.length };
+}
