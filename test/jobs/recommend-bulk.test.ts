@@ -1,4 +1,5 @@
 // Recommendations for many users, on the command line and in the library: the lists of one user at a time.
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -6,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { limits } from '../../src/base/limits.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { close, load, Mf, type Id, type MfModel, type Rating } from '../../src/index.ts';
-import { perpetuum, withFolder } from '../helpers/command.ts';
+import { built, perpetuum, withFolder } from '../helpers/command.ts';
 
 test.after(close);
 
@@ -151,6 +152,16 @@ test('recommend --all-users and --users: the output of repeated --user, and the 
       assert.ok(out === repeated.out, err);
       assert.match(err, /not in the training set: nobody;/);
     }
+    const piped = execFileSync(
+      process.execPath,
+      [built('cli.js'), 'recommend', 'm', '--users', '-', ...common],
+      {
+        cwd: folder,
+        input: ids.join('\n'),
+        stdio: 'pipe',
+      },
+    );
+    assert.ok(piped.toString() === repeated.out);
     const misnamed = await run('--user', 'user', '--out', 'top.csv');
     assert.match(misnamed.err, /top.csv will be plain text: add --json/);
     assert.not.match(all.err, /plain text/);

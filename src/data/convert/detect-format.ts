@@ -253,7 +253,7 @@ export async function detectFormat(
 }
 
 /** Size of the file in bytes, or undefined if it has none. A pipe is first copied to a temporary file. */
-async function resolveFileSize({ files, control, notify, given }: Session, path: string) {
+export async function resolveFileSize({ files, control, notify, given }: Session, path: string) {
   const text = given.get(path);
   if (text !== undefined) return text.byteLength;
   const originalPath = files.originalPath(path);
