@@ -4,6 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { kmeans } from '../../src/models/clusters/kmeans.ts';
+import { logistic } from '../../src/models/linear/logistic/model.ts';
 import { lda } from '../../src/models/topics/lda/model.ts';
 import { withFolder } from '../helpers/command.ts';
 import { trainWithCheckpoints } from '../helpers/large-states.ts';
@@ -44,6 +45,12 @@ test('single host: all hosts train from 300,000 tokens, 200 entries a column, an
     [1, undefined, undefined],
   );
   assert.equal([forRows(1e5, 100, 9999), forRows(1e5, 100, 10_000)], [1, undefined]);
+});
+
+test('logistic shards millions of weights, even if the data has few entries', () => {
+  const choose = (columns: number, nonzeros: number) =>
+    logistic.cutBy!({ storage: 'csr', rows: 1e5, columns, nonzeros } as never, {}, 2);
+  assert.equal([choose(9e6, 1e7), choose(1e5, 1e7), choose(9e6, 5e5)], [undefined, 1, 1]);
 });
 
 test.run();

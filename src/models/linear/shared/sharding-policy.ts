@@ -70,7 +70,9 @@ export function chooseLogisticPartitions(
   alpha = 0,
 ): number | undefined {
   if (alpha > 0) return hosts > 1 && hasSweepColumns(data) ? 1 : undefined;
-  return preferSingleHost(data, hosts) ?? chooseWidePartitions(data);
+  // Data with few entries is also large if it has very many columns: its vectors then fill the memory.
+  const partitions = chooseWidePartitions(data);
+  return partitions === undefined ? undefined : (preferSingleHost(data, hosts) ?? partitions);
 }
 
 /** Rows count as short if their mean ‖x‖²/nλ is at most this. */
