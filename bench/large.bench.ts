@@ -6,6 +6,7 @@
 //   trillion    lda with a million topics and a million words, on four hosts
 //
 // PERPETUUM_BENCH_ROWS chooses some tables or models, with commas: `largest,mf` is the largest mf alone.
+// PERPETUUM_BENCH_REPEATS: runs of each command in `shares`, default 3.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -133,12 +134,14 @@ const tiny = 4000;
 /** The bound on each host's memory: 1.3 times its share of model and data, and 250 MB. */
 const memoryBound = (bytes: number, hosts: number) => (1.3 * bytes) / hosts + 250e6;
 
+const repeats = smoke ? 1 : Number(process.env['PERPETUUM_BENCH_REPEATS'] ?? 3);
+
 /** Trains on each number of hosts, interleaved. Returns for each the minimum time and the maximum memory. */
 function trainInterleaved(
   casts: readonly number[],
   args: readonly string[],
 ): readonly ResourceUsage[] {
-  const turns = Array.from({ length: parameter('turns', 1, 3) }, () =>
+  const turns = Array.from({ length: repeats }, () =>
     casts.map((hosts) => trainOn(hosts, args, folder)),
   );
   return casts.map((_, i) => {

@@ -1,7 +1,7 @@
 // Checks the arguments of sparse collectives.
 import { checkRange, isCount, refuse, type CheckScope } from './check.ts';
 import { sparseScratchBytes } from './sparse-operations.ts';
-import type { SparsePatternSpec, SparseTransfer } from './sparse-operations.ts';
+import type { SparsePatternSpec, SparseReduction, SparseTransfer } from './sparse-operations.ts';
 import { findPlan, type PatternState } from './sparse.ts';
 
 /** @throws ERR_PROGRAM */
@@ -39,7 +39,8 @@ export function checkPartCount(
 export function checkSparseTransfer(
   scope: CheckScope,
   pattern: PatternState,
-  transfer: SparseTransfer & { readonly addresses: readonly number[]; readonly vector?: number },
+  transfer: SparseTransfer &
+    Pick<SparseReduction, 'vector'> & { readonly addresses: readonly number[] },
 ): void {
   const { parts, width, vectors } = pattern;
   const { addresses, group, vector, precision = 'f64' } = transfer;
@@ -50,6 +51,6 @@ export function checkSparseTransfer(
   if (findPlan(pattern, group) === undefined)
     refuse(scope, '"group" is one of the pattern\'s "groups"', group);
   if (!['f32', 'f64'].includes(precision)) refuse(scope, '"precision" is f32 or f64', precision);
-  if (vector !== undefined && !(isCount(vector) && vector < vectors))
+  if (vector !== undefined && vector !== 'values' && !(isCount(vector) && vector < vectors))
     refuse(scope, `"vector" is less than the pattern's ${vectors} vectors`, vector);
 }

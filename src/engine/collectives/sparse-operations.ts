@@ -9,7 +9,7 @@
 //   sparseAllGather       owned elements ──▶ `values` of all partitions
 //   sparseReduceScatter   `terms` of all partitions ──▶ sums of the owned elements
 //
-// Sums are taken in the reduction tree, so they have the same bits on any number of threads and hosts.
+// Sums are taken in the reduction tree, so they are bit-identical on any number of threads and hosts.
 
 /** Every `stride`-th partition, from `first` on; `first` is less than `stride`. */
 export type PartitionGroup = { readonly first: number; readonly stride: number };
@@ -75,8 +75,11 @@ export type SparseTransfer = {
 export type SparseReduction = SparseTransfer & {
   /** For each part, the address of a vector over its owned elements. */
   readonly into: readonly number[];
-  /** Index of the vector of terms; default 0. The operation overwrites it. */
-  readonly vector?: number;
+  /**
+   * Index of the vector of terms; default 0. With `values`, the terms are in that vector, which saves the memory of
+   * another one. The operation overwrites them.
+   */
+  readonly vector?: number | 'values';
   /** If given, `factor` × the sum is added to `into`. Otherwise the sum replaces it. */
   readonly factor?: number | undefined;
 };

@@ -25,6 +25,8 @@ export type Summation = {
    * owner is one of the sources: the sums then are at the start of its local vector.
    */
   readonly results: Steps | undefined;
+  /** Replaces `results` if a single source goes to the outbox: `count` adjacent slots on both sides. */
+  readonly copy?: Readonly<Record<'source' | 'outbox' | 'count', number>>;
 };
 
 export type SparsePlan = {
@@ -215,6 +217,11 @@ function buildSummation(
   const isRemote = host !== workers.rank;
   const allocate = (count: number) => ({ at: workers.arena.allocate(count * 8), count });
   const merges = allocate(counts.reduce((total, count) => total + count, 0) - sums);
+  if (isRemote && sources.length === 1) {
+    const [source = 0] = assignSlots(builder, draft, inbox);
+    const copy = { source, outbox: takeSlots(outbox, host, sums), count: sums };
+    return { merges, results: undefined, copy };
+  }
   const results = !isRemote && isInGroup(group, owner) ? undefined : allocate(sums);
   if (merges.count + (results?.count ?? 0) === 0) return { merges, results };
   writeSources(builder, sources, assignSlots(builder, draft, inbox));

@@ -105,8 +105,8 @@ export function* sparseReduceScatter<Wait>(
   const { arena, kernels } = workers;
   const { width, parts } = pattern;
   const plan = findPlan(pattern, group)!;
-  const offset = vector * pattern.termStride;
-  const [at, isF32] = [pattern.terms + offset, Number(precision === 'f32')];
+  const offset = vector === 'values' ? pattern.values - pattern.terms : vector * pattern.termStride;
+  const [at, bytes, isF32] = [pattern.terms + offset, width * 8, Number(precision === 'f32')];
   const merge = (steps: Steps) => {
     workers.poll();
     kernels.scatter_add(steps.count, width, isF32, 1, steps.at, at, at);
@@ -116,9 +116,10 @@ export function* sparseReduceScatter<Wait>(
       kernels.weights_round(used * width, terms + offset, terms + offset);
     yield* workers.barrier();
   }
-  for (const { merges, results } of plan.outgoing) {
+  for (const { merges, results, copy } of plan.outgoing) {
     merge(merges);
-    kernels.scatter_collect(results!.count, width, results!.at, at);
+    if (copy) arena.copy(at + copy.outbox * bytes, at + copy.source * bytes, copy.count * bytes);
+    else kernels.scatter_collect(results!.count, width, results!.at, at);
   }
   yield* exchangeSlots(workers, { at, width, isF32 }, { from: plan.outbox, to: plan.inbox });
   plan.local.forEach(({ merges, results }, i) => {
@@ -141,7 +142,7 @@ export function* sparseAllGather<Wait>(
   const { arena, kernels } = workers;
   const { width, parts, values: at } = pattern;
   const plan = findPlan(pattern, group)!;
-  const isF32 = Number(precision === 'f32');
+  const [bytes, isF32] = [width * 8, Number(precision === 'f32')];
   const spread = (steps: Steps, source = at) => {
     workers.poll();
     kernels.scatter_spread(steps.count, width, isF32, steps.at, source, at);
@@ -154,8 +155,9 @@ export function* sparseAllGather<Wait>(
     spread(merges);
   });
   yield* exchangeSlots(workers, { at, width, isF32 }, { from: plan.inbox, to: plan.outbox });
-  for (const { merges, results } of plan.outgoing) {
-    spread(results!);
+  for (const { merges, results, copy } of plan.outgoing) {
+    if (copy) arena.copy(at + copy.source * bytes, at + copy.outbox * bytes, copy.count * bytes);
+    else spread(results!);
     spread(merges);
   }
   yield* workers.barrier();

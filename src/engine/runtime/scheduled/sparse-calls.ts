@@ -10,6 +10,7 @@ import {
 import type {
   SparseCollectives,
   SparsePattern,
+  SparseReduction,
   SparseTransfer,
 } from '../../collectives/sparse-operations.ts';
 import { locatePartitions, type SparseGroup } from '../../collectives/sparse-owners.ts';
@@ -45,7 +46,7 @@ export function createSparseCalls(
     const rule = 'needs a pattern that this worker has created in an earlier push';
     throw new SystemError('ERR_PROGRAM', `${name} ${rule}`);
   };
-  function enqueueTransfer<T extends SparseTransfer & { vector?: number }>(
+  function enqueueTransfer<T extends SparseTransfer & Pick<SparseReduction, 'vector'>>(
     { name, transfer, addresses }: { name: string; transfer: T; addresses: readonly number[] },
     run: (workers: SparseGroup<Step>, state: PatternState, transfer: T) => Generator<Step, void>,
   ): void {

@@ -43,8 +43,6 @@ export type ColumnShard = {
   readonly seen: number;
   readonly summed: number;
   readonly ids: number;
-  /** Bytes from one vector of sums to the next. */
-  readonly sumStride: number;
 };
 
 /**
@@ -56,8 +54,8 @@ const pieceNames = [ownedPieceName, 'entries', 'brought', 'chances'];
 export const declareShardPieces = (partitions: number): Readonly<Record<string, number>> =>
   Object.fromEntries(pieceNames.map((name) => [name, partitions]));
 
-/** `vectors`: the number of own vectors. `sums`: the number of vectors of sums. */
-type ShardSizes = { readonly vectors: number; readonly sums: number; readonly width: number };
+/** `vectors`: the number of own vectors. */
+type ShardSizes = { readonly vectors: number; readonly width: number };
 
 /** Approximate bytes that the shards of one of `hosts` take, for rows with this many nonzeros. */
 export function estimateShardBytes(
@@ -67,7 +65,7 @@ export function estimateShardBytes(
     width,
     partitions,
     hosts,
-  }: Omit<ShardSizes, 'sums'> & Readonly<Record<'partitions' | 'hosts', number>>,
+  }: ShardSizes & Readonly<Record<'partitions' | 'hosts', number>>,
 ): number {
   const usedColumns = Math.min(nonzeros, Math.ceil(partitions / hosts) * columns);
   return (
@@ -114,7 +112,6 @@ export const createColumnPattern = (
     length: (ctx.data as Samples).columns,
     indices: partitions.map((rows) => copyEntries(ctx, rows)),
     width: spec.width,
-    vectors: spec.sums,
     spare: 1,
     groups: spec.groups,
     scratch: spec.scratch,
@@ -124,9 +121,9 @@ export const createColumnPattern = (
 export const allocateShards = (
   ctx: ShardContext,
   { parts }: SparsePattern,
-  { vectors, width }: Omit<ShardSizes, 'sums'>,
+  { vectors, width }: ShardSizes,
 ): readonly ColumnShard[] =>
-  parts.map(({ partition, used, owned, ownedIndices, values, terms, termStride }) => ({
+  parts.map(({ partition, used, owned, ownedIndices, values, terms }) => ({
     partition,
     width,
     own: owned,
@@ -135,7 +132,6 @@ export const allocateShards = (
     vectors: ctx.pieces(ownedPieceName).make(partition, vectors * (owned + 1) * width * 8),
     seen: values,
     summed: terms,
-    sumStride: termStride,
   }));
 
 /** The vectors of a partition's owned columns, by name. */

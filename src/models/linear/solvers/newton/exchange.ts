@@ -66,7 +66,12 @@ function reduceShards(ctx: Push, { vector, count, turn, precision }: Reduction):
   for (let i = 0; i < count; i++) {
     const into = stores.map(({ at }) => at(names[names.indexOf(vector) + i]!));
     const transfer = describeTransfer(ctx, turn?.group, precision);
-    ctx.sparseReduceScatter({ ...transfer, into, vector: i, factor: turn?.factor });
+    ctx.sparseReduceScatter({
+      ...transfer,
+      into,
+      vector: i === 0 ? 0 : 'values',
+      factor: turn?.factor,
+    });
   }
 }
 

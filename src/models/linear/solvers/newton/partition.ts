@@ -65,9 +65,11 @@ export function locateRowVectors(ctx: Push, p: number, count = 1) {
   if (columns === undefined) {
     return { vector, parts: ctx.buffer('parts') + p * count * bytes, bytes, apart: bytes };
   }
-  const { seen, summed, all, sumStride } = columns;
+  const { seen, summed, all } = columns;
   ctx.arena.copy(seen + all * width * 8, vector, bytes);
-  return { vector: seen, parts: summed, bytes: (all + 1) * width * 8, apart: sumStride };
+  // A second sum goes to the start of the scratch, which kernels need only to unpack dense rows.
+  const apart = ctx.state.work - summed;
+  return { vector: seen, parts: summed, bytes: (all + 1) * width * 8, apart };
 }
 
 export function beginSums(ctx: Push, p: number, count = 1) {
@@ -76,16 +78,20 @@ export function beginSums(ctx: Push, p: number, count = 1) {
   return vectors;
 }
 
-/** With sharded vectors, copies the intercept's sums to where the scheduler gets them from. */
+/**
+ * With sharded vectors, copies the intercept's sums to where the scheduler gets them from. A second sum replaces the
+ * input vector, which every phase gets anew.
+ */
 export function endSums(ctx: Push, p: number, count = 1): void {
   const columns = ctx.state.columns.get(p);
   if (columns === undefined) return;
-  const { summed, all, width, sumStride } = columns;
+  const { seen, summed, all, width } = columns;
   const bytes = width * 8;
   const intercepts = ctx.buffer('parts') + p * count * bytes;
-  for (let i = 0; i < count; i++) {
-    ctx.arena.copy(intercepts + i * bytes, summed + i * sumStride + all * bytes, bytes);
-  }
+  ctx.arena.copy(intercepts, summed + all * bytes, bytes);
+  if (count === 1) return;
+  ctx.arena.copy(intercepts + bytes, ctx.state.work + all * bytes, bytes);
+  ctx.arena.copy(seen, ctx.state.work, all * bytes);
 }
 
 /** Address of partition p's row index, and its number of rows. */

@@ -151,5 +151,6 @@ export function broadcastOutput(ctx: Push): void {
     sends: ctx.hosts.map((_, to) => locate(to, rank === 0 && to > 0)),
     receives: ctx.hosts.map((_, from) => locate(rank, from === 0 && rank > 0)),
   });
-  ctx.allGather({ at, shards, sparse: true });
+  // Skipping zeros needs a second copy of the weights, and only L1 leaves many.
+  ctx.allGather({ at, shards, sparse: ctx.options.alpha > 0 });
 }

@@ -67,7 +67,6 @@ export function startNewtonWorker(ctx: Context<NewtonOptions>): NewtonWorkerStat
 function requestPattern(ctx: Push, work: Range & PhaseOfKind<'open'>): void {
   const rows = rangeItems(work).map((partition) => ({ partition, ...locateRows(ctx, partition) }));
   ctx.state.pattern = createColumnPattern(ctx, rows, {
-    sums: countGradients(ctx.options),
     width: getShape(ctx).width,
     groups: work.groups,
     scratch: ctx.buffer('out'),
