@@ -201,34 +201,41 @@ async function predictTimes(core: number, args: readonly string[]) {
   return parseDone<SimulateDone>(output).prediction!.times;
 }
 
-/** Two simulations run at once, one on each of two cores, as two hosts do. */
+/**
+ * Two simulations run at once, one on each of two cores, as two hosts do. The machine's speed drifts, so they are compared
+ * with the mean of a real run before them and one after them.
+ */
+async function predictPair(pair: readonly Measured[]) {
+  const trainEach = async () => {
+    const walls: number[] = [];
+    for (const { args } of pair) walls.push((await trainPinned(2, args)).wall);
+    return walls;
+  };
+  const before = await trainEach();
+  const predictions = await Promise.all(pair.map(({ args }, core) => predictTimes(core, args)));
+  const after = await trainEach();
+  return predictions.map((times, i) => ({ times, wall: (before[i]! + after[i]!) / 2 }));
+}
+
 async function printPredictions(results: readonly Measured[]): Promise<void> {
   const rows: string[][] = [];
-  const queue = [...results.entries()];
-  const simulate = async (core: number) => {
-    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-      const [i, { job, args, two }] = next;
-      await reportFailure(job.name, async () => {
-        const times = await loadOrMeasure(`predicted ${job.name}`, () => predictTimes(core, args));
-        if (times === undefined) return;
+  for (let first = 0; first < results.length; first += 2) {
+    const pair = results.slice(first, first + 2);
+    const name = pair.map(({ job }) => `predicted ${job.name}`).join(' and ');
+    await reportFailure(name, async () => {
+      (await loadOrMeasure(name, () => predictPair(pair)))?.forEach(({ times, wall }, i) => {
         const { seconds } = times[1]!;
         const speedUps = times.slice(1).map(({ speedUp }) => speedUp.toFixed(1));
-        rows[i] = [
-          job.name,
-          digits(seconds),
-          ratio(seconds, two.wall),
-          ...speedUps,
-          times.at(-1)!.limitedBy,
-        ];
+        const limit = times.at(-1)!.limitedBy;
+        rows.push([pair[i]!.job.name, digits(seconds), ratio(seconds, wall), ...speedUps, limit]);
       });
-    }
-  };
-  await Promise.all([simulate(0), simulate(1)]);
+    });
+  }
   const hosts = ['2', '4', '8', '16', '32', '64'];
   table(
     'Predicted by `simulate`: seconds on two hosts, and speed-up by hosts',
     ['job', 'seconds', '÷ measured', ...hosts, 'limit at 64'],
-    rows.filter(Boolean),
+    rows,
   );
 }
 

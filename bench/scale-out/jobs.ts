@@ -46,7 +46,8 @@ const job = (
 export const largeJobs: readonly ScaleOutJob[] = [
   job('kmeans', particles, '--drop label --clusters 250 --passes 30'),
   job('boosting', particles, `--trees ${boostingTrees}`),
-  job('forest', particles, '--trees 12 --depth 16', 'random-forest'),
+  // Hosts grow whole trees, so their number is a multiple of eight.
+  job('forest', particles, '--trees 16 --depth 16', 'random-forest'),
   job('mf', ratings, '--rank 64 --passes 30'),
   job('als', ratings, '--solver als --rank 32 --passes 5', 'mf'),
   job('lda', synthetic('corpus.svm', 50_000), '--topics 100 --passes 25'),

@@ -19,7 +19,7 @@ export type Calibration = {
   readonly memories: readonly WebAssembly.Memory[];
   readonly signal: AbortSignal;
   /** Asked after each pass: whether to end the training there. */
-  isLongEnough(pass: number): boolean;
+  isLongEnough(progress: PassCount): boolean;
 };
 
 export type CalibrationResult = Measurement & {
@@ -40,7 +40,7 @@ export async function calibrate(calibration: Calibration): Promise<CalibrationRe
     const { pass, passes: planned } = event.kind === 'progress' ? event.values : {};
     if (pass === undefined || pass === 0) return;
     account.progress = { passes: pass, planned };
-    if (calibration.isLongEnough(pass)) hosts[0]!.endEarly?.('deadline');
+    if (calibration.isLongEnough(account.progress)) hosts[0]!.endEarly?.('deadline');
   };
   const { checkpoint: _, ...requested } = calibration.train;
   const train = { ...requested, threads, out: undefined, record: undefined };

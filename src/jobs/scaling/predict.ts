@@ -5,6 +5,7 @@ import { createMemory } from '../../engine/memory/arena.ts';
 import { chooseVariant, compileKernels } from '../../engine/memory/kernels.ts';
 import { probeLink } from '../../engine/simulator/link-probe.ts';
 import { parseNetworkFaults } from '../../engine/simulator/options.ts';
+import type { PassCount } from '../../engine/simulator/timed-hosts.ts';
 import type { JobHooks, SimulateJob } from '../job.ts';
 import { calibrate, type CalibrationResult } from './calibrate.ts';
 import { calibratedHosts, extrapolate } from './extrapolate.ts';
@@ -12,6 +13,8 @@ import type { ScalingPrediction } from './prediction.ts';
 
 /** A longer training is cut short after this time on one host, and after as many passes on the others. */
 const calibrationMs = 30_000;
+/** A training that runs until it converges gets this multiple of the time, because it cannot be scaled up when it is cut. */
+const convergenceFactor = 5;
 
 /** A shorter training is timed twice on one host, to separate the warm-up from the work. */
 const repeatBelowMs = 5000;
@@ -43,10 +46,11 @@ export async function predictScaling(
   let lastPass = Infinity;
   const measure = (hosts: number) => {
     while (memories.length < hosts) memories.push(createMemory(limits.memoryBytes));
-    const endMs = performance.now() + budgetMs;
-    const isLongEnough = (pass: number) => {
-      if (hosts === 1 && performance.now() >= endMs) lastPass = Math.min(lastPass, pass);
-      return pass >= lastPass;
+    const beganMs = performance.now();
+    const isLongEnough = ({ passes, planned }: PassCount) => {
+      const endMs = beganMs + budgetMs * (planned === undefined ? convergenceFactor : 1);
+      if (hosts === 1 && performance.now() >= endMs) lastPass = Math.min(lastPass, passes);
+      return passes >= lastPass;
     };
     const options = { train, threads, module, signal, isLongEnough };
     return calibrate({ ...options, memories: memories.slice(0, hosts) });
