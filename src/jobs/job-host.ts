@@ -28,7 +28,7 @@ export function createSession(host: JobHost, hooks: JobHooks, world: World): Ses
 
 type JobHostOptions = Omit<HostOptions, 'loaders' | 'variant'> &
   Pick<JobHooks, 'makeHost'> & {
-    /** The job gives the same bits on any machine. */
+    /** The job gives bit-identical results on any machine. */
     readonly reproducible?: boolean;
     /** Number of the job's hosts on this machine. */
     readonly hostsHere?: number | undefined;

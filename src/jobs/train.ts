@@ -171,7 +171,7 @@ async function trainOnHost(
   const startMs = performance.now();
   const { threads, pushTimeoutMs } = job;
   const { makeHost } = hooks;
-  // Fused multiply-add (FMA) rounds differently between machines, so bsp avoids it to give the same bits everywhere.
+  // Fused multiply-add (FMA) rounds differently between machines, so bsp avoids it to give bit-identical results everywhere.
   // Small jobs avoid FMA, too: without threads their kernels lack it, and the bits must not depend on threads.
   const files = [...job.data, ...job.test].map((path) => toLocalPath(hooks.remote, path));
   const reproducible =

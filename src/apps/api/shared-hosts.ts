@@ -12,7 +12,7 @@ type HostRequest = {
   /** Selects the queue. Predictions have their own, so that they do not wait for fits, which may take hours. */
   readonly job: 'fit' | 'predict';
   readonly threads: number;
-  /** Gives the same bits on every machine. */
+  /** Gives bit-identical results on every machine. */
   readonly reproducible: boolean;
   /** Runs a user's program, whose modules must not stay loaded for the next job. */
   readonly isCustomProgram?: boolean;

@@ -26,7 +26,7 @@ const queue = createCoreQueue(1);
 
 function createHost(): JobHost {
   memory ??= createMemory();
-  // The release kernels compute the same bits in every browser.
+  // The release kernels compute bit-identical results in every browser.
   return createInlineHost({ threads: 1, loaders: 1, variant: 'release' }, memory);
 }
 

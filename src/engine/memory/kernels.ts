@@ -26,7 +26,7 @@ const hasVariant = (variant: KernelVariant) => hasPackageFile(variantPath(varian
 
 /**
  * Chooses the kernel variant. Fused multiply-add is faster, but rounds differently on different machines, so a run that
- * promises the same bits everywhere sets `reproducible`. `relaxed`: whether the computing process has relaxed SIMD; by
+ * promises bit-identical results everywhere sets `reproducible`. `relaxed`: whether the computing process has relaxed SIMD; by
  * default this process is probed. `check`: use the build with assertions.
  */
 export function chooseVariant({

@@ -11,7 +11,7 @@ import { localSamples } from './parallel/rows.ts';
 import { createCheckpointHooks } from './checkpoint-hooks.ts';
 import type { Session, TrainRequest } from './model.ts';
 
-/** All clocks in step: the result has the same bits on any number of threads and hosts. */
+/** All clocks in step: the result is bit-identical on any number of threads and hosts. */
 export const lockStep: Policy = { consistency: 'bsp', staleness: 0 };
 
 export type RunOptions = {

@@ -1,5 +1,5 @@
 // Streams per-row arrays, such as predictions, from all hosts to rank 0. They arrive in the order of the rows, so that
-// rank 0 computes the same bits from them as a single host, and in messages of bounded size.
+// rank 0 computes the same result from them as a single host, and in messages of bounded size.
 //
 //   rank 0   computes its batches │ receives rank 1's │ receives rank 2's
 //   rank 1   computes ahead       │ sends             │

@@ -211,7 +211,7 @@ function forwardBackward(worker: WorkerContext, batch: Batch, part: BatchPart): 
 
 /**
  * The member's share of the held-out rows, or of all rows if none are held out. The rows of a batch do not depend on
- * the number of threads, so sums have the same bits.
+ * the number of threads, so sums are bit-identical.
  */
 function* evaluationBatches(worker: WorkerContext): Generator<Batch> {
   const { ctx, workerGroup } = worker;

@@ -9,7 +9,7 @@
 //   last               computes the loss of its held-out rows; with --stop-by there is another phase, for the metric
 //
 // Several hosts take local steps, and a clock has many phases as its stages (rounds.ts). On one host, with --partitions
-// and with AdaRevision each phase is a clock. A gradient has the same bits for any number of threads: each of its sums
+// and with AdaRevision each phase is a clock. A gradient is bit-identical for any number of threads: each of its sums
 // goes over the batch in the order of the rows.
 import { defineProgram, type PartitionWork, type TableSpec } from '../../engine/program/program.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';

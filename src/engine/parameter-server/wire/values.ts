@@ -213,7 +213,7 @@ function mayChange({ kind, first, count }: DeltaRecord, range: RowRange): boolea
 
 /**
  * Packs the records of `log` that lie within `selectRange` of their table, unmerged and in order. Applied in order with
- * addPayload, they give the same bits as fold().
+ * addPayload, they give the same result as fold().
  */
 export function packLog(
   ctx: FoldContext,

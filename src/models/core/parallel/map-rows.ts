@@ -2,7 +2,7 @@
 // accumulate sums. A schedule reads the sums, updates the inputs of the maps, and calls the next map.
 //
 //   const sums = yield* rows.map('assign', 12, moved);      12 cells (f64), added over all partitions in
-//   kernels.kmeans_step(…, sums, …);                        a fixed tree: the same bits on any number of
+//   kernels.kmeans_step(…, sums, …);                        a fixed tree: bit-identical results on any number of
 //   rows.broadcast('centres', bytes);                       threads and hosts
 //
 // Sums are all-reduced, and large inputs are scattered and then all-gathered. So no host sends or receives more than

@@ -1,6 +1,6 @@
 // The columns of one partition of the samples (assembly/linear/columns.ts): sparse rows are sorted by column,
 // columns by length; dense ones are transposed. Everything that reads them is a partial sum over the partition's
-// rows. Folded in partition order, the sums have the same bits on any number of threads. If the rows are on disk, so
+// rows. Folded in partition order, the sums are bit-identical on any number of threads. If the rows are on disk, so
 // are the columns (column-file.ts).
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';

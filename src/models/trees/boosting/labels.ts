@@ -1,4 +1,4 @@
-// Statistics of the labels of all hosts, from which the loss takes its defaults. They have the same bits on any number
+// Statistics of the labels of all hosts, from which the loss takes its defaults. They are bit-identical on any number
 // of hosts, which must all call these functions.
 import type { World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';

@@ -46,7 +46,7 @@ const addressesAt = 304;
 
 /**
  * Returns a function that grows tree k of a round, and adds it to the scores. One kernel takes all steps of a tree
- * (assembly/trees/grow-local.ts), with the same bits as grow.ts.
+ * (assembly/trees/grow-local.ts), with the same result as grow.ts.
  */
 function createKernelGrower(ctx: WorkerContext): (k: number, round: RoundParams) => void {
   const { arena, kernels, options, seed, state } = ctx;

@@ -1,5 +1,5 @@
 // Boosting (Friedman 2001) as a schedule: each round computes gradients and grows trees, until the loss of held-out
-// rows stops falling. All sums are of integers, so the model has the same bits on any number of threads and hosts.
+// rows stops falling. All sums are of integers, so the model is bit-identical on any number of threads and hosts.
 //
 // It is data-parallel. The workers grow a round's trees in one clock (grow.ts), and only histograms and splits travel:
 //

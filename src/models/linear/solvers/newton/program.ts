@@ -11,7 +11,7 @@
 //   one-vs-rest:             one classifier ("machine") per class, one after the other
 //
 // Everything that touches rows is a partial sum over a partition, added in a fixed order (exchange.ts); the
-// scheduler, or the owners of sharded vectors, do the arithmetic on features. So the result has the same bits for any
+// scheduler, or the owners of sharded vectors, do the arithmetic on features. So the result is bit-identical for any
 // number of workers, and hosts exchange vectors over features alone. Between passes the state is plain data (state.ts).
 import { assert } from '../../../../base/assert.ts';
 import { findPartIndex } from '../../../../base/ranges.ts';

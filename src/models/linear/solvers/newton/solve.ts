@@ -38,7 +38,7 @@ type ProblemKind = Pick<NewtonOptions, 'alpha'> & Partial<NewtonOptions>;
 
 /**
  * Number of partitions. Several hosts must use the partitions that their rows were split by. A single host uses the
- * same number, to get the same bits. It uses fewer if each partition needs much memory: for the Gram matrix with L1, or
+ * same number, to get bit-identical results. It uses fewer if each partition needs much memory: for the Gram matrix with L1, or
  * for whole vectors over many columns.
  */
 function choosePartitionCount(

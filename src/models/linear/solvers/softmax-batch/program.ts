@@ -7,7 +7,7 @@
 //   preconditioned L-BFGS (descent.ts)   else: columns of any scale, and far from 0
 //
 // Partitions are a fixed number, never the number of workers; sums are taken in a fixed order:
-// the result is the same bits for any number of workers. Needs λ > 0. Runs on several hosts use descent: a
+// the result is bit-identical for any number of workers. Needs λ > 0. Runs on several hosts use descent: a
 // round of the ascent visits rows of all partitions, and a host has only its own.
 import { assert } from '../../../../base/assert.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';

@@ -8,7 +8,7 @@
 //             so all workers solve one fold after the other          lasso/folds.ts
 //
 // The number of partitions does not depend on the number of workers, and sums over them have a fixed order. So the
-// result has the same bits for any number of workers.
+// result is bit-identical for any number of workers.
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../../engine/memory/arena.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
