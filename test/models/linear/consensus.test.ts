@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { decodeSnapshot } from '../../../src/jobs/checkpoint/snapshot-codec.ts';
 import type { TrainDone } from '../../../src/jobs/job.ts';
+import { vectorLimits } from '../../../src/models/linear/solvers/consensus/layout.ts';
 import { largeData } from '../../../src/models/linear/solvers/newton/layout.ts';
 import { some } from '../../helpers/long.ts';
 import {
@@ -89,6 +90,54 @@ for (const line of some(lines, 3)) {
       assert.is(resumed.modelHash, done.modelHash, `threads ${threads.join()}`);
     }
   });
+}
+
+/** Runs `action` with room for only `width` classes at a time. */
+async function withStages<T>(width: number, action: () => Promise<T>): Promise<T> {
+  const { smallWeights } = vectorLimits;
+  Object.assign(vectorLimits, { smallWeights: width * 18_000 });
+  try {
+    return await action();
+  } finally {
+    Object.assign(vectorLimits, { smallWeights });
+  }
+}
+
+const five = writeRows('five.svm', (score) => toThree(score + 0.7) + toThree(score));
+const oneVsRest = `svm ${five} --lambda 0.05 --multi-class one-vs-rest --class-weight balanced`;
+
+for (const width of [1, 4]) {
+  test(`consensus: stages of up to ${width} classes find the weights of one host`, async () => {
+    const readModel = async (threads: readonly number[]) => {
+      const out = join(folder, `staged-${width}-${threads.length}`);
+      const done = await train(`${oneVsRest} --tolerance 1e-5 --out ${out}`, threads);
+      return { done, tensors: readSafetensors(readFileSync(join(out, 'weights.safetensors'))) };
+    };
+    const [expected, staged] = [
+      await readModel([1]),
+      await withStages(width, () => readModel([2, 1])),
+    ];
+    await checkOptimum(oneVsRest, staged.done);
+    for (const name of ['weights', 'intercept']) {
+      const { values } = staged.tensors.get(name)!;
+      const isClose = (x: number, i: number) => Math.abs(x - values[i]!) < 0.005;
+      assert.ok([...expected.tensors.get(name)!.values].every(isClose), name);
+    }
+  });
+
+  test(`consensus: stages of up to ${width} classes resume within and between stages`, () =>
+    withStages(width, async () => {
+      const line = `${oneVsRest} --passes 2`;
+      const { done, states, programs } = await traceSolvers(line, [1, 1]);
+      assert.equal(
+        [programs, done.passes, done.converged],
+        [['consensus'], 2 * Math.ceil(5 / width), false],
+      );
+      for (const [i, threads] of [[2], [1, 2, 1], [1, 1]].entries()) {
+        const resumed = await resumeTraining(line, { threads }, states[i]!);
+        assert.equal([resumed.modelHash, resumed.objective], [done.modelHash, done.objective]);
+      }
+    }));
 }
 
 test('consensus: four hosts need few more passes than one, and two all-reduces a pass', async () => {

@@ -23,7 +23,12 @@ import {
   maxMeanNorm,
   maxEntriesPerColumn,
 } from '../shared/sharding-policy.ts';
-import { consensusProgramName, getShape, type ConsensusOptions } from './consensus/layout.ts';
+import {
+  consensusProgramName,
+  findMaxWidth,
+  getShape,
+  type ConsensusOptions,
+} from './consensus/layout.ts';
 import { canShardVectors, isVeryWide, largeData, maxNarrowColumns } from './newton/layout.ts';
 import type { LassoOptions } from './working-set/layout.ts';
 
@@ -47,9 +52,6 @@ export function chooseLassoSolver(
   return isSharded ? 'newton' : 'working-set';
 }
 
-/** Up to this many weights, the memory of the consensus solver's vectors does not matter. */
-const maxSmallWeights = 1 << 20;
-
 /** Entries per column that suffice for large data with one output: under a weak penalty, other solvers take four times the passes. */
 const minSingleOutputEntries = 8;
 
@@ -69,13 +71,13 @@ export function fitsConsensus(
 ): boolean {
   const { storage, spill, columns, nonzeros } = data;
   if (storage !== 'csr' || columns <= maxNarrowColumns) return false;
-  const { width } = getShape({ data, options: { loss } });
-  const values = columns * width > maxSmallWeights ? columns * width : columns;
+  const { allOutputs, width } = getShape({ data, options: { loss } });
+  if (width > findMaxWidth(data)) return false;
   const isLarge = nonzeros >= largeData.entries;
   const minEntries = isLarge && width === 1 ? minSingleOutputEntries : maxEntriesPerColumn;
-  if (nonzeros < minEntries * values) return false;
+  if (nonzeros < minEntries * columns) return false;
   if (hosts > 1) return isLarge || isVeryWide(data);
-  return isLarge && spill === undefined && (width === 1 || lacksSerialAscent(data, loss));
+  return isLarge && spill === undefined && (allOutputs === 1 || lacksSerialAscent(data, loss));
 }
 
 /** The consensus solver computes in f32, which cannot certify a smaller gap. */

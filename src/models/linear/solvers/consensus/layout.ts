@@ -1,10 +1,12 @@
 // Options, shapes and shared buffers of the consensus solver (program.ts).
+import { splitRange, type Range } from '../../../../base/ranges.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { rowIndexBytes } from '../../../../engine/dataset/rows/blocks.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import type { BufferSpec, Setup } from '../../../../engine/program/program.ts';
 import { partitionRows } from '../../../core/parallel/rows.ts';
 import { defineResultTable } from '../../shared/results.ts';
+import { maxEntriesPerColumn } from '../../shared/sharding-policy.ts';
 
 export const consensusProgramName = 'consensus';
 
@@ -16,6 +18,7 @@ export type ConsensusOptions = {
   readonly intercept: boolean;
   /** Ends when gap ≤ tolerance · objective. */
   readonly tolerance: number;
+  /** Maximum for each stage. */
   readonly passes: number;
 };
 
@@ -29,13 +32,14 @@ export type Round = Readonly<Record<'pass' | 'round' | 'rounds' | 'interceptStep
 };
 
 export type Work =
-  | { readonly kind: 'open' | 'begin' | 'measure' }
-  | ({ readonly kind: 'ascend'; readonly merge: Merge } & Round)
+  | { readonly kind: 'open' }
+  | { readonly kind: 'begin' | 'measure' | 'store'; readonly stage: number }
+  | ({ readonly kind: 'ascend'; readonly stage: number; readonly merge: Merge } & Round)
   | ({ readonly kind: 'merge' } & Merge);
 /** A worker's reply: a list of sums for each of its partitions, or for each chunk of columns that it has merged. */
 export type Reply = readonly (readonly number[])[];
 
-/** `gap` is relative. `stalled` is 1 if the solver gave up. */
+/** `gap` is relative. `stalled` is 1 if the solver gave up; the other values then are those of the last stage. */
 export const results = defineResultTable('results', [
   'objective',
   'gap',
@@ -46,17 +50,32 @@ export const results = defineResultTable('results', [
 
 type Problem = { readonly data: unknown; readonly options: Pick<ConsensusOptions, 'loss'> };
 
+/** Up to this many weights, the memory of the vectors does not matter. */
+export const vectorLimits = { smallWeights: 1 << 20 } as const;
+
+/** Most values per column for which the vectors are small, or take no more memory than the rows: 1 or a multiple of 4. */
+export function findMaxWidth({ columns, nonzeros }: Samples): number {
+  const weights = Math.max(vectorLimits.smallWeights, nonzeros / maxEntriesPerColumn);
+  return Math.max(1, 4 * Math.floor(weights / columns / 4));
+}
+
 export function getShape(problem: Problem) {
   const data = problem.data as Samples;
   const { loss } = problem.options;
   const { rows: n, columns: d, classes } = data;
   const isSingle = loss === 'tube' || (loss === 'hinge' && classes.length === 2);
-  const outputs = isSingle ? 1 : classes.length;
-  const width = isSingle ? 1 : align(outputs, 4);
+  const allOutputs = isSingle ? 1 : classes.length;
+  const stages = loss === 'hinge' ? Math.ceil(allOutputs / findMaxWidth(data)) : 1;
+  const outputs = Math.ceil(allOutputs / stages);
+  const width = outputs === 1 && loss !== 'softmax' ? 1 : align(outputs, 4);
   return {
     data,
     n,
     d,
+    allOutputs,
+    /** Number of groups of one-vs-rest classes, which are trained in sequence. */
+    stages,
+    /** Outputs of the largest stage. */
     outputs,
     /** Values per column: the outputs, padded. */
     width,
@@ -67,6 +86,11 @@ export function getShape(problem: Problem) {
   };
 }
 
+export function findStageOutputs(problem: Problem, stage: number): Range {
+  const { allOutputs, stages } = getShape(problem);
+  return splitRange(allOutputs, stages, stage);
+}
+
 export const dualsPieceName = 'duals';
 
 export function countDualBytes(setup: Setup<ConsensusOptions>, partition: number): number {
@@ -75,12 +99,26 @@ export function countDualBytes(setup: Setup<ConsensusOptions>, partition: number
   return Math.max(16, (last - first) * dualBytes);
 }
 
-/** The vectors that a checkpoint holds, with their bytes. */
-export function listStateVectors(problem: Problem) {
+/** The vectors of the current stage, with their bytes. */
+export function listStageVectors(problem: Problem) {
   const { d, length, width } = getShape(problem);
   const bytes = length * 4;
   const [start, steps] = width === 1 ? [2 * bytes, 0] : [bytes, (d + 1) * 4];
   return { weights: bytes, implied: bytes, velocity: bytes, start, steps };
+}
+
+/** The buffer with the final weights. Several stages each write their columns of a matrix, which has no padding. */
+export function describeSolution(problem: Problem) {
+  const { d, length, stages, allOutputs } = getShape(problem);
+  return stages > 1
+    ? { name: 'solution', bytes: align((d + 1) * allOutputs, 4) * 4 }
+    : { name: 'weights', bytes: length * 4 };
+}
+
+/** The vectors that a checkpoint holds, with their bytes. */
+export function listStateVectors(problem: Problem) {
+  const { name, bytes } = describeSolution(problem);
+  return { ...listStageVectors(problem), [name]: bytes };
 }
 
 export function listConsensusBuffers(problem: Problem): readonly BufferSpec[] {

@@ -14,6 +14,8 @@
 // estimate that ignores correlated columns. If the gap rises, θ_j is lowered towards the safe 1/N. If the gap stalls, the
 // caller takes another solver.
 //
+// One-vs-rest classes are independent. If their joint vectors would be too large, groups of them are trained in stages.
+//
 // The replicas must see similar rows. For a margin loss on one host each draws from all rows. Otherwise a replica has the
 // rows of its partition, so files that are sorted by label are shuffled (row-order.ts). Sums follow the reduction tree:
 // results are bit-identical on any number of threads, and on any number of several hosts.
@@ -42,8 +44,14 @@ import { pushConsensus, startWorker } from './worker.ts';
 type Scheduler = ScheduleContext<ConsensusOptions, StepState<Work, Reply>>;
 type Phases<T> = ScheduleSteps<Work, Reply, T>;
 
+/** Sums over the stages that have ended. `value` is n times the objective; `gap` is absolute. */
+type Totals = Readonly<Record<'stages' | 'passes' | 'value' | 'gap' | 'wrong', number>>;
+const noTotals: Totals = { stages: 0, passes: 0, value: 0, gap: 0, wrong: 0 };
+
 /** State between two passes, besides the vectors and the duals. */
 type State = {
+  finished?: Totals;
+  /** Passes of the current stage. */
   passes: number;
   /** True if the run began on a single host. */
   readonly isMixed: boolean;
@@ -134,6 +142,7 @@ function createState(ctx: Scheduler, meanNorm: number): State {
     rounds,
     interceptScale: intercept ? chooseInterceptScale(meanNorm) : 0,
     boost,
+    hasLagged: false,
     initialDamping: damping / (l2 * rounds),
     minStep: loss === 'softmax' ? 1 : Math.min(0.5, 0.08 * Math.sqrt(l2 / meanNorm)),
     damping: damping / (l2 * rounds),
@@ -156,10 +165,16 @@ function describeMerge(state: State): Merge {
 /** Runs the rounds of a pass. Returns the rows' sums during it, and the penalty and the rest of the gap after it. */
 function* ascend(ctx: Scheduler, state: State) {
   const { data, n, d, width } = getShape(ctx);
-  const { passes: pass, rounds } = state;
+  const { passes: pass, rounds, finished = noTotals } = state;
   const [l2, merge] = [computePenalty(ctx), describeMerge(state)];
   const isMixed = state.isMixed && ctx.hosts.length === 1 && data.spill === undefined;
-  const plan = { pass, rounds, isMixed, interceptStep: merge.interceptStep };
+  const plan = {
+    stage: finished.stages,
+    pass,
+    rounds,
+    isMixed,
+    interceptStep: merge.interceptStep,
+  };
   let [rowGaps, loss, squares, residuals] = [0, 0, 0, 0];
   for (let round = 0; round < rounds; round++) {
     const sums = yield* runPhase(ctx, { kind: 'ascend', ...plan, round, merge });
@@ -203,29 +218,62 @@ function shortenLocalSteps({ options }: Scheduler, state: State): void {
   state.minStep /= tuning.backoff;
 }
 
-/** Runs a pass, and measures the gap if it is probably small enough. Returns true after the last pass. */
-function* runPass(ctx: Scheduler, state: State): Phases<boolean> {
+const summarize = (ctx: Scheduler, { value, gap }: Pick<Totals, 'value' | 'gap'>) => ({
+  objective: value / getShape(ctx).n,
+  gap: value === 0 ? 0 : gap / value,
+});
+
+type StageResult = Omit<Totals, 'stages'> & { readonly isStalled: boolean };
+
+/** Runs a pass, and measures the gap if it is probably small enough. Returns a result after the last pass of a stage. */
+function* runPass(ctx: Scheduler, state: State): Phases<StageResult | undefined> {
   const { tolerance, passes } = ctx.options;
+  const { stages: stage, passes: earlierPasses } = state.finished ?? noTotals;
   const { rowGaps, loss, penalty, coupling } = yield* ascend(ctx, state);
   state.passes += 1;
+  const pass = earlierPasses + state.passes;
   // The rows' gaps were measured before their steps: extrapolate to the end of the pass.
   const expectedGap = coupling + rowGaps * (rowGaps < state.rowGaps ? rowGaps / state.rowGaps : 1);
   const isStalled = adaptToProgress(state, rowGaps, coupling);
   const isOutOfPasses = state.passes >= passes || ctx.ending;
   if (!isStalled && !isOutOfPasses && expectedGap > tolerance * (loss + penalty)) {
-    ctx.report({ pass: state.passes, gapMet: expectedGap / (loss + penalty) });
-    return false;
+    ctx.report({ pass, gapMet: expectedGap / (loss + penalty) });
+    return undefined;
   }
-  const [gaps = 0, losses = 0, wrong = 0] = yield* runPhase(ctx, { kind: 'measure' });
+  const [gaps = 0, losses = 0, wrong = 0] = yield* runPhase(ctx, { kind: 'measure', stage });
   if (gaps > coupling) shortenLocalSteps(ctx, state);
-  const value = losses + penalty;
-  const gap = value === 0 ? 0 : Math.max(0, gaps + coupling) / value;
-  const summary = { objective: value / getShape(ctx).n, gap };
-  ctx.report({ pass: state.passes, ...summary });
+  const measured = { value: losses + penalty, gap: Math.max(0, gaps + coupling), wrong };
+  const summary = summarize(ctx, measured);
+  ctx.report({ pass, ...summary });
   // Diverged weights are no result, even after the last pass.
-  const isDone = gap <= tolerance || (isOutOfPasses && !hasDiverged(state));
-  results.write(ctx, { ...summary, passes: state.passes, wrong, stalled: Number(!isDone) });
-  return isDone || isStalled;
+  const isDone = summary.gap <= tolerance || (isOutOfPasses && !hasDiverged(state));
+  return isDone || isStalled
+    ? { ...measured, passes: state.passes, isStalled: !isDone }
+    : undefined;
+}
+
+function* beginStage(ctx: Scheduler, state: State): Phases<State> {
+  yield* runPhase(ctx, { kind: 'begin', stage: state.finished?.stages ?? 0 });
+  // Merging no change writes the columns' local steps.
+  yield* runPhase(ctx, { kind: 'merge', ...describeMerge(state) });
+  return state;
+}
+
+/** Stores the weights of a stage, and writes the results so far. Returns true if no stage follows. */
+function* endStage(ctx: Scheduler, state: State, result: StageResult): Phases<boolean> {
+  const { stages } = getShape(ctx);
+  const { finished = noTotals } = state;
+  if (stages > 1) yield* runPhase(ctx, { kind: 'store', stage: finished.stages });
+  state.finished = {
+    stages: finished.stages + 1,
+    passes: finished.passes + result.passes,
+    value: finished.value + result.value,
+    gap: finished.gap + result.gap,
+    wrong: finished.wrong + result.wrong,
+  };
+  const { passes, wrong, ...sums } = result.isStalled ? result : state.finished;
+  results.write(ctx, { ...summarize(ctx, sums), passes, wrong, stalled: Number(result.isStalled) });
+  return result.isStalled || state.finished.stages === stages;
 }
 
 function* steps(ctx: Scheduler): Phases<void> {
@@ -234,14 +282,16 @@ function* steps(ctx: Scheduler): Phases<void> {
   const [norms = 0] = yield* runPhase(ctx, { kind: 'open' });
   const dualBytes = Array.from({ length: partitions }, (_, p) => countDualBytes(ctx, p));
   yield* walkPasses<ConsensusOptions, Work, Reply, State>(ctx, {
-    *begin() {
-      const state = createState(ctx, norms / n);
-      yield* runPhase(ctx, { kind: 'begin' });
-      // Merging no change writes the columns' local steps.
-      yield* runPhase(ctx, { kind: 'merge', ...describeMerge(state) });
-      return state;
+    begin: () => beginStage(ctx, createState(ctx, norms / n)),
+    *pass(state) {
+      const result = yield* runPass(ctx, state);
+      if (result === undefined) return false;
+      if (yield* endStage(ctx, state, result)) return true;
+      // Even a run that is asked to end gives every remaining stage a pass.
+      Object.assign(state, createState(ctx, norms / n), { isMixed: state.isMixed });
+      yield* beginStage(ctx, state);
+      return false;
     },
-    pass: (state) => runPass(ctx, state),
     keeps: () => listStateVectors(ctx),
     spread: {
       sizes: { [dualsPieceName]: dualBytes },

@@ -12,13 +12,21 @@ import { drawOrder } from '../../../core/parallel/orders.ts';
 import { rangeItems } from '../../../core/parallel/phases.ts';
 import { partitionRows, storageCode, weightsAddress } from '../../../core/parallel/rows.ts';
 import { residentBlocks } from '../../shared/replicas.ts';
-import { dualsPieceName, getShape, type ConsensusOptions, type Round } from './layout.ts';
+import {
+  dualsPieceName,
+  findStageOutputs,
+  getShape,
+  type ConsensusOptions,
+  type Round,
+} from './layout.ts';
 
 /** `work`: address of the kernels' scratch memory. `sums`: their output. */
 export type WorkerState = {
   readonly work: number;
   readonly sums: Float64Array;
   readonly rows: RowReader;
+  /** The stage of the current push. */
+  stage: number;
 };
 export type Push = PushContext<ConsensusOptions, WorkerState>;
 
@@ -37,7 +45,9 @@ export const findRows = (ctx: Push, partition: number) =>
 /** Kernel arguments for a block of a partition's rows. */
 function describeRows(ctx: Push, partition: number, block: RowBlock) {
   const { options, state } = ctx;
-  const { data, d, outputs, width } = getShape(ctx);
+  const { data, d, allOutputs, width } = getShape(ctx);
+  const classes = findStageOutputs(ctx, state.stage);
+  const outputs = classes.last - classes.first;
   const { first, last } = findRows(ctx, partition);
   const [count, row] = [last - first, block.first - first];
   const duals = ctx.pieces(dualsPieceName).at(partition);
@@ -52,7 +62,7 @@ function describeRows(ctx: Push, partition: number, block: RowBlock) {
     // Margin losses
     outputs,
     width,
-    wanted: options.loss === 'tube' ? -1 : outputs === 1 ? 1 : 0,
+    wanted: options.loss === 'tube' ? -1 : allOutputs === 1 ? 1 : classes.first,
     epsilon: options.epsilon,
     beta: duals + row * outputs * 4,
     // Softmax, without centring

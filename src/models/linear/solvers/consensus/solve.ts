@@ -10,6 +10,7 @@ import { countTreeVectors, type SizeEstimate } from '../../../core/size-estimate
 import type { InitialWeights } from '../../../core/warm-start-checks.ts';
 import { residentBlocks } from '../../shared/replicas.ts';
 import {
+  describeSolution,
   dualsPieceName,
   getShape,
   listConsensusBuffers,
@@ -53,8 +54,9 @@ export function packConsensusWeights(
   problem: Parameters<typeof getShape>[0],
   at: number,
 ): InitialWeights {
-  const { d, outputs, width } = getShape(problem);
-  if (width > outputs) host.kernels.rows_repack(d + 1, outputs * 4, width * 4, outputs * 4, at, at);
+  const { d, stages, allOutputs: outputs, width } = getShape(problem);
+  if (stages === 1 && width > outputs)
+    host.kernels.rows_repack(d + 1, outputs * 4, width * 4, outputs * 4, at, at);
   return { weights: at, intercept: at + d * outputs * 4 };
 }
 
@@ -62,8 +64,8 @@ export function packConsensusWeights(
 export type Handover = { readonly passes: number; readonly from?: InitialWeights };
 
 /**
- * Returns a `solution`, or a `handover` if the solver stalls. `at` is the address of the f32 weights: a row for each column, then the intercepts. Rows of several outputs are padded
- * to a multiple of 4.
+ * Returns a `solution`, or a `handover` if the solver stalls. `at` is the address of the f32 weights: a row for each column, then the intercepts. Rows may be padded
+ * to a multiple of 4: see `packConsensusWeights`.
  */
 export async function solveConsensus(
   session: Session,
@@ -78,7 +80,7 @@ export async function solveConsensus(
   const solverBytes = estimateConsensusBytes(sizes, options.loss);
   const order = await chooseRowOrder(session, data, { solverBytes, loss: options.loss });
   if (order === 'handover') return { handover: { passes: 0 } as Handover };
-  const bytes = getShape({ data, options }).length * 4;
+  const { name, bytes } = describeSolution({ data, options });
   const mark = arena.mark();
   const train = (rows: Samples) =>
     run(session, consensusProgram, { data: rows, seed, audit, options, partitions });
@@ -88,7 +90,7 @@ export async function solveConsensus(
   const { stalled, ...summary } = results.read(session, runResult);
   if (audit && stalled === 0) session.warn(nothingToAudit);
   arena.release(mark);
-  const [at, weights] = [arena.allocate(bytes), bufferAddress(runResult, 'weights')];
+  const [at, weights] = [arena.allocate(bytes), bufferAddress(runResult, name)];
   arena.u8.copyWithin(at, weights, weights + bytes);
   if (stalled === 0) return { solution: { ...summary, run: runResult, at } };
   const from = summary.gap < 1 && { from: packConsensusWeights(session, { data, options }, at) };

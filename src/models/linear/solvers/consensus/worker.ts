@@ -9,7 +9,9 @@ import { unpackBytes } from '../../../core/parallel/rows.ts';
 import {
   countDualBytes,
   dualsPieceName,
+  findStageOutputs,
   getShape,
+  listStageVectors,
   listStateVectors,
   type ConsensusOptions,
   type Merge,
@@ -35,6 +37,7 @@ export function startWorker(ctx: Context<ConsensusOptions>): WorkerState {
     work: ctx.arena.allocate(unpackBytes(data, 16 * width + 64)),
     sums: ctx.array('f64', 4 + width),
     rows: createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: chunkRows }),
+    stage: 0,
   };
 }
 
@@ -77,7 +80,8 @@ function locateOnHost(ctx: Push) {
 function begin(ctx: Push): Reply {
   for (const partition of listPartitions(ctx)) initDuals(ctx, partition);
   if (locateOnHost(ctx).member > 0) return [];
-  const vectors = { ...listStateVectors(ctx), change: getShape(ctx).length * 4 };
+  const listVectors = ctx.state.stage === 0 ? listStateVectors : listStageVectors;
+  const vectors = { ...listVectors(ctx), change: getShape(ctx).length * 4 };
   for (const [name, bytes] of Object.entries(vectors)) ctx.arena.wipe(ctx.buffer(name), bytes);
   return [];
 }
@@ -125,7 +129,22 @@ function merge(ctx: Push, steps: Merge): Reply {
   return hostOfWorker(ctx, ctx.worker) === 0 ? reply : [];
 }
 
+/** Every host copies the weights of a stage to their columns of the solution. */
+function store(ctx: Push): Reply {
+  const { d, width, allOutputs } = getShape(ctx);
+  const classes = findStageOutputs(ctx, ctx.state.stage);
+  const { member, members } = locateOnHost(ctx);
+  const { first, last } = splitRange(d + 1, members, member);
+  const from = ctx.buffer('weights') + first * width * 4;
+  const to = ctx.buffer('solution') + (first * allOutputs + classes.first) * 4;
+  const bytes = (classes.last - classes.first) * 4;
+  ctx.kernels.rows_repack(last - first, bytes, width * 4, allOutputs * 4, from, to);
+  return [];
+}
+
 export function pushConsensus(ctx: Push, work: Work): Reply {
+  if ('stage' in work) ctx.state.stage = work.stage;
+  if (work.kind === 'store') return store(ctx);
   if (work.kind === 'ascend') return ascend(ctx, work, work.merge);
   if (work.kind === 'merge') return merge(ctx, work);
   if (work.kind === 'open') return open(ctx);
