@@ -5,6 +5,8 @@ import * as assert from 'uvu/assert';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { kmeans } from '../../src/models/clusters/kmeans.ts';
 import { logistic } from '../../src/models/linear/logistic/model.ts';
+import { mlr } from '../../src/models/linear/mlr/model.ts';
+import { fitsConsensus } from '../../src/models/linear/solvers/choose.ts';
 import { lda } from '../../src/models/topics/lda/model.ts';
 import { withFolder } from '../helpers/command.ts';
 import { trainWithCheckpoints } from '../helpers/large-states.ts';
@@ -51,6 +53,17 @@ test('logistic shards millions of weights, even if the data has few entries', ()
   const choose = (columns: number, nonzeros: number) =>
     logistic.cutBy!({ storage: 'csr', rows: 1e5, columns, nonzeros } as never, {}, 2);
   assert.equal([choose(9e6, 1e7), choose(1e5, 1e7), choose(9e6, 5e5)], [undefined, 1, 1]);
+});
+
+test('mlr with few entries per weight prefers one host, then whole vectors, then sharded ones', () => {
+  const choose = (columns: number, nonzeros: number) => {
+    const classes = Array.from({ length: 20 }, (_, k) => String(k));
+    const data = { storage: 'csr', rows: 3e5, columns, nonzeros, classes } as never;
+    return [mlr.cutBy!(data, {}, 2), fitsConsensus(data, 'softmax', 2)];
+  };
+  assert.equal(choose(1e5, 24e6), [undefined, true]);
+  assert.equal(choose(3e5, 24e6), [1, true]);
+  assert.equal(choose(2e6, 24e7), [1, false]);
 });
 
 test.run();

@@ -31,7 +31,12 @@ import {
 import { mlrBatch } from '../solvers/softmax-batch/program.ts';
 import { estimateNewtonBytes, solveNewton } from '../solvers/newton/solve.ts';
 import { canShardVectors } from '../solvers/newton/layout.ts';
-import { chooseSoftmaxSolver, fitsConsensus, shouldTryConsensus } from '../solvers/choose.ts';
+import {
+  chooseSoftmaxSolver,
+  fitsConsensus,
+  hasManyWeights,
+  shouldTryConsensus,
+} from '../solvers/choose.ts';
 import { estimateConsensusBytes, solveConsensus } from '../solvers/consensus/solve.ts';
 import { chooseLogisticPartitions, preferSingleHost } from '../shared/sharding-policy.ts';
 import { countTreeVectors, estimateBufferBytes } from '../../core/size-estimate.ts';
@@ -338,9 +343,8 @@ export const mlr = defineModel({
       : undefined,
   cutBy(data, { solver, method }, hosts) {
     if (solver !== 'batch' || method !== 'auto') return undefined;
-    return useBinarySolver(data)
-      ? chooseLogisticPartitions(data, hosts)
-      : preferSingleHost(data, hosts);
+    if (useBinarySolver(data)) return chooseLogisticPartitions(data, hosts);
+    return hosts > 1 && hasManyWeights(data) ? 1 : preferSingleHost(data, hosts);
   },
   mustNotSpill({ solver, method, weights }) {
     if (weights !== undefined) return weightsInMemory;

@@ -25,8 +25,8 @@ import {
 } from '../shared/sharding-policy.ts';
 import {
   consensusProgramName,
-  findMaxWidth,
   getShape,
+  vectorLimits,
   type ConsensusOptions,
 } from './consensus/layout.ts';
 import { canShardVectors, isVeryWide, largeData, maxNarrowColumns } from './newton/layout.ts';
@@ -52,8 +52,21 @@ export function chooseLassoSolver(
   return isSharded ? 'newton' : 'working-set';
 }
 
-/** Entries per column that suffice for large data with one output: under a weak penalty, other solvers take four times the passes. */
-const minSingleOutputEntries = 8;
+/** True if a softmax is large, and the data has few entries for each weight: merging then costs as much as the ascent. */
+export function hasManyWeights(data: Samples): boolean {
+  const weights = data.columns * getShape({ data, options: { loss: 'softmax' } }).width;
+  const maxWeights = Math.max(vectorLimits.smallWeights, data.nonzeros / maxEntriesPerColumn);
+  return data.storage === 'csr' && weights > maxWeights;
+}
+
+/**
+ * With a weight for each entry, a softmax's whole vectors still take half the memory of sharded ones on two hosts.
+ * Only sharded vectors shrink with more hosts, so whole ones are limited to about 700 MB.
+ */
+const maxReplicatedWeights = 1 << 24;
+
+/** Entries per column that suffice for large data: under a weak penalty, other solvers take four times the passes. */
+const minLargeDataEntries = 8;
 
 /** With sample weights, softmax-batch has only its descent, which takes several times as long. */
 const lacksSerialAscent = ({ weights }: Samples, loss: ConsensusOptions['loss']): boolean =>
@@ -72,9 +85,10 @@ export function fitsConsensus(
   const { storage, spill, columns, nonzeros } = data;
   if (storage !== 'csr' || columns <= maxNarrowColumns) return false;
   const { allOutputs, width } = getShape({ data, options: { loss } });
-  if (width > findMaxWidth(data)) return false;
+  const canReplicate = hosts > 1 && columns * width <= Math.min(nonzeros, maxReplicatedWeights);
+  if (loss === 'softmax' && hasManyWeights(data) && !canReplicate) return false;
   const isLarge = nonzeros >= largeData.entries;
-  const minEntries = isLarge && width === 1 ? minSingleOutputEntries : maxEntriesPerColumn;
+  const minEntries = isLarge ? minLargeDataEntries : maxEntriesPerColumn;
   if (nonzeros < minEntries * columns) return false;
   if (hosts > 1) return isLarge || isVeryWide(data);
   return isLarge && spill === undefined && (allOutputs === 1 || lacksSerialAscent(data, loss));

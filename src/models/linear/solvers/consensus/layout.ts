@@ -6,7 +6,6 @@ import { align } from '../../../../engine/memory/address.ts';
 import type { BufferSpec, Setup } from '../../../../engine/program/program.ts';
 import { partitionRows } from '../../../core/parallel/rows.ts';
 import { defineResultTable } from '../../shared/results.ts';
-import { maxEntriesPerColumn } from '../../shared/sharding-policy.ts';
 
 export const consensusProgramName = 'consensus';
 
@@ -50,12 +49,15 @@ export const results = defineResultTable('results', [
 
 type Problem = { readonly data: unknown; readonly options: Pick<ConsensusOptions, 'loss'> };
 
-/** Up to this many weights, the memory of the vectors does not matter. */
-export const vectorLimits = { smallWeights: 1 << 20 } as const;
+/**
+ * The vectors take about 40 bytes per weight. That does not matter up to `smallWeights`, and is about the memory of the
+ * rows with `entriesPerWeight`.
+ */
+export const vectorLimits = { smallWeights: 1 << 20, entriesPerWeight: 4 } as const;
 
-/** Most values per column for which the vectors are small, or take no more memory than the rows: 1 or a multiple of 4. */
-export function findMaxWidth({ columns, nonzeros }: Samples): number {
-  const weights = Math.max(vectorLimits.smallWeights, nonzeros / maxEntriesPerColumn);
+/** Most one-vs-rest classes in a stage: 1 or a multiple of 4. */
+function findMaxWidth({ columns, nonzeros }: Samples): number {
+  const weights = Math.max(vectorLimits.smallWeights, nonzeros / vectorLimits.entriesPerWeight);
   return Math.max(1, 4 * Math.floor(weights / columns / 4));
 }
 
