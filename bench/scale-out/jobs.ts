@@ -1,4 +1,4 @@
-// The jobs of the scale-out benchmark. The large ones are sized for about 20 s on one host.
+// The jobs of the scale-out benchmark. The large ones are sized for at least 20 s on one host.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,7 +19,7 @@ const synthetic = (name: DataName, rows: number) => ({
   findFiles: () => [makeData(name, rows)],
 });
 
-const particles = synthetic('particles.csv', 1_500_000);
+const particles = synthetic('particles.csv', 2_200_000);
 const ratings = synthetic('ratings.txt', 110_000);
 
 /** The folder mnist of PERPETUUM_BENCH_DATA, with the four original files. */
@@ -47,14 +47,15 @@ export const largeJobs: readonly ScaleOutJob[] = [
   job('kmeans', particles, '--drop label --clusters 250 --passes 30'),
   job('boosting', particles, `--trees ${boostingTrees}`),
   // Hosts grow whole trees, so their number is a multiple of eight.
-  job('forest', particles, '--trees 16 --depth 16', 'random-forest'),
-  job('mf', ratings, '--rank 64 --passes 30'),
+  job('forest', synthetic('particles.csv', 1_500_000), '--trees 16 --depth 16', 'random-forest'),
+  job('mf', ratings, '--rank 64 --passes 40'),
   job('als', ratings, '--solver als --rank 32 --passes 5', 'mf'),
   job('lda', synthetic('corpus.svm', 50_000), '--topics 100 --passes 25'),
   job('logistic', synthetic('clicks.svm', 4_000_000), '--lambda 2e-5'),
-  job('svm', synthetic('clicks.svm', 5_500_000), '--lambda 1e-5'),
-  job('mlr', synthetic('news.svm', 1_000_000), '--lambda 1e-5'),
-  job('lasso', synthetic('prices.svm', 2_000_000), ''),
+  job('svm', synthetic('clicks.svm', 6_500_000), '--lambda 1e-5'),
+  job('mlr', synthetic('news.svm', 1_400_000), '--lambda 1e-5'),
+  // Shorter than the others: with more rows a single host would train out of core, which inflates the speedup.
+  job('lasso', synthetic('prices.svm', 1_500_000), ''),
   job('dnn', mnist, '--layers 512,256 --passes 9'),
 ];
 
