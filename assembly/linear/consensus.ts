@@ -4,6 +4,7 @@
 //   stiffness   a_j = Σ_i c_i x_ij²
 //   local step  s_j = clamp(N / (1 + k₀ a_j), minStep, 1)        in units of 1/l2, for N replicas
 //   merge step  θ_j = max(s_j / N, 1 / (1 + k a_j))              k ≥ k₀
+//   `stepScale` multiplies both steps.
 //
 //   u ← u + change / l2                                          u = (1/l2) Σ β_i x_i: the weights of the duals
 //   w′ = prox(w + m),  m ← μ (1 − √θ)/(1 + √θ) · (w′ − w)        prox(x) = x + θ (u − x)
@@ -47,10 +48,11 @@ function addSquares(sum: v128, x: v128): v128 {
  */
 export function consensus_merge(
   first: i32, last: i32, d: i32, width: i32, inverse: f32, replicas: f32, minStep: f32, interceptStep: f32,
-  initialDamping: f32, damping: f32, momentum: f32, stiffness: usize, change: usize, implied: usize, weights: usize,
+  initialDamping: f32, damping: f32, momentum: f32, stepScale: f32, stiffness: usize, change: usize, implied: usize, weights: usize,
   velocity: usize, start: usize, steps: usize, sums: usize,
 ): void {
   const one = f32x4.splat(1), N = f32x4.splat(replicas), share = f32x4.splat(1 / replicas);
+  const scale = f32x4.splat(stepScale);
   let squares = f64x2.splat(0), residuals = squares;
   let column = first / width, next = (column + 1) * width;
   for (let cell = first; cell < last; cell += 4) {
@@ -63,8 +65,8 @@ export function consensus_merge(
     const isPenalized = i32x4.lt_s(i32x4.add(i32x4.splat(cell), i32x4(0, 1, 2, 3)), i32x4.splat(d * width));
     const free = f32x4.div(N, f32x4.add(one, f32x4.mul(f32x4.splat(initialDamping), a)));
     const clamped = f32x4.pmax(f32x4.splat(minStep), f32x4.pmin(one, free));
-    const s = v128.bitselect(clamped, f32x4.splat(interceptStep), isPenalized);
-    const damped = f32x4.div(one, f32x4.add(one, f32x4.mul(f32x4.splat(damping), a)));
+    const s = f32x4.mul(scale, v128.bitselect(clamped, f32x4.splat(interceptStep), isPenalized));
+    const damped = f32x4.div(scale, f32x4.add(one, f32x4.mul(f32x4.splat(damping), a)));
     const theta = f32x4.pmax(f32x4.mul(s, share), v128.and(damped, isPenalized));
     const root = f32x4.sqrt(theta);
     const inertia = f32x4.div(f32x4.mul(f32x4.splat(momentum), f32x4.sub(one, root)), f32x4.add(one, root));

@@ -24,6 +24,7 @@ onEveryBuild('consensus_stiffness: Σ c x² by column', (lab) => {
 });
 
 const sizes = { inverse: 0.5, N: 4, minStep: 0.25, intercept: 0.125, k0: 2, k: 3, momentum: 0.5 };
+const stepScale = 0.75;
 
 /** The merge of one cell; `a` is undefined for an intercept. */
 function mergeCell(
@@ -31,8 +32,9 @@ function mergeCell(
   [change = 0, implied = 0, old = 0, velocity = 0]: number[],
 ) {
   const { inverse, N, minStep, intercept, k0, k, momentum } = sizes;
-  const s = a === undefined ? intercept : Math.max(minStep, Math.min(1, N / (1 + k0 * a)));
-  const theta = Math.max(s / N, a === undefined ? 0 : 1 / (1 + k * a));
+  const s =
+    stepScale * (a === undefined ? intercept : Math.max(minStep, Math.min(1, N / (1 + k0 * a))));
+  const theta = Math.max(s / N, a === undefined ? 0 : stepScale / (1 + k * a));
   const u = implied + inverse * change;
   const prox = (x: number) => x + theta * (a === undefined ? u : u - x);
   const w = prox(old + velocity);
@@ -51,7 +53,7 @@ onEveryBuild('consensus_merge: weights, momentum and steps, in two calls', (lab)
     const [start, steps] = [lab.output(cells * (width === 1 ? 8 : 4)), lab.output((d + 1) * 4)];
     const [a, sums] = [lab.input(stiffness), lab.output(new Float64Array(2))];
     const { inverse, N, minStep, intercept, k0, k, momentum } = sizes;
-    const terms = [d, width, inverse, N, minStep, intercept, k0, k, momentum] as const;
+    const terms = [d, width, inverse, N, minStep, intercept, k0, k, momentum, stepScale] as const;
     const addresses = [a, change!, u!, w!, m!, start, steps, sums] as const;
     lab.kernels.consensus_merge(0, 8, ...terms, ...addresses);
     lab.kernels.consensus_merge(8, cells, ...terms, ...addresses);

@@ -13,7 +13,7 @@ export const modelArguments = {
   columns_transpose: ['storage', 'count', 'first', 'directory', 'columns', 'scale', 'stride', 'x'],
   columns_moments_sparse: ['count', 'total', 'order', 'starts', 'entries', 'weights', 'centres', 'sums', 'squares'],
   columns_moments_dense: ['columns', 'rows', 'stride', 'x', 'weights', 'centres', 'sums', 'squares'],
-  consensus_merge: ['first', 'last', 'd', 'width', 'inverse', 'replicas', 'minStep', 'interceptStep', 'initialDamping', 'damping', 'momentum', 'stiffness', 'change', 'implied', 'weights', 'velocity', 'start', 'steps', 'sums'],
+  consensus_merge: ['first', 'last', 'd', 'width', 'inverse', 'replicas', 'minStep', 'interceptStep', 'initialDamping', 'damping', 'momentum', 'stepScale', 'stiffness', 'change', 'implied', 'weights', 'velocity', 'start', 'steps', 'sums'],
   gram_sparse: ['partitions', 'places', 'weights', 'first', 'last', 'base', 'count', 'total', 'list', 'centres', 'scales', 'out', 'sums', 'stage'],
   gram_dense: ['partitions', 'places', 'weights', 'first', 'last', 'base', 'count', 'list', 'centres', 'scales', 'out', 'sums', 'stage', 'work'],
   block_sweep: ['count', 'stride', 'G', 'l1', 'l2', 'g', 'u', 'units'],

@@ -154,6 +154,14 @@ test('consensus: under a strong penalty the intercepts of mlr do not hold the ga
   assert.ok(done.passes <= 10, `${done.passes} passes`);
 });
 
+test('consensus: mlr shortens its steps under a weak penalty, and finds the optimum', async () => {
+  const line = `mlr ${three} --lambda 0.001`;
+  const { done, states } = await traceSolvers(`${line} --tolerance 1e-5`, [1, 1]);
+  await checkOptimum(line, done);
+  const last = states.findLast(({ program }) => program === 'consensus')!;
+  assert.ok((decodeSnapshot(last.bytes).state as { stepScale: number }).stepScale < 1);
+});
+
 test('consensus: a weak penalty gets four rounds a pass', async () => {
   const { clocks } = await train(`svm ${two} --passes 3`, [1, 1]);
   // Three clocks open and begin, and one measures.

@@ -23,10 +23,15 @@ export type ConsensusOptions = {
 
 /** Step sizes of assembly/linear/consensus.ts. */
 export type Merge = Readonly<
-  Record<'minStep' | 'interceptStep' | 'initialDamping' | 'damping' | 'momentum', number>
+  Record<
+    'minStep' | 'interceptStep' | 'initialDamping' | 'damping' | 'momentum' | 'stepScale',
+    number
+  >
 >;
 /** A round of a pass; both count from 0. `isMixed`: each replica takes rows of all partitions, not of its own. */
-export type Round = Readonly<Record<'pass' | 'round' | 'rounds' | 'interceptStep', number>> & {
+export type Round = Readonly<
+  Record<'pass' | 'round' | 'rounds' | 'interceptStep' | 'stepScale', number>
+> & {
   readonly isMixed: boolean;
 };
 

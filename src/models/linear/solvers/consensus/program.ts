@@ -68,6 +68,8 @@ type State = {
   minStep: number;
   damping: number;
   momentum: number;
+  /** Factor on all steps. It takes the place of `minStep` for a softmax. */
+  stepScale?: number;
   /** Σ of the rows' gaps during the last pass. */
   rowGaps: number;
   /** Gap estimates of the first pass and of the last one. */
@@ -87,6 +89,8 @@ const tuning = {
   /** Factor on k after a pass that raised the gap, and divisor of `minStep` down to `shortestStep`. */
   backoff: 4,
   shortestStep: 0.005,
+  /** Below this `stepScale` the rare columns stall. */
+  minStepScale: 0.25,
   /** A pass is slow if it leaves this fraction of the gap. */
   slowRatio: 0.93,
   maxSlowPasses: 5,
@@ -156,10 +160,10 @@ function createState(ctx: Scheduler, meanNorm: number): State {
 
 /** The first pass has no momentum. */
 function describeMerge(state: State): Merge {
-  const { minStep, initialDamping, damping, boost = 1 } = state;
+  const { minStep, initialDamping, damping, boost = 1, stepScale = 1 } = state;
   const momentum = state.passes > 0 ? state.momentum : 0;
   const interceptStep = minStep * boost * state.interceptScale;
-  return { minStep, interceptStep, initialDamping, damping, momentum };
+  return { minStep, interceptStep, initialDamping, damping, momentum, stepScale };
 }
 
 /** Runs the rounds of a pass. Returns the rows' sums during it, and the penalty and the rest of the gap after it. */
@@ -174,6 +178,7 @@ function* ascend(ctx: Scheduler, state: State) {
     rounds,
     isMixed,
     interceptStep: merge.interceptStep,
+    stepScale: merge.stepScale,
   };
   let [rowGaps, loss, squares, residuals] = [0, 0, 0, 0];
   for (let round = 0; round < rounds; round++) {
@@ -214,8 +219,9 @@ function shortenLocalSteps({ options }: Scheduler, state: State): void {
   Object.assign(state, { boost: 1, hasLagged: true });
   // One more pass often suffices, and a new `minStep` costs about one.
   if (isFirst) return;
-  if (options.loss === 'softmax' || state.minStep < tuning.backoff * tuning.shortestStep) return;
-  state.minStep /= tuning.backoff;
+  if (options.loss === 'softmax') {
+    state.stepScale = Math.max(tuning.minStepScale, (state.stepScale ?? 1) / 2);
+  } else if (state.minStep >= tuning.backoff * tuning.shortestStep) state.minStep /= tuning.backoff;
 }
 
 const summarize = (ctx: Scheduler, { value, gap }: Pick<Totals, 'value' | 'gap'>) => ({
