@@ -66,4 +66,10 @@ test('mlr with few entries per weight prefers one host, then whole vectors, then
   assert.equal(choose(2e6, 24e7), [1, false]);
 });
 
+test('mlr on wide dense data needs eight hosts to use them', () => {
+  const choose = (columns: number, hosts: number) =>
+    mlr.cutBy!({ storage: 'u8', rows: 6e4, columns, classes: ['a', 'b', 'c'] } as never, {}, hosts);
+  assert.equal([choose(784, 7), choose(784, 8), choose(400, 2)], [1, undefined, undefined]);
+});
+
 test.run();

@@ -10,6 +10,7 @@ import {
   chooseWidePartitions,
   hasSweepColumns,
   largeData,
+  maxNarrowColumns,
 } from '../solvers/newton/layout.ts';
 import { ownedPieceName } from './sharded-vectors.ts';
 
@@ -44,6 +45,9 @@ export const shouldShardL1 = (hosts: number, { rows, columns, nonzeros }: Sample
   nonzeros < maxEntriesPerColumn * columns &&
   (columns >= minLargeColumns || rows <= maxBlockSolutionRows);
 
+/** On wide dense data only a single host has a fast dual ascent: several take five to seven times its CPU time. */
+const minWideDenseHosts = 8;
+
 /**
  * Returns one partition, and so one host, for wide data that is not large. The multi-host solvers of mlr, svm and svr
  * take three to ten times as much CPU time as the single-host solvers. A loss that is not smooth takes hundreds of
@@ -57,7 +61,9 @@ export function preferSingleHost(
   const entries = data.storage === 'csr' ? data.nonzeros : data.rows * data.columns;
   const [isWide, isSmall] = [canShardVectors(data), entries < largeData.entries];
   const isSlower = isSmooth ? isWide && isSmall : isWide || isSmall;
-  return hosts > 1 && isSlower ? 1 : undefined;
+  const isWideDense = data.storage !== 'csr' && data.columns > maxNarrowColumns;
+  const hasTooFewHosts = isWideDense && hosts < minWideDenseHosts;
+  return hosts > 1 && (isSlower || hasTooFewHosts) ? 1 : undefined;
 }
 
 /**
