@@ -140,6 +140,17 @@ for (const width of [1, 4]) {
     }));
 }
 
+test('consensus: the last progress report has the objective of all stages', () =>
+  withStages(4, async () => {
+    let reported: number | undefined;
+    const done = await trainOnSite(parseTrainJob(oneVsRest), { threads: [1, 1] }, () => ({
+      onEvent(event) {
+        if (event.kind === 'progress') reported = event.values['objective'] ?? reported;
+      },
+    }));
+    assert.is(reported, done.objective);
+  }));
+
 test('consensus: four hosts need few more passes than one, and two all-reduces a pass', async () => {
   const [one, several] = [await train(svm, [1]), await train(svm, [1, 1, 1, 1])];
   assert.ok(several.passes <= 1.5 * one.passes, `${several.passes} passes for ${one.passes}`);

@@ -29,16 +29,15 @@ export type Merge = Readonly<
   >
 >;
 /** A round of a pass; both count from 0. `isMixed`: each replica takes rows of all partitions, not of its own. */
-export type Round = Readonly<
-  Record<'pass' | 'round' | 'rounds' | 'interceptStep' | 'stepScale', number>
-> & {
+export type Round = Readonly<Record<'stage' | 'pass' | 'round' | 'rounds', number>> & {
+  readonly merge: Merge;
   readonly isMixed: boolean;
 };
 
 export type Work =
   | { readonly kind: 'open' }
   | { readonly kind: 'begin' | 'measure' | 'store'; readonly stage: number }
-  | ({ readonly kind: 'ascend'; readonly stage: number; readonly merge: Merge } & Round)
+  | ({ readonly kind: 'ascend' } & Round)
   | ({ readonly kind: 'merge' } & Merge);
 /** A worker's reply: a list of sums for each of its partitions, or for each chunk of columns that it has merged. */
 export type Reply = readonly (readonly number[])[];
@@ -107,7 +106,7 @@ export function countDualBytes(setup: Setup<ConsensusOptions>, partition: number
 }
 
 /** The vectors of the current stage, with their bytes. */
-export function listStageVectors(problem: Problem) {
+export function listWorkingVectors(problem: Problem) {
   const { d, length, width } = getShape(problem);
   const bytes = length * 4;
   const [start, steps] = width === 1 ? [2 * bytes, 0] : [bytes, (d + 1) * 4];
@@ -125,7 +124,7 @@ export function describeSolution(problem: Problem) {
 /** The vectors that a checkpoint holds, with their bytes. */
 export function listStateVectors(problem: Problem) {
   const { name, bytes } = describeSolution(problem);
-  return { ...listStageVectors(problem), [name]: bytes };
+  return { ...listWorkingVectors(problem), [name]: bytes };
 }
 
 export function listConsensusBuffers(problem: Problem): readonly BufferSpec[] {

@@ -172,17 +172,10 @@ function* ascend(ctx: Scheduler, state: State) {
   const { passes: pass, rounds, finished = noTotals } = state;
   const [l2, merge] = [computePenalty(ctx), describeMerge(state)];
   const isMixed = state.isMixed && ctx.hosts.length === 1 && data.spill === undefined;
-  const plan = {
-    stage: finished.stages,
-    pass,
-    rounds,
-    isMixed,
-    interceptStep: merge.interceptStep,
-    stepScale: merge.stepScale,
-  };
+  const plan = { stage: finished.stages, pass, rounds, isMixed, merge };
   let [rowGaps, loss, squares, residuals] = [0, 0, 0, 0];
   for (let round = 0; round < rounds; round++) {
-    const sums = yield* runPhase(ctx, { kind: 'ascend', ...plan, round, merge });
+    const sums = yield* runPhase(ctx, { kind: 'ascend', ...plan, round });
     [rowGaps, loss] = [rowGaps + sums[0]!, loss + sums[1]!];
     [squares = 0, residuals = 0] = sums.slice(2);
   }
@@ -234,10 +227,10 @@ type StageResult = Omit<Totals, 'stages'> & { readonly isStalled: boolean };
 /** Runs a pass, and measures the gap if it is probably small enough. Returns a result after the last pass of a stage. */
 function* runPass(ctx: Scheduler, state: State): Phases<StageResult | undefined> {
   const { tolerance, passes } = ctx.options;
-  const { stages: stage, passes: earlierPasses } = state.finished ?? noTotals;
+  const { finished = noTotals } = state;
   const { rowGaps, loss, penalty, coupling } = yield* ascend(ctx, state);
   state.passes += 1;
-  const pass = earlierPasses + state.passes;
+  const pass = finished.passes + state.passes;
   // The rows' gaps were measured before their steps: extrapolate to the end of the pass.
   const expectedGap = coupling + rowGaps * (rowGaps < state.rowGaps ? rowGaps / state.rowGaps : 1);
   const isStalled = adaptToProgress(state, rowGaps, coupling);
@@ -246,13 +239,17 @@ function* runPass(ctx: Scheduler, state: State): Phases<StageResult | undefined>
     ctx.report({ pass, gapMet: expectedGap / (loss + penalty) });
     return undefined;
   }
-  const [gaps = 0, losses = 0, wrong = 0] = yield* runPhase(ctx, { kind: 'measure', stage });
+  const [gaps = 0, losses = 0, wrong = 0] = yield* runPhase(ctx, {
+    kind: 'measure',
+    stage: finished.stages,
+  });
   if (gaps > coupling) shortenLocalSteps(ctx, state);
   const measured = { value: losses + penalty, gap: Math.max(0, gaps + coupling), wrong };
-  const summary = summarize(ctx, measured);
-  ctx.report({ pass, ...summary });
+  const total = { value: finished.value + measured.value, gap: finished.gap + measured.gap };
+  ctx.report({ pass, ...summarize(ctx, total) });
   // Diverged weights are no result, even after the last pass.
-  const isDone = summary.gap <= tolerance || (isOutOfPasses && !hasDiverged(state));
+  const isDone =
+    summarize(ctx, measured).gap <= tolerance || (isOutOfPasses && !hasDiverged(state));
   return isDone || isStalled
     ? { ...measured, passes: state.passes, isStalled: !isDone }
     : undefined;

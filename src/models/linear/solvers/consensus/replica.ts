@@ -190,8 +190,8 @@ function ascendSoftmax(ctx: Push, partition: number, round: Round, change: numbe
   const { d, width, length } = getShape(ctx);
   const { first, last } = findRows(ctx, partition);
   if (first === last) return;
-  const [start, il] = [ctx.buffer('start'), round.stepScale * computeInversePenalty(ctx)];
-  const [intercepts, boost] = [d * width * 4, round.interceptStep];
+  const [start, il] = [ctx.buffer('start'), round.merge.stepScale * computeInversePenalty(ctx)];
+  const [intercepts, boost] = [d * width * 4, round.merge.interceptStep];
   arena.copy(change, start, length * 4);
   const copy = { w: change, state: change + intercepts };
   // Each round must get several groups, also from a small partition.

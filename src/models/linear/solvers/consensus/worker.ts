@@ -11,7 +11,7 @@ import {
   dualsPieceName,
   findStageOutputs,
   getShape,
-  listStageVectors,
+  listWorkingVectors,
   listStateVectors,
   type ConsensusOptions,
   type Merge,
@@ -80,19 +80,19 @@ function locateOnHost(ctx: Push) {
 function begin(ctx: Push): Reply {
   for (const partition of listPartitions(ctx)) initDuals(ctx, partition);
   if (locateOnHost(ctx).member > 0) return [];
-  const listVectors = ctx.state.stage === 0 ? listStateVectors : listStageVectors;
+  const listVectors = ctx.state.stage === 0 ? listStateVectors : listWorkingVectors;
   const vectors = { ...listVectors(ctx), change: getShape(ctx).length * 4 };
   for (const [name, bytes] of Object.entries(vectors)) ctx.arena.wipe(ctx.buffer(name), bytes);
   return [];
 }
 
 /** Runs a round, and merges its changes in the same clock. Replies with the replicas' two sums, then the merge's two. */
-function ascend(ctx: Push, round: Round, steps: Merge): Reply {
+function ascend(ctx: Push, round: Round): Reply {
   const vector = { buffer: 'change', length: getShape(ctx).length };
   const reply = reduceVector(ctx, vector, (partition, change) =>
     ascendReplica(ctx, partition, { round, change }).concat(0, 0),
   );
-  ctx.afterCollectives(() => [...reply, ...merge(ctx, steps).map((sums) => [0, 0, ...sums])]);
+  ctx.afterCollectives(() => [...reply, ...merge(ctx, round.merge).map((sums) => [0, 0, ...sums])]);
   return [];
 }
 
@@ -145,7 +145,7 @@ function store(ctx: Push): Reply {
 export function pushConsensus(ctx: Push, work: Work): Reply {
   if ('stage' in work) ctx.state.stage = work.stage;
   if (work.kind === 'store') return store(ctx);
-  if (work.kind === 'ascend') return ascend(ctx, work, work.merge);
+  if (work.kind === 'ascend') return ascend(ctx, work);
   if (work.kind === 'merge') return merge(ctx, work);
   if (work.kind === 'open') return open(ctx);
   if (work.kind === 'begin') return begin(ctx);
