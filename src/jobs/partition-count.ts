@@ -53,7 +53,12 @@ export async function choosePartitionCount(
   const { job, model, world, hooks } = training;
   if (world.size === 1 || job.partitions !== undefined) return undefined;
   const askModel = (hosts: number) => {
-    const count = model.cutBy?.(loaded.data as never, job.options, hosts);
+    const count = model.cutBy?.(
+      loaded.data as never,
+      job.options,
+      hosts,
+      job.warmStart !== undefined,
+    );
     const isUsable =
       count !== undefined && (resumed === undefined || matchesCheckpoint(resumed, count));
     return isUsable ? count : undefined;

@@ -72,4 +72,19 @@ test('mlr on wide dense data needs eight hosts to use them', () => {
   assert.equal([choose(784, 7), choose(784, 8), choose(400, 2)], [1, undefined, undefined]);
 });
 
+test('mlr uses all hosts where a single one has no dual ascent', () => {
+  const classes = ['a', 'b', 'c'];
+  const dense = { storage: 'u8', rows: 6e4, columns: 784, classes };
+  const sparse = { storage: 'csr', rows: 3e5, columns: 1e6, nonzeros: 24e6, classes };
+  for (const data of [dense, sparse]) {
+    const choose = (extra: object, options = {}) =>
+      mlr.cutBy!({ ...data, ...extra } as never, options, 2);
+    assert.is(choose({}), 1);
+    assert.is(choose({}, { 'class-weight': 'balanced' }), undefined);
+    assert.is(choose({ weights: {} }), undefined);
+    assert.is(choose({ spill: {} }), undefined);
+  }
+  assert.is(mlr.cutBy!(dense as never, {}, 2, true), undefined);
+});
+
 test.run();

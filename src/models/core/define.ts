@@ -34,6 +34,7 @@ type PartitionCountRule<Data, Options> = (
   data: Data,
   options: Options,
   hosts: number,
+  isWarmStart?: boolean,
 ) => number | undefined;
 
 type PerColumnRules<Options> = {
@@ -166,7 +167,7 @@ function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
     }),
     ...(needs && { needs: (sizes, options) => needs(sizes, resolveOptions(table, options)) }),
     ...(cutBy && {
-      cutBy: (data, options, hosts) => cutBy(data, resolveOptions(table, options), hosts),
+      cutBy: (data, options, ...rest) => cutBy(data, resolveOptions(table, options), ...rest),
     }),
     ...(writes && { writes: (data, options) => writes(data, resolveOptions(table, options)) }),
   };

@@ -302,7 +302,12 @@ export type Model<Data extends Dataset> = {
    * Number of partitions for this data and host count, unless the user sets it. Undefined: use the default. With 1,
    * rank 0 trains alone if it has the memory (src/jobs/partition-count.ts).
    */
-  cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
+  cutBy?(
+    data: Data,
+    options: ModelOptions,
+    hosts: number,
+    isWarmStart?: boolean,
+  ): number | undefined;
   /** True if the solver needs shuffled rows, because it depends on their order (shuffling.ts). Options may be absent. */
   shuffles?(options: ModelOptions, execution: Execution): boolean;
   /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/word-weights.ts). */

@@ -27,6 +27,7 @@ import {
   results,
   totalBytes,
   type MlrBatchOptions,
+  suitsAscent,
 } from '../solvers/softmax-batch/layout.ts';
 import { mlrBatch } from '../solvers/softmax-batch/program.ts';
 import { estimateNewtonBytes, solveNewton } from '../solvers/newton/solve.ts';
@@ -341,10 +342,16 @@ export const mlr = defineModel({
     solver === 'batch' && method === 'ascent'
       ? '--method ascent starts from dual variables, which a saved model lacks: use --method descent'
       : undefined,
-  cutBy(data, { solver, method }, hosts) {
+  cutBy(data, { solver, method, classWeight }, hosts, isWarmStart = false) {
     if (solver !== 'batch' || method !== 'auto') return undefined;
     if (useBinarySolver(data)) return chooseLogisticPartitions(data, hosts);
-    return hosts > 1 && hasManyWeights(data) ? 1 : preferSingleHost(data, hosts);
+    // A single host is faster by its dual ascent. Without that, it still beats sharded vectors.
+    const isPlain = data.weights === undefined && classWeight === 'none' && !isWarmStart;
+    const hasAscent =
+      isPlain && data.spill === undefined && suitsAscent(data.columns, data.classes.length);
+    if (!hasAscent && data.storage !== 'csr') return undefined;
+    const isFasterAlone = hasAscent || isWarmStart || !fitsConsensus(data, 'softmax', hosts);
+    return hosts > 1 && hasManyWeights(data) && isFasterAlone ? 1 : preferSingleHost(data, hosts);
   },
   mustNotSpill({ solver, method, weights }) {
     if (weights !== undefined) return weightsInMemory;

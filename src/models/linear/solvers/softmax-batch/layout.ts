@@ -173,6 +173,9 @@ export function batchShape({ data, options }: Setup<MlrBatchOptions>): MlrShape 
 
 const noWeights = 'no sample or class weights';
 
+export const suitsAscent = (features: number, classes: number): boolean =>
+  features >= minAscentFeatures && classes <= maxAscentClasses;
+
 /** True if dual ascent may be chosen: then its buffers are allocated. */
 export function mayAscend(setup: Setup<MlrBatchOptions>): boolean {
   const { classes, features } = batchShape(setup);
@@ -184,7 +187,7 @@ export function mayAscend(setup: Setup<MlrBatchOptions>): boolean {
     if (method !== 'ascent') return false;
     throw new SystemError('ERR_CONFIG', `--method ascent takes ${noWeights}: use --method descent`);
   }
-  if (method === 'auto') return features >= minAscentFeatures && classes <= maxAscentClasses;
+  if (method === 'auto') return suitsAscent(features, classes);
   if (method === 'ascent' && classes > maxAscentClasses) {
     const rule = `--method ascent takes at most ${maxAscentClasses} classes`;
     throw new SystemError('ERR_CONFIG', `${rule}, the data has ${classes}: use --method descent`);
