@@ -5,7 +5,15 @@ import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
 import { estimatorInfos } from './estimator-info.ts';
 import { registerEstimator } from './fitted-params.ts';
 import type { Fitted } from './fitted.ts';
-import { listOptionNames, warnAboutUnknownOptions, type EstimatorSpec } from './unknown-options.ts';
+import { fitOptionKeys } from './estimator.ts';
+import { resolveOptions, toKeyTree } from './resolve-options.ts';
+
+type EstimatorSpec = {
+  readonly name: string;
+  readonly table: OptionTable;
+  /** Valid options that are not in the table. */
+  readonly more?: readonly string[];
+};
 
 /** The members that all estimators have. */
 export interface BaseEstimator<Params> {
@@ -70,6 +78,10 @@ export function createEstimatorClass<
   const { task } = loading;
   const table: OptionTable = { ...runTable, ...spec.table };
   const info = { prefixes: [''], findOption: (name: string) => table[name] };
+  const keys = {
+    ...toKeyTree([...Object.keys(spec.table), ...(spec.more ?? [])]),
+    ...fitOptionKeys,
+  };
   class Estimator {
     static readonly loading: ClassLoadSpec = {
       ...loading,
@@ -80,7 +92,7 @@ export function createEstimatorClass<
     readonly params: object;
 
     constructor(options: object = {}) {
-      warnAboutUnknownOptions(spec.name, listOptionNames(spec), options);
+      resolveOptions(spec.name, options, keys);
       this.params = options;
       estimatorInfos.set(this, info);
       for (const [name, fit] of Object.entries(createMembers(options))) {

@@ -18,6 +18,7 @@ import { withCallbacks } from './callbacks.ts';
 import { sharedHostPool } from './shared-hosts.ts';
 import { toLibraryWording } from './option-names.ts';
 import type { TableOptions } from '../../data/load/sample-options.ts';
+import type { OptionKeys } from './resolve-options.ts';
 
 /** The common part of all fitted and loaded models. */
 type FittedModel = { readonly summary: object; save(directory: string): Promise<void> };
@@ -48,6 +49,21 @@ export type FitOptions = {
   onProgress?(values: Metrics): void;
   /** Called with log messages, such as notes about the data. */
   onMessage?(text: string): void;
+};
+
+export const fitOptionKeys: OptionKeys<FitOptions> = {
+  threads: true,
+  seed: true,
+  passes: true,
+  tolerance: true,
+  consistency: true,
+  staleness: true,
+  warmStart: true,
+  table: true,
+  memory: true,
+  signal: true,
+  onProgress: true,
+  onMessage: true,
 };
 
 /** The options of a fit that also apply to its model's predictions. */

@@ -25,7 +25,7 @@ import { searchMethods } from '../../models/search/space.ts';
 import { listGivenOptions, withDefaults } from './estimator.ts';
 import { toThresholdSpec } from './threshold.ts';
 import type { TrainFilesOptions } from './train-options.ts';
-import { warnAboutUnknownOptions } from './unknown-options.ts';
+import { resolveOptions, toKeyTree } from './resolve-options.ts';
 
 const folds = integer('', { min: 2, max: 100 });
 const seconds = number('', { above: 0, max: 2_000_000 });
@@ -69,7 +69,7 @@ function normalizeOptions({ model: name, options = {} }: TrainFilesOptions) {
     return [spec?.name ?? key, value] as const;
   });
   const validNames = specs.flatMap((spec) => [camelCase(spec.name), spec.name]);
-  warnAboutUnknownOptions(model.name, validNames, options);
+  resolveOptions(model.name, options, toKeyTree(validNames));
   return { specs, options: Object.fromEntries(named) };
 }
 

@@ -1,0 +1,71 @@
+// Checks the keys of every options object of the public API, and resolves aliases. An unknown key is a warning, not an
+// error, because existing programs must keep running.
+import { suggestOption } from '../../models/core/suggest-option.ts';
+
+/** Options by name: `true`, or the keys of a nested options object. */
+export type KeyTree = { readonly [name: string]: true | KeyTree };
+
+/** Exactly the keys of `Options`: the compiler rejects a literal with a key too many or too few. */
+export type OptionKeys<Options, Alias extends string = never> = {
+  readonly [Name in Exclude<keyof Options, Alias>]: true | KeyTree;
+};
+
+const warned = new Set<string>();
+
+function warnOnce(message: string): void {
+  if (warned.has(message)) return;
+  warned.add(message);
+  process.emitWarning(message, { type: 'PerpetuumWarning', code: 'UNKNOWN_OPTION' });
+}
+
+/** False for what `map` passes after an element: its index and the array. */
+const isOptionsObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !(Symbol.iterator in value);
+
+function checkKeys(caller: string, options: unknown, keys: KeyTree, prefix = ''): void {
+  if (!isOptionsObject(options)) return;
+  for (const [name, value] of Object.entries(options)) {
+    const nested = Object.hasOwn(keys, name) ? keys[name] : undefined;
+    if (value === undefined || nested === true) continue;
+    if (nested !== undefined) {
+      checkKeys(caller, value, nested, `${prefix}${name}.`);
+      continue;
+    }
+    const known = Object.keys(keys);
+    const suggestion = suggestOption(name, known);
+    const hint =
+      suggestion === undefined
+        ? `it has ${known.map((key) => prefix + key).join(', ') || 'no options'}`
+        : `did you mean ${prefix}${suggestion}?`;
+    warnOnce(`${caller} has no option ${prefix}${name}, which is ignored: ${hint}`);
+  }
+}
+
+/**
+ * Warns once about each key that is neither in `keys` nor an alias. Returns the options with each alias replaced by the
+ * key that it stands for. If both are given, the key wins.
+ */
+export function resolveOptions<Options extends object | undefined, Alias extends string = never>(
+  caller: string,
+  options: Options,
+  keys: NoInfer<OptionKeys<NonNullable<Options>, Alias>>,
+  aliases?: Readonly<Record<Alias, NoInfer<keyof NonNullable<Options> & string>>>,
+): Options {
+  if (!isOptionsObject(options)) return options;
+  let resolved: Readonly<Record<string, unknown>> = options;
+  for (const [alias, name] of Object.entries<string>(aliases ?? {})) {
+    if (resolved[alias] === undefined) continue;
+    const { [alias]: value, ...others } = resolved;
+    const winner = resolved[name] ?? value;
+    if (winner !== value) warnOnce(`${caller} got both ${name} and ${alias}: ${alias} is ignored`);
+    // The options may be an instance of a class, with callbacks as methods.
+    const copy = Object.create(Object.getPrototypeOf(options) as object | null) as object;
+    resolved = Object.assign(copy, others, { [name]: winner });
+  }
+  checkKeys(caller, resolved, keys);
+  return resolved as Options;
+}
+
+/** The keys of options that are declared at run time, such as a model's hyperparameters. */
+export const toKeyTree = (names: readonly string[]): KeyTree =>
+  Object.fromEntries(names.map((name) => [name, true]));
