@@ -277,8 +277,8 @@ function buildActor(options, role) {
  * library into a program follow imports, and nothing else: see src/base/package-files.ts.
  */
 function writeEmbedded(outdir, threads) {
-  const kernels = ['release', 'relaxed']
-    .map((name) => `../wasm/kernels.${name}.wasm`)
+  const kernels = ['kernels.release', 'kernels.relaxed', 'frozen.release']
+    .map((name) => `../wasm/${name}.wasm`)
     .filter((path) => existsSync(join(outdir, path)));
   const groups = [
     threads.map(({ path, contents }) => [`./${basename(path)}`, contents]),
@@ -392,18 +392,19 @@ async function writeExamples() {
   }
 }
 
-/** Compresses the kernels with assertions, which `train --check` alone needs. */
-function packDebugKernels() {
-  const path = join(root, 'build/wasm/kernels.debug.wasm');
-  if (!existsSync(path)) return;
-  writeFileSync(`${path}.br`, compress(readFileSync(path)));
+/** Compresses the kernels that only `train --check` and custom programs need. */
+function packRareKernels() {
+  for (const name of ['kernels.debug', 'frozen.release']) {
+    const path = join(root, `build/wasm/${name}.wasm`);
+    if (existsSync(path)) writeFileSync(`${path}.br`, compress(readFileSync(path)));
+  }
 }
 
 /** Bundles the command alone, as fast as possible: for the first training in a clone. */
 export const bundleCliOnly = () => bundle(join(root, 'build/dist'), []);
 
 export async function bundleProgram() {
-  packDebugKernels();
+  packRareKernels();
   await bundle(join(root, 'build/dist'), library, [shortNames]);
   await bundleAnywhere(join(root, 'build/dist'));
   await Promise.all([bundleTab(join(root, 'build/dist')), writeTablePage()]);

@@ -60,10 +60,22 @@ export function declareGlobals() {
   if (!text.includes(globals)) writeFileSync(index, text + globals);
 }
 
+/** Built-in and custom programs share the type `Context`, but only the former get the internal kernels. */
+function hideInternalKernels(text) {
+  const internal = "{ Kernels } from '../memory/signatures.ts'";
+  if (!text.includes(internal)) throw new Error(`program.d.ts must import ${internal}`);
+  return text.replace(
+    internal,
+    "{ PublicKernels as Kernels } from '../memory/public-signatures.ts'",
+  );
+}
+
 function copyWithImports(file, seen) {
   if (seen.has(file)) return;
   seen.add(file);
-  const text = readFileSync(file, 'utf8');
+  const emitted = readFileSync(file, 'utf8');
+  const declaresContext = file === join(from, 'engine/program/program.d.ts');
+  const text = declaresContext ? hideInternalKernels(emitted) : emitted;
   const copy = join(to, relative(from, file));
   mkdirSync(dirname(copy), { recursive: true });
   writeFileSync(copy, text);

@@ -2,6 +2,7 @@
 // has no names of arguments. Kernels that are called by name have files of their own: those of readers, and those of models.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readSignatures } from './kernel-signatures.mjs';
 import { root } from './setup.mjs';
 
 const folder = join(root, 'assembly');
@@ -13,16 +14,6 @@ const isNamed = (source, count) =>
   ) ||
   (!/^(wire|parse|nets)\//.test(source) && count >= 8);
 
-/** Name and arguments of each exported function of a source. */
-function parseKernels(source) {
-  const text = readFileSync(join(folder, `${source}.ts`), 'utf8');
-  return [...text.matchAll(/^export function (\w+)\(([^)]*)\)/gm)].map(([, name, list]) => {
-    const names = [...list.matchAll(/(\w+):/g)].map(([, argument]) => `'${argument}'`);
-    const of = isReader(source) ? 'readers' : isNamed(source, names.length) ? 'models' : 'others';
-    return { of, name, line: `  ${name}: [${names.join(', ')}],` };
-  });
-}
-
 function writeTable(file, lines) {
   const path = join(root, 'src/engine/memory', file);
   const text = [...lines, '} as const;\n'].join('\n');
@@ -30,13 +21,12 @@ function writeTable(file, lines) {
 }
 
 export function writeKernelArguments() {
-  const index = readFileSync(join(folder, 'index.ts'), 'utf8');
-  const exported = /^export (?:\*|\{([^}]*)\}) from '\.\/(.+)';/gm;
-  const kernels = [...index.matchAll(exported)].flatMap(([, names, source]) =>
-    parseKernels(source).filter(
-      ({ name }) => names === undefined || names.match(/\w+/g).includes(name),
-    ),
-  );
+  const signatures = readSignatures((path) => readFileSync(join(folder, `${path}.ts`), 'utf8'));
+  const kernels = signatures.map(({ source, name, parameters }) => {
+    const names = parameters.map((parameter) => `'${parameter}'`);
+    const of = isReader(source) ? 'readers' : isNamed(source, names.length) ? 'models' : 'others';
+    return { of, line: `  ${name}: [${names.join(', ')}],` };
+  });
   const listLines = (table) => kernels.flatMap(({ of, line }) => (of === table ? [line] : []));
   writeTable('reader-arguments.ts', [
     '// Names and arguments of the kernels that read files. The build writes this file from assembly/parse/.',

@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import {
   compileUnchecked,
   compileWith,
+  frozenFlags,
   unoptimized,
   userVariants,
   variants,
@@ -12,9 +13,12 @@ import {
 import { writeKernelArguments } from './kernel-arguments.mjs';
 import { root } from './setup.mjs';
 
+/** Ignores the subfolder `frozen`, which shares no source with the other modules. */
 function newestMtime(folder) {
   return Math.max(
-    ...readdirSync(folder, { recursive: true }).map((name) => statSync(join(folder, name)).mtimeMs),
+    ...readdirSync(folder, { recursive: true })
+      .filter((name) => !name.startsWith('frozen'))
+      .map((name) => statSync(join(folder, name)).mtimeMs),
   );
 }
 
@@ -69,6 +73,10 @@ export async function buildKernels(isSelected = () => true) {
       if (!builds.includes(variant) || isDone(output, changed)) continue;
       jobs.push(() => compile(join(root, file), output, flags));
     }
+  }
+  const [frozen, frozenOutput] = [join(root, 'assembly/frozen'), join(out, 'frozen.release.wasm')];
+  if (!isDone(frozenOutput, newestMtime(frozen))) {
+    jobs.push(() => compile(join(frozen, 'index.ts'), frozenOutput, frozenFlags));
   }
   const examples = join(root, 'examples');
   // Git keeps no empty folder: a clone may have no examples.

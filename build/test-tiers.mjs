@@ -17,6 +17,7 @@ const essential = [
   'tidy',
   'tidy-groups',
   // Compatibility with releases.
+  'kernels-released',
   'jobs-stored-models',
   'jobs-stored-states',
   'models-anywhere-recorded',

@@ -167,4 +167,40 @@ test('work and partial results longer than a ring arrive whole, on threads and h
     }
   }));
 
+/** `f64_add_listed` exists only in the frozen module. */
+const callsFrozenKernel = `
+  export const program = {
+    name: 'frozen',
+    tables: () => [{ name: 'w', rows: 1, columns: 1 }],
+    clocks: () => 2,
+    start: () => undefined,
+    push(ctx, { partition }) {
+      const [rows, x, y] = [ctx.array('i32', 1), ctx.array('f64', 1).fill(7), ctx.array('f64', 1)];
+      ctx.kernels.f64_add_listed(1, 1, 3, rows.byteOffset, x.byteOffset, y.byteOffset);
+      if (partition === 0) ctx.report({ objective: 0, mean: ctx.table('w').get(0)[0] / ctx.partitions });
+      ctx.table('w').inc(0, [y[0]]);
+    },
+  };`;
+
+test('a program calls a frozen kernel on simulated hosts, under --check and in a profile', () =>
+  withFolder(async (folder) => {
+    const [model, file] = [join(folder, 'frozen.mjs'), join(folder, 'data.txt')];
+    writeFileSync(model, callsFrozenKernel);
+    writeFileSync(file, data.samples);
+    const job = a9aJob({ model, data: [file], options: {}, threads: 2, ...createPolicy('bsp') });
+    assert.is((await trainSimulated(job, [1, 2], noFaults)).done.metrics['mean'], 21);
+    const profiled: string[] = [];
+    const { metrics } = await trainJob(
+      { ...job, check: true, profiled: true },
+      {
+        signal: new AbortController().signal,
+        onEvent(event) {
+          if (event.kind === 'profile') profiled.push(...event.kernels.map(({ name }) => name));
+        },
+      },
+    );
+    assert.is(metrics['mean'], 21);
+    assert.ok(profiled.includes('f64_add_listed_6'));
+  }));
+
 test.run();

@@ -3,7 +3,7 @@
 // the same kernels over it.
 //
 //   0        ┌─────────────────────────┐
-//            │ constants of kernels    │  data segments: ours below 32 KiB, a user's up to 64 KiB
+//            │ constants of kernels    │  data segments: ours below 16 KiB, frozen ones below 32, a user's below 64
 //   64 KiB   ├─────────────────────────┤
 //            │ control lines           │  one 64-byte line per word: no two writers share a line
 //   96 KiB   ├─────────────────────────┤

@@ -62,7 +62,7 @@ export type BufferSpec = {
 export type Context<Options> = Setup<Options> & {
   /** The shared WebAssembly memory of this host. */
   readonly arena: Arena;
-  /** The built-in WebAssembly kernels. */
+  /** The built-in WebAssembly kernels. The manual lists the stable ones; the others are deprecated. */
   readonly kernels: Kernels;
   /** Exports of the user's own kernel module, over the same memory; empty without one. */
   readonly userKernels: Readonly<Record<string, (...args: number[]) => number>>;

@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.ts';
 import { SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { openArena } from '../memory/arena.ts';
 import { instantiateKernels } from '../memory/kernels.ts';
+import { instantiatePublicKernels } from '../memory/public-kernels.ts';
 import { instantiateUserKernels } from '../memory/user-kernels.ts';
 import { ringAddress, type Layout } from '../memory/layout.ts';
 import { createSender, type Event } from './messages.ts';
@@ -47,7 +48,12 @@ export type Outcome<T> =
   | { readonly ok: false; readonly fault: Fault };
 
 export type Actor<Summary> = {
-  run(plan: RunPlan, userModule: WebAssembly.Module | undefined): Promise<Outcome<Summary>>;
+  /** `frozenModule`: the frozen kernels, if the program is a custom one. */
+  run(
+    plan: RunPlan,
+    userModule: WebAssembly.Module | undefined,
+    frozenModule?: WebAssembly.Module,
+  ): Promise<Outcome<Summary>>;
 };
 /** Lets a worker carry out tasks between runs. A task is opaque to the runtime. */
 export type TaskRunner = {
@@ -88,7 +94,7 @@ export function createActor<Summary, Program>(
   const events = createSender<Event>(openRingWriter(arena, ring));
   const output = redirectOutput({ arena, ring }, events);
   return {
-    async run(plan, userModule) {
+    async run(plan, userModule, frozenModule) {
       const baseControl = openControl(arena, plan.workers);
       const { control, ...hooks } = meter?.follow(baseControl, plan, thread) ?? {
         control: baseControl,
@@ -110,6 +116,13 @@ export function createActor<Summary, Program>(
         const gauge = plan.gauges !== undefined && openGauge(arena, plan.gauges, thread);
         const resources = { thread, arena, kernels, userKernels, control, lock, events, nowMs };
         const optional = {
+          ...(frozenModule && {
+            publicKernels: instantiatePublicKernels(
+              frozenModule,
+              { kernels, memory },
+              meter?.kernels,
+            ),
+          }),
           ...(replayLog && { replayLog }),
           ...(gauge && { gauge }),
           ...(keep && { keep }),

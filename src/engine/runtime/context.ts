@@ -3,6 +3,7 @@ import { SystemError } from '../../base/errors.ts';
 import type { LocalChannel, Event, Sender } from './messages.ts';
 import { limits } from '../../base/limits.ts';
 import type { Arena } from '../memory/arena.ts';
+import type { PublicKernels } from '../memory/public-signatures.ts';
 import type { Kernels } from '../memory/signatures.ts';
 import type { Gauge } from './gauge.ts';
 import type { WorkerReplayLog } from './record/worker-log.ts';
@@ -26,6 +27,8 @@ export type ActorContext = {
   readonly thread: number;
   readonly arena: Arena;
   readonly kernels: Kernels;
+  /** What a custom program gets in place of `kernels`. */
+  readonly publicKernels?: PublicKernels;
   readonly userKernels: Context<unknown>['userKernels'];
   readonly control: Control;
   readonly lock: TableLock;
@@ -105,7 +108,7 @@ export function createContext(
   return {
     ...createSetup(plan),
     arena,
-    kernels,
+    kernels: (actor.publicKernels as Kernels | undefined) ?? kernels,
     userKernels,
     scratch: programScratch(actor),
     array: arrays.make,

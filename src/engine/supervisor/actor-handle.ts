@@ -4,6 +4,7 @@ import type { Worker as Thread } from 'node:worker_threads';
 import { wrap } from 'comlink';
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';
 import type { Fault } from '../../base/errors.ts';
+import { compileFrozenKernels } from '../memory/public-kernels.ts';
 import type { Actor, Outcome } from '../runtime/actor.ts';
 import type { RunPlan } from '../runtime/plan.ts';
 import type { FileRequest, Snapshot } from '../program/passes.ts';
@@ -58,7 +59,8 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
 
   /** Runs `plan` on the actor. Never rejects. One run at a time. */
   run(plan: RunPlan, userModule: WebAssembly.Module | undefined): Promise<Outcome<Summary>> {
-    return this.call((actor) => actor.run(plan, userModule));
+    const frozenModule = 'builtIn' in plan.program ? undefined : compileFrozenKernels();
+    return this.call((actor) => actor.run(plan, userModule, frozenModule));
   }
 
   /** Calls a method of the actor. Never rejects: the end of the thread becomes a fault, too. */

@@ -5,6 +5,7 @@ import { runToCompletion } from '../../base/steps.ts';
 import type { Arena } from '../memory/arena.ts';
 import { instantiateKernels } from '../memory/kernels.ts';
 import { resetRings } from '../memory/ring.ts';
+import { compileFrozenKernels, instantiatePublicKernels } from '../memory/public-kernels.ts';
 import { instantiateUserKernels } from '../memory/user-kernels.ts';
 import type { Snapshot } from '../program/passes.ts';
 import type { AnyProgram } from '../program/program.ts';
@@ -42,6 +43,8 @@ export function createInlineContext(
   const { arena, control } = host;
   const { program, module, userModule, onEvent, keep } = options;
   const { memory } = arena;
+  const kernels = instantiateKernels(module, memory);
+  const isCustom = !('builtIn' in host.plan.program);
   const userKernels = instantiateUserKernels(userModule, memory);
   const offer = (event: Event) => {
     onEvent?.(event, thread);
@@ -54,7 +57,10 @@ export function createInlineContext(
     userKernels,
     events: { offer },
     ...(keep && { keep: keep.bind(undefined) }),
-    kernels: instantiateKernels(module, memory),
+    kernels,
+    ...(isCustom && {
+      publicKernels: instantiatePublicKernels(compileFrozenKernels(), { kernels, memory }),
+    }),
     lock: createLock(arena, control),
   };
 }

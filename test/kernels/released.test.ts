@@ -1,0 +1,122 @@
+// `ctx.kernels` of custom programs against every released signature.
+import { readFileSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { readSignatures } from '../../build/kernel-signatures.mjs';
+import { createMemory } from '../../src/engine/memory/arena.ts';
+import { compileKernels, instantiateKernels } from '../../src/engine/memory/kernels.ts';
+import {
+  compileFrozenKernels,
+  instantiatePublicKernels,
+} from '../../src/engine/memory/public-kernels.ts';
+import type { PublicKernels } from '../../src/engine/memory/public-signatures.ts';
+import { releasedArities } from '../../src/engine/memory/released-kernels.ts';
+import type { Kernels } from '../../src/engine/memory/signatures.ts';
+
+const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+
+/** Each line has the last release with a signature, and the signature. A kernel's lines are in the order of releases. */
+const released = Array.from(
+  read('test/testdata/released-kernels.txt').matchAll(/^(\w+) ((\w+)\((.*)\).*)$/gm),
+  ([, release, text, name, list]) => ({
+    release,
+    text: text!,
+    name: name!,
+    arity: list!.split(',').length,
+  }),
+);
+const current = readSignatures((path) => read(`assembly/${path}.ts`));
+const frozen = readSignatures((path) => read(`assembly/frozen/${path}.ts`));
+
+const memory = createMemory(2 ** 21);
+const kernels = instantiateKernels(compileKernels('release'), memory);
+const [x, y, z] = [2 ** 20, 2 ** 20 + 64, 2 ** 20 + 128];
+
+/** Public kernels that compute nothing, and return the name of the export that a call reaches. */
+function traceCalls(): Record<string, (...args: number[]) => unknown> {
+  const trace = (exports: object) =>
+    Object.fromEntries(
+      Object.keys(exports).map((name) => [name, () => name]),
+    ) as unknown as Kernels;
+  const library = trace({ ...kernels, new_internal_kernel: undefined });
+  return instantiatePublicKernels(compileFrozenKernels(), { kernels: library, memory }, trace);
+}
+
+test('released kernels: a call reaches a kernel with the released parameters and types', () => {
+  const traced = traceCalls();
+  const texts = new Map([...current, ...frozen].map(({ name, text }) => [name, text]));
+  const latest = new Map(released.map((each) => [`${each.name} ${each.arity}`, each]));
+  const broken = [...latest.values()].filter(({ name, arity, text }) => {
+    const reached = [name, `${name}_${arity}`].some((each) => texts.has(each))
+      ? String(traced[name]!(...Array<number>(arity).fill(x)))
+      : '';
+    return texts.get(reached)?.replace(reached, name).replace(/\$\d+/g, '') !== text;
+  });
+  const lines = [
+    'Custom programs may call these kernels, which were changed or removed:',
+    ...broken.map(({ release, text }) => `  ${text} (${release})`),
+    'Keep your change, run `node build/freeze-kernels.mjs`, and commit assembly/frozen.',
+    'If you only renamed a parameter, restore its name instead. Do not edit released-kernels.txt.',
+  ];
+  assert.ok(broken.length === 0, lines.join('\n'));
+});
+
+test('released kernels: versions with the same number of arguments are told apart', () => {
+  const traced = traceCalls();
+  const call = (name: string, length: number, ...first: number[]) =>
+    String(traced[name]!(...Array.from({ length }, (_, i) => first[i] ?? x)));
+  assert.is(call('logistic_gram', 11, 1, 9, 2), 'logistic_gram_8faefe0');
+  assert.is(call('logistic_gram', 11, 1, 9, 0), 'logistic_gram_2076bdf8');
+  assert.is(call('logistic_gram', 11, 1, 9, 0.01), 'logistic_gram_2076bdf8');
+  assert.match(call('logistic_gram', 11, 1, 9, -(2 ** 31)), /^logistic_gram(_11)?$/);
+  assert.is(call('softmax_curvature', 16, 1, 9, 2), 'softmax_curvature_2076bdf8');
+  assert.is(call('softmax_curvature', 15, 1, 9, 2), 'softmax_curvature_15');
+  assert.is(call('table_profile', 12, x, y, z, 44, -1), 'table_profile_6108e216');
+});
+
+test('released kernels: custom programs get no others', () => {
+  const expected: Record<string, number[]> = {};
+  for (const { name, arity } of released)
+    expected[name] = [...new Set([...(expected[name] ?? []), arity])];
+  assert.equal(releasedArities, expected);
+  assert.equal(Object.keys(traceCalls()).sort(), Object.keys(expected).sort());
+});
+
+test('released kernels: both signatures of one name compute their results', () => {
+  const all: PublicKernels = instantiatePublicKernels(compileFrozenKernels(), { kernels, memory });
+  const values = new Float32Array(memory.buffer, y, 2);
+  new Int32Array(memory.buffer, x).set([1, 0]);
+  values.set([2, 3]);
+  new Float64Array(memory.buffer, z).set([10, 100, 1, 50]);
+  all.entries_standardize(2, x, y, z);
+  assert.equal([...values], [200, 30]);
+  all.entries_standardize(2, x, y, z + 16, z, y);
+  assert.equal([...values], [15_000, 290]);
+});
+
+test('released kernels: the manual lists the stable ones, and none of them is frozen', () => {
+  const declared = read('src/engine/memory/public-signatures.ts').matchAll(
+    /readonly (\w+): (\(.*\)) =>/g,
+  );
+  const stable = Array.from(declared, ([, name, list]) => name + list!.replaceAll(': number', ''));
+  const documented = read('docs/kernels/writing.md').match(/(?<=`)[fi]\d\d_\w+\(.*?\)/g);
+  assert.equal(documented?.sort(), stable.sort());
+  const live = current.map(({ name, parameters }) => `${name}(${parameters.join(', ')})`);
+  assert.equal(
+    stable.filter((call) => !live.includes(call)),
+    [],
+  );
+});
+
+test('released kernels: the constants of the two modules do not overlap', () => {
+  const findConstants = (module: WebAssembly.Module) => {
+    const blank = createMemory(2 ** 21);
+    instantiateKernels(module, blank);
+    const bytes = new Uint8Array(blank.buffer, 0, 2 ** 16);
+    return [bytes.findIndex(Boolean), bytes.findLastIndex(Boolean)].map((at) => at >> 14);
+  };
+  assert.equal(findConstants(compileKernels('debug')), [0, 0]);
+  assert.equal(findConstants(compileFrozenKernels()), [1, 1]);
+});
+
+test.run();
