@@ -20,6 +20,8 @@ const essential = [
   'kernels-released',
   'jobs-stored-models',
   'jobs-stored-states',
+  'jobs-stored-checkpoints',
+  'apps-api-stored-pipelines',
   'models-anywhere-recorded',
   'apps-cli-interface',
   'docs-types',

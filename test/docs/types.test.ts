@@ -1,5 +1,5 @@
 // The programs of README, docs/ and earlier releases compile as TypeScript, strictly and without a cast: one run of the
-// compiler checks them all against the sources.
+// compiler checks them all against the sources. STORE=COMMIT stores today's programs as those of a release.
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -58,6 +58,19 @@ function readReleasedPrograms(file: string): readonly (readonly [string, string]
   return Array.from(found, ([, name, code]) => [`${file}-${name}.ts`, code!]);
 }
 
+function storePrograms(release: string, pages: readonly Page[]): void {
+  const sections = pages
+    .flatMap((page) => [...listProgramFiles(page)])
+    .map(([name, code]) => {
+      // The sample data that `joinProgram` adds matters only for its type.
+      const short = code.replace(/^const texts = \[".*$/m, 'declare const texts: string[];');
+      return `## ${name.replace(/\.ts$/, '')}\n\n\`\`\`ts\n${short.trimEnd()}\n\`\`\`\n`;
+    });
+  const title = `# Programs of ${release}\n\nFrom its manual. They compile in every later release.\n`;
+  const path = join(packageFolder, 'test/testdata/programs', `${release}.md`);
+  writeFileSync(path, [title, ...sections].join('\n'));
+}
+
 const settings = {
   extends: join(packageFolder, 'tsconfig.json'),
   compilerOptions: {
@@ -86,6 +99,8 @@ test('docs: programs of the manual and of earlier releases compile', () =>
   withFolder((folder) => {
     // Kernels below docs/kernels are AssemblyScript.
     const pages = readPages().filter(({ path }) => !path.startsWith('docs/kernels/'));
+    const release = process.env['STORE'];
+    if (release !== undefined) storePrograms(release, pages);
     const releases = readdirSync(join(packageFolder, 'test/testdata/programs'));
     const files = [
       ...pages.flatMap((page) => [...listProgramFiles(page)]),

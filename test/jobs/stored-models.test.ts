@@ -44,7 +44,7 @@ test('stored models: there is one of every model and released format', () => {
     missing.map(({ name }) => name),
     [],
   );
-  assert.equal([...new Set(cards.map(({ format }) => format))].sort(), [1, 2, 3]);
+  assert.equal([...new Set(cards.map(({ format }) => format))].sort(), [1, 2, 3, 4, 5]);
   assert.ok(cards.some(({ facts }) => 'wanted' in facts));
 });
 

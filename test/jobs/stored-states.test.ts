@@ -1,18 +1,12 @@
 // States of --checkpoint that releases have written: this version resumes from them, to the same model. A change of a
-// model's state shows here. STORE=COMMIT writes the checkpoints of a new release:
-//
-//   STORE=COMMIT npm test -- --only jobs-stored-states
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+// model's state shows here. Later releases also recorded their results: see stored-checkpoints.test.ts.
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { isState, removeUnfinished, writeState } from '../../src/jobs/checkpoint/files.ts';
-import { computeIdentity } from '../../src/jobs/checkpoint/identity.ts';
+import { isState } from '../../src/jobs/checkpoint/files.ts';
 import type { JobHooks, TrainJob } from '../../src/jobs/job.ts';
-import { chooseVariant } from '../../src/engine/memory/kernels.ts';
-import type { Snapshot } from '../../src/engine/program/passes.ts';
 import { packageFolder, withFolder } from '../helpers/command.ts';
-import { trainCopying, withLargeStates } from '../helpers/large-states.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 
 const stored = join(packageFolder, 'test/testdata/states');
@@ -25,8 +19,6 @@ type Training = {
   readonly partitions?: number;
   /** Its release kept a place for the weight column, and so does the training that goes on. */
   readonly legacyWeights?: true;
-  /** It has files of its own, as large ones do. */
-  readonly filed?: true;
   /** Share by which the objective may differ: each host has a part of the state, or the arithmetic has changed since. */
   readonly near?: number;
   /** Its defaults were derived from the labels in another way than today, and it keeps them. */
@@ -77,12 +69,10 @@ const first: Readonly<Record<string, Training>> = {
   'in-files/lda': {
     line: 'lda texts.tsv --topics 8 --passes 6',
     threads: [2, 1],
-    filed: true,
   },
   'in-files/mf': {
     line: 'mf ratings.csv --rank 5 --passes 7',
     threads: [2, 1],
-    filed: true,
     near: 1e-6,
   },
 };
@@ -124,7 +114,6 @@ const second: Readonly<Record<string, Training>> = {
   'two-hosts-lda-in-files': {
     line: 'lda texts.tsv --topics 8 --passes 6',
     threads: twoHosts,
-    filed: true,
   },
 };
 
@@ -141,52 +130,12 @@ const trainings: Readonly<Record<string, Training>> = {
 test.before(() => process.chdir(stored));
 test.after(() => process.chdir(packageFolder));
 
-/** Writes the state in the middle of a training. */
-async function store(name: string): Promise<void> {
-  const { line, threads = [2] } = trainings[name]!;
-  const job = parseTrainJob(line);
-  const states: { readonly run: number; readonly program: string; readonly kept: Snapshot }[] = [];
-  await trainOnSite(job, { threads }, (rank) => {
-    let runs = 0;
-    return {
-      checkpointer: {
-        everyMs: 0,
-        begin(program) {
-          const run = runs++;
-          return { keep: (kept) => void (rank === 0 && states.push({ run, program, kept })) };
-        },
-      },
-    };
-  });
-  const { kept, ...own } = states[Math.floor((states.length - 1) / 2)]!;
-  const { signal } = new AbortController();
-  // The columns of these tables have names: they count alike.
-  const options = { ...job.options, ...(job.alike === true && { standardize: true }) };
-  const kernels = chooseVariant({ reproducible: true });
-  const identity = await computeIdentity({ ...job, options }, kernels, { signal });
-  rmSync(name, { recursive: true, force: true });
-  mkdirSync(name, { recursive: true });
-  const written = new Date().toISOString();
-  await writeState(name, { ...own, partitions: 16, labelScaling: true, identity, written }, kept);
-}
-
 type ResumeCase = {
   readonly threads?: readonly number[];
   readonly job?: TrainJob;
   /** Changes the text of the state. */
   change?(text: string): string;
 };
-
-/** The same for a state with files: real hosts write it. */
-const storeFiles = (name: string, { line, threads = [2] }: Training) =>
-  withLargeStates(() =>
-    withFolder(async (folder) => {
-      const { copies } = await trainCopying(folder, line, threads);
-      await removeUnfinished(copies[0]!);
-      rmSync(name, { recursive: true, force: true });
-      cpSync(copies[0]!, name, { recursive: true });
-    }),
-  );
 
 /** Goes on from a copy of a stored state; also returns what was said. */
 const goOn = (name: string, { threads = [2], job, change = (text) => text }: ResumeCase = {}) =>
@@ -208,8 +157,6 @@ const goOn = (name: string, { threads = [2], job, change = (text) => text }: Res
 for (const [name, training] of Object.entries(trainings)) {
   const { line, threads = [1], partitions, near, legacyWeights } = training;
   test(`stored states: ${name}`, async () => {
-    const stores = name.includes(`/${process.env['STORE']}/`);
-    if (stores) await (training.filed ? storeFiles(name, training) : store(name));
     const checkpointer = { everyMs: 3_600_000, hasRawLabels: true, begin: () => ({ keep() {} }) };
     const whole = await trainOnSite(
       { ...parseTrainJob(line), partitions, ...(legacyWeights && { legacyWeights }) },

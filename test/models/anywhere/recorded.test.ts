@@ -22,7 +22,7 @@ type Card = {
     readonly features?: number;
     readonly words?: number;
     readonly base: number;
-    readonly schema?: { readonly features: readonly { name: string }[] };
+    readonly schema?: { readonly features: readonly { name: string; part?: { column: string } }[] };
   };
 };
 
@@ -56,7 +56,7 @@ function readRows(path: string, { model, facts }: Card): readonly object[] {
   if (model === 'mf') return rows.map(([user, item]) => ({ user, item }));
   if (features === undefined) return rows.map((cells) => cells.slice(0, -1).map(Number));
   // The columns of a converted model have names, those of the file have none.
-  if (features.every(({ name }) => names.includes(name))) {
+  if (features.every(({ name, part }) => names.includes(part?.column ?? name))) {
     return rows.map((cells) => Object.fromEntries(cells.map((cell, i) => [names[i] ?? '', cell])));
   }
   return [names, ...rows].map((cells) =>
