@@ -48,7 +48,7 @@ import { weightsInMemory, weightsOption } from '../core/sample-weights.ts';
 
 const defaultLimits = { passes: 300, tolerance: 1e-5 };
 /** Word counts with at least `minTextColumns` columns get `textRestarts` runs by default. */
-const [minTextColumns, textRestarts] = [1000, 5];
+export const [minTextColumns, textRestarts] = [1000, 5];
 
 const options = {
   clusters: orAuto(integer('number of clusters', { default: 8, min: 1, max: 100_000 })),

@@ -20,7 +20,7 @@ import { listDeclaredTensors } from '../store/stored.ts';
 import type { StateRules } from '../store/stored-rules.ts';
 
 /** Minimum number of columns for renumbering. Shorter vectors take hardly any memory. */
-const columnsMin = 1 << 14;
+export const columnsMin = 1 << 14;
 /** Renumbering is skipped at `entriesMax` or more entries per column, or if over `nonEmptyFractionMax` of the columns occur. */
 const entriesMax = 8;
 const nonEmptyFractionMax = 0.75;

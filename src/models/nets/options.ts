@@ -177,7 +177,7 @@ export function choosePassCount(
   throw new SystemError('ERR_CONFIG', `--passes must be at most ${maxPasses}, got ${passes}`);
 }
 
-const minHoldoutRows = 1000;
+export const minHoldoutRows = 1000;
 
 /** Held-out share of the rows, unless there is a validation file. */
 export const chooseHoldoutShare = (
@@ -187,7 +187,7 @@ export const chooseHoldoutShare = (
 
 /** Share of the rows held out in the trial run that finds the number of passes. */
 export const trialHoldoutShare = 0.2;
-const minTrialRows = 50;
+export const minTrialRows = 50;
 
 /** True if a trial run must find the number of passes: with few rows, the final training holds none out. */
 export function needsTrialRun({

@@ -69,7 +69,7 @@ export type NetDesign = {
 };
 
 /** Up to this many columns, sparse rows are unpacked: the first layer then reads dense rows. */
-const maxDenseColumns = 4096;
+export const maxDenseColumns = 4096;
 
 type CheckedOptions = Pick<NetOptionValues, 'task' | 'loss' | 'optimizer' | 'batchNorm'>;
 

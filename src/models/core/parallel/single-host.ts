@@ -13,7 +13,7 @@ export const chooseCorpusPartitions = ({ tokens }: Corpus, _: unknown, hosts: nu
 /** Sums and parameters have cells for each column. Sending a column's cells takes as long as mapping this many entries. */
 const entriesPerColumn = 200;
 /** With fewer columns, sums and parameters are too small to matter. */
-const minWideColumns = 10_000;
+export const minWideColumns = 10_000;
 /** Mapping a smaller mini-batch takes about as long as the messages that end it. */
 const minBatchEntries = 1_000_000;
 

@@ -27,11 +27,11 @@ export type CovarianceOptions = {
 /** With more columns, the matrix of each partition takes too much memory, and its eigenvalues too long. */
 const maxColumns = 1024;
 /** With fewer rows, the passes of subspace.ts cost little, and too few rounding errors would average out. */
-const [minRows, minRowsPerColumn] = [10_000, 10];
+export const [minRows, minRowsPerColumn] = [10_000, 10];
 /** One covariance product is faster than the usual passes of subspace.ts up to this many columns per direction. */
-const maxColumnsPerDirection = 64;
+export const maxColumnsPerDirection = 64;
 /** Directions that subspace.ts multiplies at least. */
-const minDirections = 8;
+export const minDirections = 8;
 
 /** Rounding error of a quantized column, as a share of its norm, and the number of rows that are quantized together. */
 const [quantizationError, blockRows] = [2e-4, 512];

@@ -14,10 +14,10 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 export const defaultLambdaRatio = 0.01;
 
 /** With fewer rows per column than this, the training error is too optimistic for choosing λ. */
-const minRowsPerColumn = 10;
+export const minRowsPerColumn = 10;
 const defaultFolds = 5;
 /** Largest number of cells in a table that is cross-validated by default, which takes some seconds. */
-const maxAutoCvCells = 1e7;
+export const maxAutoCvCells = 1e7;
 
 export const lassoOptions = {
   lambda: number('regularization strength: larger values select fewer features', {

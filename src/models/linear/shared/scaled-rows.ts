@@ -20,7 +20,7 @@ import { storageCode } from '../../core/parallel/rows.ts';
 const chunkValues = 1 << 19;
 const partitions = 16;
 /** Data with at most this many values is copied: 8 MiB. */
-const maxCopiedValues = 1 << 21;
+export const maxCopiedValues = 1 << 21;
 
 export const isSmallEnoughToCopy = (data: Samples): boolean =>
   countEntries(data) <= maxCopiedValues;

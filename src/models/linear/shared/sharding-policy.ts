@@ -33,7 +33,7 @@ export const minLargeColumns = 1 << 20;
  * Up to this many rows, the solution fits into a block (../solvers/newton/block.ts): L1 selects no more columns than
  * there are rows.
  */
-const maxBlockSolutionRows = 3072;
+export const maxBlockSolutionRows = 3072;
 
 /**
  * True if the vectors are sharded even with L1. They must take more memory than the rows, and either they are large or
@@ -46,7 +46,7 @@ export const shouldShardL1 = (hosts: number, { rows, columns, nonzeros }: Sample
   (columns >= minLargeColumns || rows <= maxBlockSolutionRows);
 
 /** On wide dense data only a single host has a fast dual ascent: several take five to seven times its CPU time. */
-const minWideDenseHosts = 8;
+export const minWideDenseHosts = 8;
 
 /**
  * Returns one partition, and so one host, for wide data that is not large. The multi-host solvers of mlr, svm and svr

@@ -16,7 +16,7 @@ type Request = Omit<TrainRequest<Samples>, 'options'>;
 /** Minimum training error rate for fitting a map: below it, a map changes almost nothing. */
 const minErrorRate = 0.01;
 /** With more classes, fitting the map would take longer than training the machines. */
-const maxClasses = 32;
+export const maxClasses = 32;
 
 const canHaveMap = ({ classes }: Pick<Samples, 'classes'>) =>
   classes.length > 2 && classes.length <= maxClasses;

@@ -36,7 +36,7 @@ const partsPerSide = 64;
 /** The pilot finds initial values on a sample of the users: every eighth user part. */
 export const pilotStride = 8;
 /** Minimum number of ratings for which a pilot saves time. */
-const minPilotRatings = 200_000;
+export const minPilotRatings = 200_000;
 /** Bytes for the gathered ratings of a row. They are read several times, which is fastest in a core's cache. */
 export const gatherBytes = 8 * 1024 * 1024;
 const defaultBlockWidth = { als: 16, ccd: 8 } as const;

@@ -103,7 +103,7 @@ export const dualSum = { value: 0, squares: 1, mass: 2 } as const;
 export const results = defineResultTable('results', ['objective', 'gap', 'passes', 'wrong']);
 
 /** Minimum rows per column for Hessian-vector products. With fewer, dual ascent is faster. */
-const minRowsPerColumn = 8;
+export const minRowsPerColumn = 8;
 
 /** True for a squared loss on tall dense data with many columns: Newton's method then uses Hessian-vector products. */
 function usesHessianProducts({ data, options }: Setup<MarginOptions>): boolean {

@@ -102,7 +102,7 @@ export const runOnPartitions = (ctx: Scheduler, phase: Phase) =>
 /** Largest d for which a descent removes correlations. */
 export const maxCorrelatedFeatures = 1024;
 /** Up to this many features, each class gets its own correlation matrix. */
-const maxPerClassFeatures = 32;
+export const maxPerClassFeatures = 32;
 
 /** Bytes of a row of f64, for all classes. */
 export const wideBytes = ({ classes }: Pick<MlrShape, 'classes'>) => align(classes * 8, 16);
@@ -163,9 +163,9 @@ export function historyPairs(shape: MlrShape): number {
 }
 
 /** Largest number of classes for a dual ascent: its certificate solves a K × K system. */
-const maxAscentClasses = 512;
+export const maxAscentClasses = 512;
 /** Minimum features for dual ascent (measured in bench/). With fewer, second moments are cheap, so descent is used. */
-const minAscentFeatures = 512;
+export const minAscentFeatures = 512;
 
 export function batchShape({ data, options }: Setup<MlrBatchOptions>): MlrShape {
   return mlrShape(data as Samples, options.intercept);

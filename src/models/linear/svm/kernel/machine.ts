@@ -42,7 +42,7 @@ export const isKernelModel = ({ facts }: Pick<TrainedModel, 'facts'>): boolean =
   facts['kernel'] === 'rbf';
 
 /** Number of rows and of landmarks used for tuning γ and λ. */
-const tuningSizes = { rows: 2000, landmarks: 200 } as const;
+export const tuningSizes = { rows: 2000, landmarks: 200 } as const;
 /** The tuning grid: γ times the rows' total variance, and λ as a fraction of its default. */
 const tuningGrid = { widths: [0.3, 1, 3, 9], penalties: [1, 0.1] } as const;
 /** Gap tolerances: for tuning, and the default for the final training. Tighter ones hardly change held-out scores. */

@@ -1,0 +1,98 @@
+// Thresholds of k-means, neighbours, factor models and networks.
+import { minTextColumns } from '../../../src/models/clusters/kmeans.ts';
+import { sameUnitMin } from '../../../src/models/core/parallel/moments.ts';
+import { minWideColumns } from '../../../src/models/core/parallel/single-host.ts';
+import { minPilotRatings } from '../../../src/models/factors/mf/rows/layout.ts';
+import {
+  maxColumnsPerDirection,
+  minDirections,
+  minRows,
+} from '../../../src/models/factors/pca/covariance.ts';
+import { minHoldoutRows, minTrialRows } from '../../../src/models/nets/options.ts';
+import { maxDenseColumns } from '../../../src/models/nets/train.ts';
+import { drawDense, drawPadded, drawRatings, drawSparse } from './problems.ts';
+import { measureLoss, readKernelConstant, type Threshold } from './threshold.ts';
+
+export const otherThresholds: readonly Threshold[] = [
+  {
+    name: 'kmeans, sparse columns: one run or several',
+    limit: minTextColumns,
+    measure: (columns) =>
+      measureLoss('kmeans --clusters 4', 'inertia', drawSparse({ columns, classes: 4 })),
+  },
+  {
+    name: 'kmeans on two hosts, columns: all hosts or rank 0',
+    limit: minWideColumns,
+    measure: (columns) =>
+      measureLoss('kmeans --clusters 4', 'inertia', drawSparse({ columns, classes: 4 }), 2),
+  },
+  {
+    name: 'neighbours, columns: direct distances or quantized products',
+    limit: readKernelConstant('models/neighbours', 'MIN_QUANTIZED_COLUMNS'),
+    measure: (columns) => measureLoss('neighbours', 'rmse', drawPadded(columns)),
+  },
+  {
+    name: 'neighbours, columns: quantized or sparse products',
+    limit: readKernelConstant('models/neighbours', 'MIN_SPARSE_COLUMNS'),
+    measure: (columns) => measureLoss('neighbours', 'rmse', drawPadded(columns)),
+  },
+  {
+    name: 'svr on few rows, columns: standardized or taken to share a unit',
+    limit: sameUnitMin,
+    knownJump: 'unscaled columns with small values are penalized more',
+    measure: (columns) =>
+      measureLoss('svr', 'rmse', drawDense({ rows: 100, unit: 1 / 32, columns, classes: 0 })),
+  },
+  {
+    name: 'pca, rows: subspace iteration or the covariance matrix',
+    limit: minRows,
+    measure: (rows) =>
+      measureLoss('pca --components 3', 'explained', drawDense({ rows, classes: 4 })),
+  },
+  {
+    name: 'pca, columns: the covariance matrix or subspace iteration',
+    limit: maxColumnsPerDirection * minDirections,
+    measure: (columns) =>
+      measureLoss(
+        'pca --components 3',
+        'explained',
+        drawDense({ rows: minRows, columns, classes: 4 }),
+      ),
+    isLong: true,
+  },
+  {
+    name: 'mf with ALS, ratings: without or with a pilot run',
+    limit: minPilotRatings,
+    measure: (rows) => measureLoss('mf --solver als --rank 4', 'rmse', drawRatings(rows)),
+  },
+  {
+    name: 'dnn, rows: a fixed number of epochs or a trial run',
+    limit: minTrialRows,
+    knownJump: 'without a trial run, nothing stops overfitting',
+    seeds: 5,
+    measure: (rows, seed) =>
+      measureLoss(`dnn --seed ${seed}`, 'rmse', drawDense({ rows, classes: 0 })),
+  },
+  {
+    name: 'dnn, rows: a trial run or early stopping',
+    limit: minHoldoutRows,
+    // Early stopping trains on a tenth fewer rows.
+    tolerance: 0.05,
+    seeds: 5,
+    measure: (rows, seed) =>
+      measureLoss(`dnn --seed ${seed}`, 'rmse', drawDense({ rows, classes: 0 })),
+  },
+  {
+    name: 'dnn, sparse columns: a dense or a sparse first layer',
+    limit: maxDenseColumns,
+    knownJump: 'only a dense layer centres its inputs, and updates all weights in each step',
+    isLong: true,
+    seeds: 5,
+    measure: (columns, seed) =>
+      measureLoss(
+        `dnn --layers 16 --seed ${seed}`,
+        'rmse',
+        drawSparse({ rows: 1200, columns, classes: 0 }),
+      ),
+  },
+];
