@@ -99,7 +99,7 @@ export function drawPadded(columns: number): Problem {
 
 /** Ratings of rank 2 with noise. */
 export const drawRatings = (rows: number): Problem =>
-  createProblem({ rows, testRows: 4000 }, (prng, row) => {
+  createProblem({ rows, testRows: 4000 }, (prng) => {
     const [user, item] = [prng.below(4000), prng.below(2000)];
     return `${user} ${item} ${round(3 + Math.cos(user ** 2 - item ** 2) + 0.5 * drawNormal(prng))}`;
   });

@@ -22,7 +22,7 @@ for (const threshold of thresholds.filter(({ name }) => name.includes(word ?? ''
     const below = await averageLoss(threshold, limit - step);
     const above = await averageLoss(threshold, limit + step);
     const found = `${below.toPrecision(4)} at ${limit - step}, ${above.toPrecision(4)} at ${limit + step}`;
-    if (word !== undefined) console.log(`${name}: ${found}`);
+    if (word !== undefined) process.stdout.write(`${name}: ${found}\n`);
     const ratio = Math.max(below / above, above / below);
     if (knownJump === undefined) assert.ok(ratio <= 1 + tolerance, `the loss jumps: ${found}`);
     else assert.ok(ratio > 1 + tolerance, `delete knownJump: ${found}`);
