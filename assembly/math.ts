@@ -184,12 +184,15 @@ export function approxNormal(seed: u32, index: u32): f32 {
 export const HASH_RANGE: f64 = 4294967296;
 
 /**
- * True if the row is held out from training. If holdoutLimit < 2^32, a row is held out when mix(seed, row) <
- * holdoutLimit. Otherwise all rows from index holdoutLimit − 2^32 on are held out. src/models/core/holdout.ts has the
- * same rule.
+ * True if the row is held out from training. src/models/core/inner-splits.ts has the same rule. By `holdoutLimit`:
+ *
+ *   below 0      its negation is the address of a byte for each row, which is 1 for the held-out ones
+ *   below 2^32   rows with mix(seed, row) < holdoutLimit
+ *   otherwise    all rows from index holdoutLimit − 2^32 on
  */
 // @ts-ignore: decorator
 @inline
 export function isHeldOut(seed: u32, row: i32, holdoutLimit: f64): bool {
+  if (holdoutLimit < 0) return load<u8>(<usize>-holdoutLimit + <usize>row) != 0;
   return holdoutLimit < HASH_RANGE ? <f64>mix(seed, <u32>row) < holdoutLimit : <f64>row >= holdoutLimit - HASH_RANGE;
 }

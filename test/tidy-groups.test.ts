@@ -29,7 +29,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'supervisor',
     'simulator',
   ],
-  models: ['metrics', '*', 'anywhere'],
+  models: ['splits', 'metrics', '*', 'anywhere'],
   jobs: ['*', 'launcher'],
   tools: ['dashboard', 'profiler', 'report'],
   apps: ['cli', 'api', 'tab'],

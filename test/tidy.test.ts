@@ -138,6 +138,7 @@ test('tidy: a package is imported in its one place', () => {
 
 const pureFiles = [
   'src/models/metrics/',
+  'src/models/splits/',
   'src/engine/scheduler/',
   'src/engine/supervisor/watchdog.ts',
   'src/base/prng.ts',

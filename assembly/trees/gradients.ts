@@ -107,6 +107,10 @@ function drawRows(first: i32, last: i32, weights: usize, seed: u32, round: u32, 
     let trainMask = i32x4.eq(rows, rows);
     if (!isMixed) trainMask = i32x4.lt_s(rows, limit);
     else if (holdout > 0) trainMask = i32x4.ge_u(mix4(i32x4.add(fixed, hashed), a, b), limit);
+    else if (holdout < 0) {
+      const marks = i16x8.extend_low_i8x16_u(v128.load32_zero(<usize>-holdout + <usize>i));
+      trainMask = i32x4.eq(i32x4.extend_low_i16x8_u(marks), i32x4.splat(0));
+    }
     const counts = v128.and(v128.and(i32x4.le_u(bits, sampleLimit), any), trainMask);
     const noise = i32x4.mul(bits, scatter), rowWeights = weights + (<usize>i << 2);
     drawTwo(rowWeights, trainMask, counts, noise, unit, work);

@@ -148,6 +148,8 @@ export const limits = {
   holdoutCellsMax: 10_000_000,
   holdoutMs: 30_000,
   crossValidationRows: 1_000,
+  /** Classes of `confusionMatrix`, whose cells then take 200 MB. More are probably numbers of a regression. */
+  confusionClasses: 5000,
   /**
    * Limits for explaining a model by its predictions: rows, cells, columns and time. If the time runs out, the result
    * says how many columns were explained.

@@ -50,3 +50,14 @@ export async function awaitAllSettled<T>(promises: readonly Promise<T>[]): Promi
   await Promise.allSettled(promises);
   return Promise.all(promises);
 }
+
+/** The first index of an ascending list whose value is at least `value`; the list's length if there is none. */
+export function lowerBound(sorted: ArrayLike<number>, value: number): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (sorted[middle]! < value) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -48,15 +48,25 @@ function listValidWidths({ fields, features, label }: Schema): number[] {
   return [fields, ...(label === null ? [] : [fields - 1]), sourceColumns.length, needed];
 }
 
-/** Groups are a column of a table, or the qid of libsvm. @throws ERR_CONFIG */
-function checkGroup({ path, format }: Probe, { group }: SamplesOptions): void {
-  if (group === undefined || format === 'csv') return;
-  const rule = `${path} is ${format}: the groups of a ranking are`;
-  if (format !== 'libsvm') {
-    throw new SystemError('ERR_CONFIG', `${rule} a column of a table, or qid: entries of libsvm`);
+/**
+ * Groups are a column of a table, or the qid of libsvm. Returns the options without groups that the data cannot have,
+ * if they would only serve splits. @throws ERR_CONFIG if a ranking needs them
+ */
+function checkGroup(
+  session: Session,
+  { path, format }: Probe,
+  options: SamplesOptions,
+): SamplesOptions {
+  const { group, groupRole } = options;
+  if (group === undefined || format === 'csv' || (format === 'libsvm' && group === 'qid'))
+    return options;
+  const sources = 'a column of a table, or qid: entries of libsvm';
+  if (groupRole === 'split') {
+    warnOfNoEffect(session, path, { group }, `groups are ${sources}, and this is ${format}`);
+    return { ...options, group: undefined };
   }
-  if (group === 'qid') return;
-  throw new SystemError('ERR_CONFIG', `${rule} its qid: entries; remove --group ${group}`);
+  const rule = format === 'libsvm' ? `its qid: entries; remove --group ${group}` : sources;
+  throw new SystemError('ERR_CONFIG', `${path} is ${format}: the groups of a ranking are ${rule}`);
 }
 
 const HEAD_BYTES = 256;
@@ -92,9 +102,10 @@ export async function findListedImages(
   paths: readonly string[],
   options: SamplesOptions,
 ): Promise<readonly ListedImage[] | undefined> {
-  const { format = 'images', group, like } = options;
+  const { format = 'images', group, groupRole, like } = options;
+  const isRanking = group !== undefined && groupRole === undefined;
   const isTable = like !== undefined && like.image === undefined;
-  if (format !== 'images' || group !== undefined || isTable || given.size > 0) return undefined;
+  if (format !== 'images' || isRanking || isTable || given.size > 0) return undefined;
   const warn = (text: string) => notify({ text, doubt: true });
   const listed = world.rank === 0 ? await readImageList(paths, options, warn) : undefined;
   const [isImageList = false] = await comm.allGather(listed !== undefined);
@@ -144,6 +155,13 @@ const loaders = {
 const loadImages = async (...args: Parameters<typeof import('./images/load.ts').loadImages>) =>
   (await import('./images/load.ts')).loadImages(...args);
 
+function warnOfMissingGroups(samples: LoadedSamples, { group }: SamplesOptions): LoadedSamples {
+  const count = samples.groups?.filter((id) => id < 0).length ?? 0;
+  if (count === 0) return samples;
+  const warning = `${group} is empty in ${count} of ${samples.rows} rows: each of them is a group of its own`;
+  return { ...samples, warnings: [...samples.warnings, warning] };
+}
+
 /** Loads samples within an open session. */
 export async function loadSamplesInSession(
   session: Session,
@@ -151,7 +169,7 @@ export async function loadSamplesInSession(
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
   const { like, extend, labels, rowColumns = {} } = options;
-  const read = await readSamples(session, paths, options);
+  const read = warnOfMissingGroups(await readSamples(session, paths, options), options);
   const columnOffsets = like === undefined || read.schema !== undefined ? [] : listOffsets(like);
   const samples = columnOffsets.length > 0 ? { ...read, columnOffsets } : read;
   const [option] = Object.keys(rowColumns);
@@ -195,6 +213,7 @@ async function readSamples(
   const named = await findListedImages(session, paths, options);
   if (named !== undefined) {
     checkSpillSupported({ path: paths[0] ?? '' }, 'images', options);
+    warnOfNoEffect(session, paths[0] ?? '', { group: options.group }, 'this is a list of images');
     return loadImages(session, paths, { ...options, named });
   }
   const probes = await probeFiles(session, paths, {
@@ -211,19 +230,19 @@ async function readSamples(
   const [first] = probes;
   requireFormat(first.format, FORMATS, 'samples');
   session.setTotalBytes(sumBy(probes, ({ bytes }) => bytes));
-  checkGroup(first, options);
+  const complete = addDefaultTextColumn(checkGroup(session, first, options), first);
   checkSpillSupported(first, first.format, options);
   checkOffsetFormat(first, options);
   warnOfUnusedOptions(session, first, options);
   if (first.format === 'images') return loadImages(session, paths, options);
   const load = await loaders[first.format as keyof typeof loaders]();
-  const complete = addDefaultTextColumn(options, first);
+  const weighted =
+    options.rowColumns &&
+    (await (
+      await import('./load/weighted-files.ts')
+    ).loadWithRowColumns(session, { load, probes, options: complete }));
   const samples =
-    options.rowColumns === undefined || (compared && options.extend !== true)
-      ? await clearSavedWeights(session, await load(session, probes, complete), options)
-      : await (
-          await import('./load/weighted-files.ts')
-        ).loadWithRowColumns(session, { load, probes, options: complete });
+    weighted ?? (await clearSavedWeights(session, await load(session, probes, complete), options));
   if (subtractsOffsets(first) || like !== undefined) return samples;
   const lost = findLostDigits(session.arena, samples, first.path);
   return { ...samples, warnings: [...samples.warnings, ...lost] };

@@ -1,9 +1,9 @@
 // Finds rows whose cells are all equal, within a data set or between two, by their hashes.
 import type { Samples } from '../engine/dataset/dataset.ts';
 import type { Arena } from '../engine/memory/arena.ts';
-import { readTrueLabels } from '../models/core/evaluate.ts';
 import type { Session } from '../models/core/model.ts';
 import { countLocalRows } from '../models/core/parallel/rows.ts';
+import { readTrueLabels } from '../models/core/read-labels.ts';
 
 /** A 53-bit hash of `count` words from `first` on, and of as many from `second` on unless that is 0. */
 function hashWords(words: Int32Array, count: number, first: number, second: number): number {

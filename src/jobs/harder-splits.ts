@@ -12,13 +12,13 @@ import {
 } from '../models/metrics/dependent-rows.ts';
 import type { Report } from '../models/metrics/report.ts';
 import type { Arena } from '../engine/memory/arena.ts';
-import { readTrueLabels } from '../models/core/evaluate.ts';
 import type { Model, Session, TrainRequest } from '../models/core/model.ts';
 import { countOverlap, groupDuplicates, hashRows, type DuplicateCounts } from './duplicate-rows.ts';
 import { readCategories, type Grouping } from './row-groups.ts';
 import { readColumn } from '../engine/dataset/rows/columns.ts';
 import { evaluateHoldout } from './holdout.ts';
 import type { HarderSplitResult } from './holdout-types.ts';
+import { readTrueLabels } from '../models/core/read-labels.ts';
 
 type HarderSplit = {
   /** The rows, with the times or groups to split by. */

@@ -86,17 +86,14 @@ export function checkHoldoutAllowed(
   if (holdout?.asked === true) throwIfBlocked(findHoldoutBlocker(world, from));
 }
 
-/** A warning if --time has no effect because no rows can be held out. */
+/** A warning if --time gives no test set. */
 export function formatUnusedTimeWarning(
   { apart }: Pick<TrainJob, 'apart'>,
   world: Pick<World, 'size'>,
   from?: TrainedModel,
 ): string | undefined {
   const reason = apart?.time && findHoldoutBlocker(world, from);
-  return (
-    reason &&
-    `--time has no effect, because no rows are held out: ${reason}; pass later rows with --test FILE`
-  );
+  return reason && `--time gives no test set, because ${reason}; pass later rows with --test FILE`;
 }
 
 /** Checks before a long training that its evaluation will be possible. @throws ERR_CONFIG */

@@ -9,6 +9,8 @@ export type HoldoutSpec = {
   readonly share?: number;
   /** Number of cross-validation folds. */
   readonly folds?: number;
+  /** With times: the number of rows before each test period that are not trained on. */
+  readonly gap?: number;
   /** True if the user asked for the evaluation. It then has no time limit, and its errors are reported. */
   readonly asked: boolean;
 };

@@ -9,20 +9,12 @@ import { ratingRows } from '../engine/dataset/rows/ratings.ts';
 import { withTarget } from '../engine/dataset/targets.ts';
 import { chooseThreshold, type ThresholdSpec } from '../models/metrics/operating-point.ts';
 import { extractMetrics, type Report } from '../models/metrics/report.ts';
-import {
-  createCrossValidationSplits,
-  createHoldoutSplit,
-  type RowAttributes,
-  type Split,
-} from '../models/metrics/splits.ts';
 import { choosePrimaryMetric, averageMetrics } from '../models/metrics/compare.ts';
 import {
   applyOperatingPoint,
   evaluateModel,
   createEvaluator,
   predictRows,
-  readTrueLabels,
-  type TrueLabels,
   type EvaluableModel,
   type TargetEvaluation,
 } from '../models/core/evaluate.ts';
@@ -32,7 +24,6 @@ import type { Metrics } from '../models/core/options.ts';
 import { concatArrays } from '../base/concat.ts';
 import { joinPredictions, type Predictions } from '../models/core/predictions.ts';
 import { countWeights } from '../models/core/sample-weights.ts';
-import { resampleRows } from '../models/resample.ts';
 import { createSplitUnits } from '../models/core/subset.ts';
 import {
   createDivision,
@@ -43,6 +34,9 @@ import {
 import { maskCategories, type Grouping } from './row-groups.ts';
 import type { OperatingPoint } from '../models/metrics/positive-class.ts';
 import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
+import { readTrueLabels, type TrueLabels } from '../models/core/read-labels.ts';
+import { createCrossValidationSplits, createHoldoutSplit } from '../models/splits/splitter.ts';
+import type { RowAttributes, Split } from '../models/splits/attributes.ts';
 
 type HoldoutResult = Omit<HoldoutEvaluation, 'from' | 'files' | 'learntFrom'> & {
   readonly folds: number;
@@ -70,10 +64,10 @@ const defaultShare = 0.2;
 
 function createSplits(
   rowInfo: RowAttributes,
-  { share, folds }: HoldoutSpec,
+  { share, folds, gap }: HoldoutSpec,
   seed: number,
 ): readonly Split[] {
-  if (folds !== undefined) return createCrossValidationSplits(rowInfo, { folds, seed });
+  if (folds !== undefined) return createCrossValidationSplits(rowInfo, { folds, gap, seed });
   const groups = rowInfo.groups && new Set(rowInfo.groups).size;
   const foldCount = Math.min(5, groups ?? 5);
   // A fifth of a small data set is too little, so cross-validation tests every row.
@@ -81,7 +75,7 @@ function createSplits(
     rowInfo.rows < limits.crossValidationRows && rowInfo.times === undefined && foldCount > 1;
   if (share === undefined && isSmall)
     return createCrossValidationSplits(rowInfo, { folds: foldCount, seed });
-  return [createHoldoutSplit(rowInfo, { share: share ?? defaultShare, seed })];
+  return [createHoldoutSplit(rowInfo, { share: share ?? defaultShare, gap, seed })];
 }
 
 /** Baseline RMSE for ratings: always predicts the mean training rating. */
@@ -219,7 +213,9 @@ function evaluateFolds(
 ): HoldoutResult | undefined {
   const point = thresholdSpec && chooseOperatingPoint(folds, thresholdSpec);
   const createReport = (selected: readonly FoldPredictions[]) => {
-    const evaluator = createEvaluator(joinTruth(selected.map(({ truth }) => truth)));
+    const evaluator = createEvaluator(joinTruth(selected.map(({ truth }) => truth)), {
+      weights: joinWeights(selected),
+    });
     let first = 0;
     for (const batch of selected.flatMap(({ predictions }) => predictions)) {
       evaluator.add(point === undefined ? batch : applyOperatingPoint(batch, point), first);
@@ -249,6 +245,11 @@ const countRows = (batch: Predictions): number => {
   return batch.kind === 'numbers' ? batch.values.length : 0;
 };
 
+function joinWeights(folds: readonly FoldPredictions[]): Float64Array | undefined {
+  const parts = folds.flatMap(({ weights }) => (weights ? [weights] : []));
+  return parts.length === 0 ? undefined : concatArrays(parts, Float64Array);
+}
+
 function joinTruth(parts: readonly TrueLabels[]): TrueLabels {
   const numbers = parts.filter((part) => part instanceof Float64Array);
   if (numbers.length > 0) return concatArrays(numbers, Float64Array);
@@ -272,15 +273,5 @@ function chooseOperatingPoint(
     const rule = '--threshold and --cost need probabilities, which the model does not provide';
     throw new SystemError('ERR_CONFIG', `${rule}; for svm, add --calibration-folds 5`);
   }
-  const weights = folds.flatMap((part) => (part.weights ? [part.weights] : []));
-  if (weights.length === 0) return chooseThreshold({ ...predictions, truth }, thresholdSpec);
-  const rows = resampleRows(concatArrays(weights, Float64Array), 10 * truth.length + 100_000);
-  const { probabilities: all, best, classes } = predictions;
-  const K = classes.length;
-  const probabilities = Float32Array.from(
-    { length: K * rows.length },
-    (_, i) => all[K * rows[Math.floor(i / K)]! + (i % K)]!,
-  );
-  const repeated = { truth: rows.map((row) => truth[row]!), best: rows.map((row) => best[row]!) };
-  return chooseThreshold({ classes, probabilities, ...repeated }, thresholdSpec);
+  return chooseThreshold({ ...predictions, truth, weights: joinWeights(folds) }, thresholdSpec);
 }

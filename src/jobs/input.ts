@@ -83,6 +83,7 @@ export type ReadContext = Pick<
   | 'coded'
   | 'manyCategories'
   | 'group'
+  | 'groupRole'
   | 'rowColumns'
   | 'weightRules'
   | 'needsOrigin'
@@ -283,6 +284,11 @@ export function withRowReader(
   return { ...session, readRows };
 }
 
+/** The context for a test or validation set, from that of its training set. Such rows are not split, so they need no groups. */
+export function toTestContext({ spillPolicy: _, ...context }: ReadContext): ReadContext {
+  return { ...context, compared: true, ...(context.groupRole === 'split' && { group: undefined }) };
+}
+
 /** Reads a training set, and a test set with the same classes and columns. */
 async function readPair<Like extends object, T extends Dataset & Like>(
   read: (context: ReadContext, paths: readonly string[], like?: Like) => Promise<T>,
@@ -292,9 +298,8 @@ async function readPair<Like extends object, T extends Dataset & Like>(
   const batch = saved && { extend: true, compared: true };
   const train = await read({ ...context, ...batch }, data, saved);
   if (test.length === 0) return { data: train, test: undefined };
-  const { spillPolicy: _, testSpillPolicy, ...rest } = context;
-  const spillPolicy = testSpillPolicy?.(train);
-  const compared = { ...rest, compared: true, ...(spillPolicy && { spillPolicy }) };
+  const spillPolicy = context.testSpillPolicy?.(train);
+  const compared = { ...toTestContext(context), ...(spillPolicy && { spillPolicy }) };
   const warn = (text: string) => context.hooks.onEvent({ kind: 'warning', text });
   return {
     data: train,

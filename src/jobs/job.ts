@@ -104,6 +104,8 @@ export type TrainJob = {
   readonly warmStart?: string | undefined;
   /** The job continues a checkpoint from before sample weights were taken out of the data: see `WeightRules`. */
   readonly legacyWeights?: true;
+  /** See `Samples`. */
+  readonly legacySplits?: true;
   /** Leave out columns with many categories: a resumed checkpoint lacks them, or a candidate of a search cannot take them. */
   readonly fewCategories?: true;
   /** Why this training fits no column offsets, although its model allows them. */
@@ -155,6 +157,8 @@ export type PredictJob = ScoringJob & {
 
 export type EvaluateJob = ScoringJob & {
   readonly command: 'evaluate';
+  /** The column with the sample weights of the metrics. */
+  readonly weights?: string;
   /** HTML file to write, and the command line that it shows. */
   readonly page?: { readonly file: string; readonly command: string } | undefined;
   /** For ranking metrics: the files of training ratings, and the number of items to recommend. */

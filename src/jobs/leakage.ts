@@ -10,9 +10,9 @@ import { quoteExcerpt } from '../data/parse/codes.ts';
 import type { FeatureColumn } from '../engine/dataset/schema.ts';
 import { formatCount } from '../models/metrics/format.ts';
 import type { Arena } from '../engine/memory/arena.ts';
-import { readLabels } from '../models/core/evaluate.ts';
 import { readColumn } from '../engine/dataset/rows/columns.ts';
 import { readCategories, selectCellView, visitCells } from './row-groups.ts';
+import { readLabels } from '../models/core/read-labels.ts';
 
 /**
  * A column that is unrelated to the label would also be filled in rows of the other classes. At least this many such

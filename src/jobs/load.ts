@@ -81,6 +81,7 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
   const job = {
     ...requestedJob,
     ...(resumed?.warmStartPath !== undefined && { warmStart: resumed.warmStartPath }),
+    ...(resumed?.legacySplits && { legacySplits: true as const }),
     ...(resumed?.legacyWeights && { legacyWeights: true as const }),
     ...(resumed?.hasManyCategories === false && { fewCategories: true as const }),
     ...(resumed?.hasOffsets === false && {

@@ -139,6 +139,24 @@ function requireLabels({ data: [path] }: EvaluateJob, data: Dataset): void {
   throw new SystemError('ERR_DATA', `${path} has no ${column} to evaluate against: ${remedy}`);
 }
 
+/** @throws ERR_CONFIG if --weights cannot be applied */
+function requireWeights(
+  { weights, data: [path] }: EvaluateJob,
+  data: Dataset,
+  isRanking: boolean,
+): void {
+  if (weights === undefined) return;
+  if (isRanking || data.kind !== 'samples') {
+    throw new SystemError(
+      'ERR_CONFIG',
+      '--weights is not for rankings, ratings or documents: remove it',
+    );
+  }
+  if (data.weights !== undefined) return;
+  const rule = `--weights must name a column of ${path} with non-negative numbers`;
+  throw new SystemError('ERR_CONFIG', `${rule}, got "${weights}"`);
+}
+
 /** Warns if the model is evaluated on files that it was trained on. Files are compared by path. */
 function warnIfTrainingData({ data }: EvaluateJob, { card, session }: AppliedModel): void {
   const trainingFiles = card.training['data'];
@@ -158,11 +176,13 @@ export function evaluateJob(job: EvaluateJob, hooks: JobHooks): Promise<JobDone>
     const isLabelled = tableOptions.labels !== 'none';
     if (isLabelled) warnIfTrainingData(job, applied);
     const values = isImplicit(trained) ? ('optional' as const) : ('needed' as const);
-    const readOptions = { hooks, values, compared: true, ...tableOptions };
+    const rowColumns = job.weights === undefined ? undefined : { weights: job.weights };
+    const readOptions = { hooks, values, compared: true, rowColumns, ...tableOptions };
     return withRows(job, applied, readOptions, async ({ model, data }) => {
       const seen = await readTrainingRatings(job, applied, hooks);
       return withSpillCleanup(seen, session.warn, async () => {
         if (isLabelled) requireLabels(job, data);
+        requireWeights(job, data, tableOptions.group !== undefined);
         if (job.page) requireSingleTarget(trained.facts, '--page');
         const rows = countRecords(data);
         let report: ReportWithCurves | undefined;

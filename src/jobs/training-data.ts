@@ -1,9 +1,7 @@
 // Reads the data of a training in the form that its model needs.
-import { SystemError } from '../base/errors.ts';
 import { defaultPartitionCount, type World } from '../base/world.ts';
 import { hasWrapperColumn } from '../data/cells/extended-json.ts';
 import { createFileOnlySamples, type Dataset, type Samples } from '../engine/dataset/dataset.ts';
-import type { Arena } from '../engine/memory/arena.ts';
 import type {
   Model,
   Session,
@@ -14,7 +12,6 @@ import type {
 } from '../models/core/model.ts';
 import { selectRowColumns } from '../models/core/row-columns.ts';
 import { readSavedPositiveClass, assignPositiveClass } from './positive-class.ts';
-import { readColumn } from '../engine/dataset/rows/columns.ts';
 import type { JobHost } from '../engine/supervisor/host.ts';
 import { readTrainAndTest, withLoaders, type ReadContext } from './input.ts';
 import { readValidation } from './validation.ts';
@@ -22,6 +19,7 @@ import type { JobHooks, TrainJob } from './job.ts';
 import { createSpillPolicy, createTestSpillPolicy } from './memory/training.ts';
 import { listValidationFiles } from './job-files.ts';
 import { explainOrigin } from '../models/core/origin.ts';
+import { addTimes } from './row-times.ts';
 
 export type Trainable = LooseModel &
   Pick<Model<Samples>, 'evaluate' | 'predict'> & {
@@ -44,27 +42,6 @@ export function selectTableOptions(
     ...(group !== undefined && { group }),
     ...(model.several === true && labels !== 'none' && !group && { several: true }),
   };
-}
-
-/** Time of each row, from a column of dates or numbers. @throws ERR_CONFIG */
-function readTimes(arena: Arena, data: Dataset, name: string): Float32Array {
-  const { schema } = data as Samples;
-  const dated = (schema?.features ?? []).filter(
-    ({ kind, part }) => part === undefined && (kind === 'date' || kind === 'number'),
-  );
-  const column = dated.find((feature) => feature.name === name);
-  if (column !== undefined) return readColumn(arena, data as Samples, column.to);
-  const names = dated.slice(0, 12).map((feature) => feature.name);
-  const rule = '--time must name a date or numeric feature';
-  const hint = names.length === 0 ? 'the data has none' : `candidates: ${names.join(', ')}`;
-  throw new SystemError('ERR_CONFIG', `${rule}, got "${name}"\n${hint}`);
-}
-
-/** Drops the group column from the input, so that the model does not learn from it. */
-function dropGroupColumn({ input, apart }: TrainJob): TrainJob['input'] {
-  if (apart?.group === undefined) return input;
-  const { table } = input;
-  return { ...input, table: { ...table, drop: [...(table?.drop ?? []), apart.group] } };
 }
 
 /** Keeps the wrappers of Extended JSON if an option of the model or of the split names a column after one. */
@@ -109,17 +86,14 @@ export async function readTrainingData(
   if (model.readsFiles === true) return { data: createFileOnlySamples(data), test: undefined };
   const tableOptions = selectTableOptions(model, job.options);
   const spillPolicy = createSpillPolicy({ ...request, model, host });
-  const holdsOutGroups =
-    world.size === 1 && (job.heldBack ?? job.search) !== undefined && apart?.group !== undefined;
-  const group = holdsOutGroups && { group: apart.group };
-  const isRanked = 'group' in tableOptions;
+  const isSplitByGroup = apart?.group !== undefined && tableOptions.group === undefined;
   const common = {
     host,
     hooks,
     world,
     partitions: job.partitions ?? defaultPartitionCount(world, model.partitions),
-    input: keepNamedWrappers(isRanked || group ? job.input : dropGroupColumn(job), job),
-    ...group,
+    input: keepNamedWrappers(job.input, job),
+    ...(isSplitByGroup && { group: apart.group, groupRole: 'split' as const }),
     ...tableOptions,
     ...selectRowColumns(model, job.options),
     ...(job.legacyWeights && { weightRules: { ...model.weightRules, legacy: true } }),
@@ -140,7 +114,13 @@ export async function readTrainingData(
     async (pool) => {
       const readContext = { ...common, pool };
       const both = await readTrainAndTest(model.input, { readContext, data, test, from });
-      return { ...both, validation: await readValidation(readContext, job.options, both.data) };
+      const validationContext = job.legacySplits
+        ? { ...readContext, rowColumns: undefined }
+        : readContext;
+      return {
+        ...both,
+        validation: await readValidation(validationContext, job.options, both.data),
+      };
     },
     [...data, ...test, ...listValidationFiles(job.options)],
   );
@@ -150,9 +130,7 @@ export async function readTrainingData(
     { arena, world },
     job.wish?.label ?? readSavedPositiveClass(from),
   );
-  const times =
-    apart?.time === undefined || world.size > 1
-      ? {}
-      : { times: readTimes(arena, labelled, apart.time) };
-  return { ...datasets, data: { ...labelled, ...times } as Dataset };
+  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
+  const timed = await addTimes({ host, world, warn }, labelled, apart?.time);
+  return { ...datasets, data: { ...timed, ...(job.legacySplits && { legacySplits: true }) } };
 }

@@ -3,7 +3,7 @@ import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
 import type { Session } from '../models/core/model.ts';
 import type { ModelOptions } from '../models/core/options.ts';
 import type { InputOptions } from './job.ts';
-import { readSamples, withLoaders, type ReadContext } from './input.ts';
+import { readSamples, withLoaders, type ReadContext, toTestContext } from './input.ts';
 import { mapOptionPaths, listValidationFiles, withRemote } from './job-files.ts';
 
 /** Reads the validation rows with the classes and columns of `data`; undefined if no file is named. */
@@ -14,9 +14,7 @@ export async function readValidation(
 ): Promise<Samples | undefined> {
   const files = listValidationFiles(options);
   if (files.length === 0) return undefined;
-  // The spill policy applies only to the training data.
-  const { spillPolicy: _, ...rest } = reading;
-  return readSamples({ ...rest, compared: true }, files, data as Samples);
+  return readSamples(toTestContext(reading), files, data as Samples);
 }
 
 /** Like `readValidation`, for a training whose data is already in the host's memory. */

@@ -307,7 +307,7 @@ test('holdout: --time says so where it has nothing to choose', () => {
   const job = { apart: { time: 'day' } };
   assert.match(
     formatUnusedTimeWarning(job, { size: 2 }) ?? '',
-    /^--time has no effect.*: the rows are sharded across several hosts/,
+    /^--time gives no test set, because the rows are sharded across several hosts/,
   );
   assert.equal(
     [formatUnusedTimeWarning(job, { size: 1 }), formatUnusedTimeWarning({}, { size: 2 })],

@@ -22,6 +22,7 @@ import { forEachCooperatively } from './slices.ts';
 import { toLibraryWording } from './option-names.ts';
 import type { RowChecks } from './strict.ts';
 import type { ClassificationScores } from './scores.ts';
+import type { WeightOptions } from './row-values.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 async function copyRows<T>(
@@ -148,13 +149,21 @@ export class ClassModel<L extends ClassLabel = Label> {
    * Computes accuracy, AUC, log loss and other metrics on labelled rows. Labels come from `y`, or from the column
    * that was named to `fit`. Rows without a label are skipped.
    */
-  async score<R extends AnyRow>(X: Data<R>, y?: LabelList): Promise<ClassificationScores> {
-    return (await this.#predictor.evaluate(X, y)).metrics as ClassificationScores;
+  async score<R extends AnyRow>(
+    X: Data<R>,
+    y?: LabelList,
+    options?: WeightOptions,
+  ): Promise<ClassificationScores> {
+    return (await this.#predictor.evaluate(X, y, options)).metrics as ClassificationScores;
   }
 
   /** Reports metrics per class and the confusion matrix, beside a baseline that predicts the most frequent label. */
-  async report<R extends AnyRow>(X: Data<R>, y?: LabelList): Promise<ClassReport> {
-    const { report } = await this.#predictor.evaluate(X, y);
+  async report<R extends AnyRow>(
+    X: Data<R>,
+    y?: LabelList,
+    options?: WeightOptions,
+  ): Promise<ClassReport> {
+    const { report } = await this.#predictor.evaluate(X, y, options);
     if (report?.kind === 'classes') return report;
     throw configError('at least one row must have a label', 'none');
   }

@@ -2,7 +2,7 @@
 import { camelCase, type OptionTable } from '../../models/core/options.ts';
 import { runTable } from '../../models/core/run-options.ts';
 import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
-import { estimatorInfos } from './estimator-info.ts';
+import { estimatorInfos, type RoleColumns } from './estimator-info.ts';
 import { registerEstimator } from './fitted-params.ts';
 import type { Fitted } from './fitted.ts';
 import { fitOptionKeys } from './estimator.ts';
@@ -94,7 +94,13 @@ export function createEstimatorClass<
     constructor(options: object = {}) {
       resolveOptions(spec.name, options, keys);
       this.params = options;
-      estimatorInfos.set(this, info);
+      const { weights, group = task === 'ranking' ? 'qid' : undefined } =
+        this.params as RoleColumns;
+      const columns = {
+        ...('weights' in table && { weights }),
+        ...('group' in table && { group }),
+      };
+      estimatorInfos.set(this, { ...info, columns });
       for (const [name, fit] of Object.entries(createMembers(options))) {
         const method: FitMethod = async (...data) =>
           registerEstimator(await fit(...data), new Estimator(omitTransient(options)));

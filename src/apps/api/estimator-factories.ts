@@ -12,7 +12,7 @@ import { NumberModel } from './number-model.ts';
 import { checkTarget, type AnyData } from './rows.ts';
 import type { TargetModel } from './targets-model.ts';
 import { thresholdOptionNames } from './threshold.ts';
-import { readValidationRows, type FitCallOptions } from './validation-rows.ts';
+import { readValidationRows, type FitCallOptions, resolveFitOptions } from './validation-rows.ts';
 
 /** The class of fitted models. */
 type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Model;
@@ -33,10 +33,11 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
     const options = { ...params, ...fixed };
     const open = (fitted: Fitted) => new Model(fitted, options);
     return {
-      async fit(X: InputData['X'], y: InputData['y'], call: FitCallOptions = {}) {
+      async fit(X: InputData['X'], y: InputData['y'], given: FitCallOptions = {}) {
         checkTarget(y);
+        const call = resolveFitOptions(given);
         const validation = readValidationRows(call, y);
-        return open(await fitRows(model, options, { X, y, validation }, labels));
+        return open(await fitRows(model, options, { X, y, validation, roles: call }, labels));
       },
       fitTargets: (X: InputData['X'], targets: readonly string[] | TargetLists) =>
         fitTargets(model, { X, targets }, { options, labels, open }),

@@ -22,7 +22,11 @@ export type {
   CandidateResult as GridResult,
   SearchSummary,
 } from '../../models/search/tune.ts';
-export { crossValidate, type Estimator, type FoldOptions, type SplitRules } from './selection.ts';
+export * from './cross-validation.ts';
+export type { Estimator, FoldOptions } from './folds.ts';
+export type { DependenceOptions, WeightOptions } from './row-values.ts';
+export type { Scorer } from './scoring.ts';
+export type { SplitRules } from './split-rules.ts';
 export * from './split.ts';
 export type { ThresholdOptions } from './threshold.ts';
 export type { FitCallOptions, LabelledData } from './validation-rows.ts';

@@ -14,7 +14,6 @@ import {
   type ModelOptions,
   type OptionTable,
 } from '../../models/core/options.ts';
-import { selectRowColumns } from '../../models/core/row-columns.ts';
 import {
   readSavedPositiveClass,
   assignPositiveClass,
@@ -32,6 +31,8 @@ import { recordHistory } from './history.ts';
 import { toThresholdSpec, type ThresholdOptions } from './threshold.ts';
 import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
 import { explainOrigin } from '../../models/core/origin.ts';
+import { resolveRoles, toColumnOptions } from './fit-roles.ts';
+import type { DependenceOptions, WeightOptions } from './row-values.ts';
 
 export type Learner = Defined<Samples, OptionTable>;
 
@@ -166,24 +167,38 @@ function restoreLabelTypes(fitted: Fitted, cells: ReadonlyMap<string, Iterable<u
   return { ...fitted, facts: { ...fitted.facts, targets } };
 }
 
+type FitInput = InputData & {
+  readonly validation?: InputData | undefined;
+  readonly roles?: WeightOptions & DependenceOptions;
+};
+
 /** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
 export async function fitRows(
   model: Learner | Chooser,
   fit: FitOptions,
-  { validation, ...input }: InputData & { readonly validation?: InputData | undefined },
+  { validation, roles, ...input }: FitInput,
   labels: Labelling,
 ): Promise<Fitted> {
   if (validation !== undefined) checkTakesValidation(model, fit);
   const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;
-  const options = resolveModelOptions(model, { ...inheritScaling(saved), ...fit });
+  const options = resolveModelOptions(model, {
+    ...inheritScaling(saved),
+    ...fit,
+    ...toColumnOptions(roles),
+  });
+  const { values, time, columns } = resolveRoles(model, options, {
+    ...roles,
+    X: input.X,
+    dayFirst: fit.table?.dayFirst,
+  });
   const loadOptions = {
     ...(saved && { like: extractPreprocessing('samples', saved), extend: true, compared: true }),
     labels,
     table: fit.table,
     coded: model.coded,
     manyCategories: model.takesManyCategories?.(options),
-    group: model.groupBy?.(options),
-    ...selectRowColumns(model, options),
+    ...columns,
+    time,
     needsOrigin: explainOrigin(model, options),
     createSpillPolicy: async (session: Session) => {
       const { createFitSpillPolicy } = await importSpillRules();
@@ -192,25 +207,30 @@ export async function fitRows(
     ...(Array.isArray(input.targets) && { several: input.targets as readonly string[] }),
   };
   const call = { job: 'fit', options: fit } as const;
-  return withCachedInput(call, input, loadOptions, async (session, loaded, reload) => {
-    const { data, classes } = loaded;
-    if (saved === undefined && labels === 'class') checkTask(model, data);
-    const undecided = { fit, options, loaded, reload };
-    const trainingInput =
-      'choose' in model
-        ? await selectModel(session, model, undecided)
-        : await applyDataDefaults(session, model, undecided);
-    // Training may take hours, and needs the memory.
-    await reload?.release?.();
-    const fitted = await fitModel(session, trainingInput, { fit, labels, validation });
-    if (labels === 'class' && loaded.labelsByTarget)
-      return restoreLabelTypes(fitted, loaded.labelsByTarget);
-    return {
-      ...fitted,
-      facts: {
-        ...fitted.facts,
-        ...createLabelMetadata(keepLabelTypes(saved, classes), fitted.facts['classes']),
-      },
-    };
-  });
+  return withCachedInput(
+    call,
+    { ...input, values },
+    loadOptions,
+    async (session, loaded, reload) => {
+      const { data, classes } = loaded;
+      if (saved === undefined && labels === 'class') checkTask(model, data);
+      const undecided = { fit, options, loaded, reload };
+      const trainingInput =
+        'choose' in model
+          ? await selectModel(session, model, undecided)
+          : await applyDataDefaults(session, model, undecided);
+      // Training may take hours, and needs the memory.
+      await reload?.release?.();
+      const fitted = await fitModel(session, trainingInput, { fit, labels, validation });
+      if (labels === 'class' && loaded.labelsByTarget)
+        return restoreLabelTypes(fitted, loaded.labelsByTarget);
+      return {
+        ...fitted,
+        facts: {
+          ...fitted.facts,
+          ...createLabelMetadata(keepLabelTypes(saved, classes), fitted.facts['classes']),
+        },
+      };
+    },
+  );
 }

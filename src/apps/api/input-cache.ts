@@ -12,6 +12,7 @@ import {
   type LoadedInput,
   type Reload,
 } from './input-data.ts';
+import { findRowValues, hasRowValues } from './row-values.ts';
 
 type Snapshot = {
   readonly range: ArenaRange;
@@ -55,17 +56,21 @@ const preprocessingFields: Readonly<Record<keyof Preprocessing<'samples'>, true>
 /** Everything that decides the bytes and addresses of loaded rows. The addresses depend on the number of threads. */
 function createKey(
   threads: number | undefined,
-  { y }: InputData,
+  { y, values }: InputData,
   { like, ...options }: InputOptions,
 ) {
   const fields = Object.entries(like ?? {}).filter(([name]) => name in preprocessingFields);
-  return JSON.stringify([threads, y === undefined, options, fields]);
+  return JSON.stringify([threads, y === undefined, hasRowValues(values), options, fields]);
 }
 
 /** `withInputOnHost`, which loads registered rows only once. */
 export const withCachedInput: typeof withInputOnHost = (call, input, inputOptions, body) => {
   const cache = cachesByRows.get(input.X);
-  const isPlain = inputOptions.check === undefined && input.targets === undefined;
+  const carried: unknown[] = [undefined, ...Object.values(cache ? findRowValues(input.X) : {})];
+  const isPlain =
+    inputOptions.check === undefined &&
+    input.targets === undefined &&
+    Object.values(input.values ?? {}).every((list) => carried.includes(list));
   if (cache === undefined || !isPlain || (input.y !== undefined && input.y !== cache.y)) {
     return withInputOnHost(call, input, inputOptions, body);
   }

@@ -3,8 +3,6 @@
 //   a table, in any form ─▶ typed batches, begun at once ─┐ table-input.ts
 //   rows of numbers ──────────────────────────────────────┤ matrix-input.ts
 //                                              job start  └─▶ Samples in the arena
-import { prepareLocalRows } from '../../data/load/row-columns.ts';
-import { clearWeightColumn } from '../../engine/dataset/rows/columns.ts';
 import { importSpillRules } from '../../jobs/input.ts';
 import type { Session } from '../../models/core/model.ts';
 import { runOnSharedHost } from './estimator.ts';
@@ -14,29 +12,11 @@ import { countMatrixRows } from './matrix.ts';
 import { isMatrix } from './rows.ts';
 import { checkRowLimit, collectInput, loadCollected, type Call } from './table-input.ts';
 import type { CollectedTable } from './tables/collect.ts';
+import { finishMatrix } from './apply-row-values.ts';
 
 export type { InputData, InputOptions, LoadedInput, Reload };
 
 type Body<T> = (session: Session, loaded: LoadedInput, reload?: Reload) => Promise<T>;
-
-/** Treats the weight column of a matrix as the readers of files do. */
-async function takeRowColumns(
-  { host: { arena } }: Session,
-  loaded: LoadedInput,
-  inputOptions: InputOptions,
-): Promise<LoadedInput> {
-  if (inputOptions.rowColumns === undefined) {
-    return { ...loaded, data: await clearWeightColumn(arena, loaded.data, inputOptions.like) };
-  }
-  const { data, notes, warnings } = await prepareLocalRows(arena, loaded.data, inputOptions);
-  const remainingClasses = new Set(data.classes);
-  return {
-    ...loaded,
-    data,
-    read: { notes: [...(loaded.read.notes ?? []), ...notes], warnings },
-    classes: loaded.classes.filter((label) => remainingClasses.has(String(label))),
-  };
-}
 
 /** Loads data into the memory of a running job's host. @throws ERR_CONFIG, ERR_DATA */
 export async function loadInput(
@@ -46,7 +26,7 @@ export async function loadInput(
 ): Promise<LoadedInput> {
   if (isMatrix(input.X)) {
     const loaded = await loadMatrix(session, prepareMatrix(input, inputOptions), inputOptions);
-    return takeRowColumns(session, loaded, inputOptions);
+    return finishMatrix(session, loaded, { ...inputOptions, values: input.values });
   }
   const call = { job: 'predict', options: { signal: session.signal } } as const;
   const table = await collectInput(call, input, inputOptions);
@@ -67,7 +47,10 @@ function withMatrixOnHost<T>(
     hasStarted = true;
     const loaded = await loadMatrix(session, matrix, inputOptions);
     checkUnchanged?.();
-    return body(session, await takeRowColumns(session, loaded, inputOptions));
+    return body(
+      session,
+      await finishMatrix(session, loaded, { ...inputOptions, values: input.values }),
+    );
   });
   if (!hasStarted && checkUnchanged === undefined) matrix = copyInput(matrix);
   return result;

@@ -5,6 +5,7 @@ import type { Session } from '../../models/core/model.ts';
 import type { ClassLabel, Labels } from './labels.ts';
 import type { AnyRow, Data, RowsOptions } from './rows.ts';
 import type { CollectOptions } from './tables/collect.ts';
+import type { RowValues } from './row-values.ts';
 
 export type InputData = {
   readonly X: Data<AnyRow>;
@@ -12,9 +13,13 @@ export type InputData = {
   readonly y?: string | Labels | undefined;
   /** Several targets: names of columns, or the values of each target by its name. */
   readonly targets?: readonly string[] | Readonly<Record<string, Labels>>;
+  /** Weights, groups and times that are no columns of `X`. */
+  readonly values?: RowValues | undefined;
 };
 
 export type InputOptions = RowsOptions & {
+  /** The feature of a table that has the time of each row. */
+  readonly time?: string | undefined;
   /** An additional check of each row. */
   readonly check?: CollectOptions['check'];
   /** With `like`: the label column, if it need not be the model's. */
@@ -29,6 +34,8 @@ export type LoadedInput = {
   readonly data: Samples;
   /** Notes about the data, and the schema of its columns. */
   readonly read: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'>;
+  /** For a matrix: the indices of the rows that have labels, unless all do. */
+  readonly labelledRows?: Int32Array | undefined;
   /** Class labels in their original types. */
   readonly classes: readonly ClassLabel[];
   /** For several targets: the distinct labels of each, in their original types. */

@@ -24,6 +24,7 @@ import {
 import { watchArrays } from './caller-arrays.ts';
 import { runSteps } from './slices.ts';
 import { openList } from './tables/sources.ts';
+import { checkRowCount } from './row-values.ts';
 
 export type MatrixInput = {
   readonly X: Numbers;
@@ -34,7 +35,7 @@ export type MatrixInput = {
 
 /** Checks the shapes of a call's arguments. @throws ERR_CONFIG */
 export function prepareMatrix(
-  { X: given, y, targets }: InputData,
+  { X: given, y, targets, values = {} }: InputData,
   options: InputOptions,
 ): MatrixInput {
   const { labels, like, extend } = options;
@@ -53,6 +54,7 @@ export function prepareMatrix(
     const noun = targets === undefined ? 'labels' : 'values';
     if (length !== rows) throw configError(`${name} must have ${rows} ${noun}`, length);
   }
+  checkRowCount(values, rows);
   checkShape(X);
   return { X, lists, isMultiTarget: targets !== undefined && lists.length > 0 };
 }
@@ -103,7 +105,7 @@ function* copyLabelledMatrix(
   if (!isMultiTarget) {
     const labelling =
       single === undefined ? { unlabelled: true as const } : unknownClasses && { unknownClasses };
-    return { data: { ...data, ...labelling }, read, classes };
+    return { data: { ...data, ...labelling }, read, classes, labelledRows: kept };
   }
   const copies: Target[] = [];
   for (const [at, target] of all.entries()) {
@@ -118,7 +120,13 @@ function* copyLabelledMatrix(
     });
   }
   const labelsByTarget = new Map(all.map((target, at) => [lists[at]![0], target.classes]));
-  return { data: { ...data, labels: 'none', targets: copies }, read, classes, labelsByTarget };
+  return {
+    data: { ...data, labels: 'none', targets: copies },
+    read,
+    classes,
+    labelsByTarget,
+    labelledRows: kept,
+  };
 }
 
 /** Copies an input into the session's host; synchronously if it is small. @throws ERR_CONFIG, ERR_ABORTED */

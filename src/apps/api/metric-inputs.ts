@@ -1,8 +1,9 @@
 // Checks and encodes the arguments of the metric functions. Rows without a true label are left out, as `score` does.
 import { configError } from '../../base/errors.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
-import { choosePositiveClass } from '../../models/metrics/positive-class.ts';
+import { findYesClass } from '../../models/metrics/positive-class.ts';
 import {
+  appendLabels,
   checkLabel,
   encodeLabels,
   indexLabels,
@@ -10,20 +11,64 @@ import {
   type ClassLabel,
   type Labels,
 } from './labels.ts';
+import { resolveOptions, warnOnce, type KeyTree, type OptionKeys } from './resolve-options.ts';
+import { parseWeights, type WeightList } from './row-values.ts';
+
+/** Options of all metric functions. */
+export type MetricOptions = {
+  /** A weight for each row. A row of weight 2 counts as two rows. */
+  readonly sampleWeight?: WeightList;
+};
 
 /** Options of the classification metrics. */
-export type ClassMetricOptions = {
-  /** The positive class of two. Default: the label that means yes, such as `true` or `1`; otherwise the rarer class. */
+export type ClassMetricOptions = MetricOptions & {
+  /**
+   * The positive class of two. The default is scikit-learn's: 1 or `true` for precision, recall, F1 and average
+   * precision, and otherwise the greater label.
+   */
   readonly positive?: ClassLabel;
-  /** All classes, in the order of the probability columns, such as `model.classes`. Default: the sorted labels. */
+  /** The classes, in the order of the probability columns, such as `model.classes`. Default: the sorted labels. */
   readonly classes?: readonly ClassLabel[];
+  /** Alias of `positive`. */
+  readonly posLabel?: ClassLabel;
+  /** Alias of `classes`. */
+  readonly labels?: readonly ClassLabel[];
 };
 
 /** For each row, either a value for the positive class of two, or a value for each class. */
 export type ClassScores = ArrayLike<number> | readonly ArrayLike<number>[];
 
-/** The rows that have a true label. @throws ERR_CONFIG if there is none, or if the lists differ in length */
-export function listLabelledRows(actual: Labels, predicted: ArrayLike<unknown>): number[] {
+export function resolveMetricOptions(caller: string, options: MetricOptions): MetricOptions {
+  const { sampleWeight } = resolveOptions(caller, options, { sampleWeight: true });
+  return sampleWeight === undefined ? {} : { sampleWeight };
+}
+
+/** `more`: the keys of the caller's further options. */
+export function resolveClassOptions<Options extends ClassMetricOptions>(
+  caller: string,
+  options: Options,
+  more: KeyTree = {},
+): Options {
+  const aliases = { posLabel: 'positive', labels: 'classes' } as const;
+  const keys: OptionKeys<ClassMetricOptions, keyof typeof aliases> = {
+    sampleWeight: true,
+    positive: true,
+    classes: true,
+  };
+  return resolveOptions(
+    caller,
+    options as ClassMetricOptions,
+    { ...keys, ...more },
+    aliases,
+  ) as Options;
+}
+
+/** The rows that have a true label, and their weights. @throws ERR_CONFIG if there is none, or if the lists differ in length */
+export function listLabelledRows(
+  actual: Labels,
+  predicted: ArrayLike<unknown>,
+  { sampleWeight }: MetricOptions,
+) {
   const isList = (list: unknown) => typeof list === 'object' && list !== null && 'length' in list;
   if (!isList(actual)) throw configError('the true values must be a list', actual);
   if (!isList(predicted)) throw configError('the predictions must be a list', predicted);
@@ -35,43 +80,127 @@ export function listLabelledRows(actual: Labels, predicted: ArrayLike<unknown>):
   }
   const rows = Array.from(actual, (_, row) => row).filter((row) => !isMissing(actual[row]));
   if (rows.length === 0) throw configError('there must be a row with a true value', 'none');
-  return rows;
+  if (sampleWeight === undefined) return { rows, weights: undefined };
+  if (!isList(sampleWeight) || sampleWeight.length !== actual.length) {
+    throw configError(`sampleWeight must be a list of ${actual.length} numbers`, sampleWeight);
+  }
+  const all = parseWeights(sampleWeight);
+  const weights = Float64Array.from(rows, (row) => all[row]!);
+  if (weights.some((weight) => weight > 0)) return { rows, weights };
+  throw configError('sampleWeight must have a positive weight', 'only 0');
 }
 
-/** Numbers the classes of `lists`, whose first has the true labels. */
-export function encodeClasses(
-  lists: readonly Labels[],
-  rows: readonly number[],
-  options: ClassMetricOptions,
-) {
-  const selected = lists.map((list) =>
-    rows.map((row) => {
-      checkLabel(list[row], row, 'class');
-      return list[row];
-    }),
+function selectLabels(list: Labels, rows: readonly number[]) {
+  return rows.map((row) => {
+    checkLabel(list[row], row, 'class');
+    return list[row];
+  });
+}
+
+/** @throws ERR_CONFIG for a label that is none of the classes */
+function encodeKnown(labels: Labels, classes: readonly string[], what: string): Int32Array {
+  const { targets, unknownClasses } = encodeLabels(labels, classes);
+  if (unknownClasses.length === 0) return targets;
+  throw configError(
+    `${what} must be one of the classes ${formatTruncatedList(classes)}`,
+    unknownClasses[0],
   );
-  const classes = (options.classes ?? indexLabels(selected.flat()).classes).map(String);
-  const encode = (labels: Labels, what: string) => {
-    const { targets, unknownClasses } = encodeLabels(labels, classes);
-    if (unknownClasses.length === 0) return targets;
-    const rule = `${what} must be one of the classes ${formatTruncatedList(classes)}`;
-    throw configError(rule, unknownClasses[0]);
-  };
-  const encoded = selected.map((list) => encode(list, 'a label'));
-  const counts = classes.map(() => 0);
-  for (const index of encoded[0]!) counts[index]! += 1;
-  const { positive } = options;
-  const wanted =
-    positive === undefined
-      ? choosePositiveClass(classes, counts)
-      : encode([positive], 'positive')[0]!;
-  return { classes, wanted, encoded };
+}
+
+const complements = new Map<string, ClassLabel>(
+  Object.entries({ 0: 1, 1: 0, false: true, true: false, no: 'yes', yes: 'no' }),
+);
+
+/** The classes in scikit-learn's order. With `isBinary`, a batch that has only one class also gets the other, if that is known. */
+function listClasses(
+  labels: Labels,
+  options: ClassMetricOptions,
+  isBinary: boolean,
+): readonly ClassLabel[] {
+  const { positive, classes = indexLabels(labels).classes } = options;
+  if (classes.length !== 1 || !isBinary) return classes;
+  const named = indexLabels([...classes, positive ?? classes[0]]).classes;
+  if (named.length === 2) return named;
+  return indexLabels([
+    ...classes,
+    complements.get(String(classes[0])) ?? (typeof classes[0] === 'string' ? '' : 1),
+  ]).classes;
+}
+
+/** scikit-learn's default for the positive class of a metric: the label 1, or the greater label. */
+type PositiveRule = 'one' | 'greater';
+
+/**
+ * The index of the positive class; −1 if there is none. It never depends on the class counts. Where scikit-learn has no
+ * default, it is the label that means yes, or else the greater one. `caller` warns if the choice is in doubt.
+ */
+function findPositive(
+  classes: readonly ClassLabel[],
+  {
+    positive,
+    rule,
+    caller,
+  }: { positive?: ClassLabel; rule: PositiveRule; caller: string | undefined },
+): number {
+  const names = classes.map(String);
+  if (positive !== undefined) return encodeKnown([positive], names, 'positive')[0]!;
+  if (classes.length !== 2) return -1;
+  if (rule === 'one' && names.includes('1')) return names.indexOf('1');
+  const greater = names.indexOf(String(indexLabels(classes).classes[1]));
+  const yes = findYesClass(names);
+  const chosen = rule === 'one' ? (yes ?? greater) : greater;
+  const isInDoubt = yes === undefined ? rule === 'one' || names.includes('') : yes !== chosen;
+  if (isInDoubt && caller !== undefined) {
+    warnOnce(
+      `${caller} takes "${names[chosen]}" as the positive class: name it with the option positive`,
+      'POSITIVE_CLASS',
+    );
+  }
+  return chosen;
+}
+
+/**
+ * Numbers true and predicted labels. The first `listed` classes are those of the options, and other labels follow them.
+ * `caller` is given if the result is that of the positive class.
+ */
+export function encodePredictions(
+  actual: Labels,
+  predicted: Labels,
+  options: ClassMetricOptions,
+  caller?: string,
+) {
+  const { rows, weights } = listLabelledRows(actual, predicted, options);
+  const lists = [selectLabels(actual, rows), selectLabels(predicted, rows)] as const;
+  const listed = listClasses(lists.flat(), options, (caller ?? options.positive) !== undefined);
+  const classes = appendLabels(listed.map(String), lists.flat());
+  const all = [...listed, ...classes.slice(listed.length)];
+  const wanted = findPositive(all, { ...options, rule: 'one', caller });
+  const [truth, best] = [
+    encodeLabels(lists[0], classes).targets,
+    encodeLabels(lists[1], classes).targets,
+  ];
+  return { classes, listed: listed.length, wanted, truth, best, weights };
 }
 
 /** The true classes, and the scores as rows × classes. One value p for a row becomes 1 − p and p. */
-export function encodeScores(actual: Labels, scores: ClassScores, options: ClassMetricOptions) {
-  const rows = listLabelledRows(actual, scores);
-  const { classes, wanted, encoded } = encodeClasses([actual], rows, options);
+export function encodeScores(
+  actual: Labels,
+  scores: ClassScores,
+  options: ClassMetricOptions & { rule: PositiveRule; caller: string },
+) {
+  const { rows, weights } = listLabelledRows(actual, scores, options);
+  const labels = selectLabels(actual, rows);
+  const first = scores[rows[0]!];
+  const isSingle = typeof first === 'number';
+  const listed = listClasses(labels, options, isSingle || first?.length === 2);
+  // The column of a class is unknown if the other class is.
+  const classes = listed.map(String).filter((name) => isSingle || name !== '');
+  const truth = encodeKnown(labels, classes, 'a label');
+  // With a column for each class, only average precision depends on which is positive.
+  const wanted = findPositive(listed, {
+    ...options,
+    ...(!isSingle && options.rule === 'greater' && { caller: undefined }),
+  });
   const K = classes.length;
   const values = new Float64Array(rows.length * K);
   rows.forEach((row, i) => {
@@ -87,5 +216,5 @@ export function encodeScores(actual: Labels, scores: ClassScores, options: Class
       throw configError(`the scores of row ${row} must be finite numbers`, score);
     values.set(all, i * K);
   });
-  return { classes, wanted, truth: encoded[0]!, values };
+  return { classes, wanted, truth, weights, values };
 }

@@ -1,30 +1,65 @@
-// Metric functions for lists of true and predicted values, with scikit-learn's definitions. They use the code behind
-// `score` and `report` of fitted models.
+// Metric functions for lists of true and predicted values. They equal scikit-learn's, and use the code behind `score` and
+// `report` of fitted models.
 import { configError } from '../../base/errors.ts';
-import { upTo } from '../../base/lists.ts';
+import { sumBy, upTo } from '../../base/lists.ts';
+import { runToCompletion } from '../../base/steps.ts';
 import { toNumber } from '../../data/cells/values.ts';
-import { evaluatePredictions } from '../../models/core/evaluate.ts';
-import { evaluateRanking } from '../../models/metrics/ranking.ts';
+import {
+  computeRates,
+  createClassEvaluator,
+  splitScoresByClass,
+  type PredictedRows,
+} from '../../models/metrics/classes.ts';
+import { evaluateNumbers } from '../../models/metrics/numbers.ts';
+import { rankInSteps } from '../../models/metrics/ranking.ts';
 import type { ClassReport, NumberReport } from '../../models/metrics/report.ts';
+import { summarizeWeights } from '../../models/metrics/weights.ts';
 import { checkLabel, type LabelList, type NumberList } from './labels.ts';
 import {
-  encodeClasses,
+  encodePredictions,
   encodeScores,
   listLabelledRows,
+  resolveClassOptions,
+  resolveMetricOptions,
   type ClassMetricOptions,
   type ClassScores,
+  type MetricOptions,
 } from './metric-inputs.ts';
+import { warnOnce } from './resolve-options.ts';
+import { limits } from '../../base/limits.ts';
 
-export type { ClassMetricOptions, ClassScores };
+export type { ClassMetricOptions, ClassScores, MetricOptions };
 
 /** Options of `precisionScore`, `recallScore` and `f1Score`. */
 export type AverageOptions = ClassMetricOptions & {
   /**
    * `'binary'`: the score of the positive class. `'macro'`: the mean over the classes. `'weighted'`: the mean, weighted
-   * by their numbers of rows. Default: `'binary'` for two classes or with `positive`, otherwise `'macro'`.
+   * by their numbers of rows. `'micro'`: the score of their summed counts. Default: `'binary'` for up to two classes or
+   * with `positive`, otherwise `'macro'`.
    */
-  readonly average?: 'binary' | 'macro' | 'weighted';
+  readonly average?: 'binary' | 'macro' | 'weighted' | 'micro';
+  /** The score of a class whose denominator is 0. With NaN, averages leave such classes out. Default: 0. */
+  readonly zeroDivision?: number;
 };
+
+/** Options of `rocAucScore` and `averagePrecisionScore`. */
+export type RankingMetricOptions = ClassMetricOptions & {
+  /** With more than two classes: their mean, or the mean weighted by their numbers of rows. Default: `'macro'`. */
+  readonly average?: 'macro' | 'weighted';
+};
+
+function reportClasses(rows: PredictedRows): ClassReport {
+  const evaluator = createClassEvaluator(rows, rows.truth, 0);
+  evaluator.add(rows, 0);
+  return runToCompletion(evaluator.end()).report;
+}
+
+/** Leaves out terms of weight 0, unless all have it. */
+function averageTerms(terms: readonly { value: number; weight: number }[]): number {
+  const total = sumBy(terms, ({ weight }) => weight);
+  if (total === 0) return sumBy(terms, ({ value }) => value) / terms.length;
+  return sumBy(terms, ({ value, weight }) => weight && weight * value) / total;
+}
 
 /**
  * Accuracy, the confusion matrix, and precision, recall and F1 of each class.
@@ -35,58 +70,92 @@ export function classificationReport(
   predicted: LabelList,
   options: ClassMetricOptions = {},
 ): ClassReport {
-  const rows = listLabelledRows(actual, predicted);
-  const { classes, wanted, encoded } = encodeClasses([actual, predicted], rows, options);
-  const predictions = { kind: 'classes', classes, wanted, best: encoded[1]! } as const;
-  return evaluatePredictions(predictions, encoded[0]!) as ClassReport;
+  return reportClasses(
+    encodePredictions(actual, predicted, resolveClassOptions('classificationReport', options)),
+  );
 }
 
 /**
  * The number of rows for each true class (the row of the matrix) and predicted class (its column).
- * @throws ERR_CONFIG for more than 100 classes
+ * @throws ERR_CONFIG for more than 5,000 classes
  */
 export function confusionMatrix(
   actual: LabelList,
   predicted: LabelList,
-  options: Pick<ClassMetricOptions, 'classes'> = {},
+  options: Omit<ClassMetricOptions, 'positive' | 'posLabel'> = {},
 ): number[][] {
-  const { confusion, classes } = classificationReport(actual, predicted, options);
-  if (confusion !== undefined) return confusion.map((counts) => [...counts]);
-  throw configError('a confusion matrix may have at most 100 classes', classes.length);
+  const { listed, truth, best, weights } = encodePredictions(
+    actual,
+    predicted,
+    resolveClassOptions('confusionMatrix', options),
+  );
+  if (listed > limits.confusionClasses)
+    throw configError(
+      `a confusion matrix may have at most ${limits.confusionClasses} classes`,
+      listed,
+    );
+  const matrix = upTo(listed).map(() => Array<number>(listed).fill(0));
+  truth.forEach((label, row) => {
+    if (label < listed && best[row]! < listed) matrix[label]![best[row]!]! += weights?.[row] ?? 1;
+  });
+  return matrix;
 }
 
 function averageClasses(
   metric: 'precision' | 'recall' | 'f1',
-  report: ClassReport,
-  { average = report.wanted === undefined ? 'macro' : 'binary' }: AverageOptions,
+  [actual, predicted]: readonly [LabelList, LabelList],
+  given: AverageOptions,
 ): number {
-  if (!['binary', 'macro', 'weighted'].includes(average)) {
-    throw configError('average must be one of binary, macro, weighted', average);
+  const caller = `${metric}Score`;
+  const options = resolveClassOptions(caller, given, { average: true, zeroDivision: true });
+  const rows = encodePredictions(
+    actual,
+    predicted,
+    options,
+    (options.average ?? 'binary') === 'binary' ? caller : undefined,
+  );
+  const { average = rows.wanted < 0 ? 'macro' : 'binary' } = options;
+  const undefinedScore = typeof options.zeroDivision === 'number' ? options.zeroDivision : 0;
+  if (!['binary', 'macro', 'weighted', 'micro'].includes(average)) {
+    throw configError('average must be one of binary, macro, weighted, micro', average);
   }
-  if (average === 'binary' && report.wanted === undefined) {
-    throw configError("average: 'binary' needs two classes, or positive", report.classes.length);
+  const { classes } = reportClasses(rows);
+  if (average === 'binary') {
+    if (rows.wanted >= 0) return classes[rows.wanted]![metric] ?? undefinedScore;
+    throw configError("average: 'binary' needs two classes, or positive", classes.length);
   }
-  let [sum, total] = [0, 0];
-  for (const entry of report.classes) {
-    const weight = {
-      binary: Number(entry.label === report.wanted),
-      macro: 1,
-      weighted: entry.rows,
-    }[average];
-    sum += weight * (entry[metric] ?? 0);
-    total += weight;
+  const listed = classes.slice(0, rows.listed);
+  if (average === 'micro') {
+    const sum = (count: 'rows' | 'said' | 'right') => sumBy(listed, (entry) => entry[count]);
+    return computeRates(sum('rows'), sum('said'), sum('right'))[metric] ?? undefinedScore;
   }
-  return sum / total;
+  const terms = listed.map((entry) => ({
+    value: entry[metric] ?? undefinedScore,
+    weight: average === 'macro' ? 1 : entry.rows,
+  }));
+  return averageTerms(terms.filter(({ value }) => !Number.isNaN(value)));
 }
 
 /** The fraction of rows that are classified correctly. */
-export function accuracyScore(actual: LabelList, predicted: LabelList): number {
-  return classificationReport(actual, predicted).accuracy;
+export function accuracyScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options: MetricOptions = {},
+): number {
+  return reportClasses(
+    encodePredictions(actual, predicted, resolveMetricOptions('accuracyScore', options)),
+  ).accuracy;
 }
 
 /** The mean recall of the classes. */
-export function balancedAccuracyScore(actual: LabelList, predicted: LabelList): number {
-  return classificationReport(actual, predicted).balancedAccuracy;
+export function balancedAccuracyScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options: MetricOptions = {},
+): number {
+  return reportClasses(
+    encodePredictions(actual, predicted, resolveMetricOptions('balancedAccuracyScore', options)),
+  ).balancedAccuracy;
 }
 
 /** Precision: TP / (TP + FP). A class that is never predicted scores 0. */
@@ -95,7 +164,7 @@ export function precisionScore(
   predicted: LabelList,
   options: AverageOptions = {},
 ): number {
-  return averageClasses('precision', classificationReport(actual, predicted, options), options);
+  return averageClasses('precision', [actual, predicted], options);
 }
 
 /** Recall: TP / (TP + FN). */
@@ -104,7 +173,7 @@ export function recallScore(
   predicted: LabelList,
   options: AverageOptions = {},
 ): number {
-  return averageClasses('recall', classificationReport(actual, predicted, options), options);
+  return averageClasses('recall', [actual, predicted], options);
 }
 
 /** The F1 score: the harmonic mean of precision and recall. */
@@ -113,68 +182,78 @@ export function f1Score(
   predicted: LabelList,
   options: AverageOptions = {},
 ): number {
-  return averageClasses('f1', classificationReport(actual, predicted, options), options);
+  return averageClasses('f1', [actual, predicted], options);
 }
 
 /** The ranking metric of the positive class; with more classes, the mean of each class against the rest. */
 function rankClasses(
   metric: 'auc' | 'averagePrecision',
-  { classes, wanted, truth, values }: ReturnType<typeof encodeScores>,
+  [actual, scores]: readonly [LabelList, ClassScores],
+  given: RankingMetricOptions,
 ): number {
-  const rows = upTo(truth.length);
-  const scores = (wanted >= 0 ? [wanted] : upTo(classes.length)).flatMap((k) => {
-    const [positives, negatives] = [true, false].map((isOwn) => {
-      const side = rows.filter((row) => (truth[row] === k) === isOwn);
-      return Float64Array.from(side, (row) => values[row * classes.length + k]!);
-    });
-    return evaluateRanking(positives!, negatives!)?.[metric] ?? [];
+  const [caller, rule] =
+    metric === 'auc'
+      ? (['rocAucScore', 'greater'] as const)
+      : (['averagePrecisionScore', 'one'] as const);
+  const { average = 'macro', ...options } = resolveClassOptions(caller, given, { average: true });
+  const { values, ...rows } = encodeScores(actual, scores, { ...options, caller, rule });
+  if (rows.wanted < 0 && !['macro', 'weighted'].includes(average)) {
+    warnOnce(`${caller} has no average ${average}, and uses macro: it also has weighted`);
+  }
+  const terms = (rows.wanted >= 0 ? [rows.wanted] : upTo(rows.classes.length)).map((k) => {
+    const [positives, negatives] = splitScoresByClass({ ...rows, scores: values }, k)!;
+    const { total } = summarizeWeights(positives.weights, positives.scores.length);
+    const ranking = runToCompletion(rankInSteps(positives, negatives));
+    const oneSided = { auc: NaN, averagePrecision: Number(total > 0) };
+    return { value: (ranking ?? oneSided)[metric], weight: average === 'weighted' ? total : 1 };
   });
-  if (scores.length === 0) throw configError(`${metric} needs rows of two classes`, 'one');
-  return scores.reduce((sum, score) => sum + score, 0) / scores.length;
+  return averageTerms(terms);
 }
 
 /**
- * The area under the ROC curve; with more than two classes, the one-vs-rest mean. Scores need not be probabilities.
+ * The area under the ROC curve; with more than two classes, the one-vs-rest mean. Scores need not be probabilities. NaN
+ * if a class has no rows.
  * @example rocAucScore(yTest, await model.predictProbabilities(XTest), { classes: model.classes });
  */
 export function rocAucScore(
   actual: LabelList,
   scores: ClassScores,
-  options: ClassMetricOptions = {},
+  options: RankingMetricOptions = {},
 ): number {
-  return rankClasses('auc', encodeScores(actual, scores, options));
+  return rankClasses('auc', [actual, scores], options);
 }
 
 /** Average precision, which summarizes the precision-recall curve; with more than two classes, the one-vs-rest mean. */
 export function averagePrecisionScore(
   actual: LabelList,
   scores: ClassScores,
-  options: ClassMetricOptions = {},
+  options: RankingMetricOptions = {},
 ): number {
-  return rankClasses('averagePrecision', encodeScores(actual, scores, options));
+  return rankClasses('averagePrecision', [actual, scores], options);
 }
 
-function reportProbabilities({
-  classes,
-  truth,
-  values,
-}: ReturnType<typeof encodeScores>): ClassReport {
+function reportProbabilities(
+  caller: string,
+  [actual, scores]: readonly [LabelList, ClassScores],
+  options: ClassMetricOptions,
+): ClassReport {
+  const { values, ...rows } = encodeScores(actual, scores, {
+    ...resolveClassOptions(caller, options),
+    caller,
+    rule: 'greater',
+  });
   const invalid = values.find((value) => value < 0 || value > 1);
   if (invalid !== undefined) throw configError('a probability must be from 0 to 1', invalid);
-  const probabilities = Float32Array.from(values);
-  return evaluatePredictions(
-    { kind: 'classes', classes, best: truth, probabilities },
-    truth,
-  ) as ClassReport;
+  return reportClasses({ ...rows, best: rows.truth, probabilities: values });
 }
 
-/** The mean cross-entropy of predicted probabilities, which are taken in single precision. Lower is better. */
+/** The mean cross-entropy of predicted probabilities. Lower is better. */
 export function logLoss(
   actual: LabelList,
   probabilities: ClassScores,
   options: ClassMetricOptions = {},
 ): number {
-  return reportProbabilities(encodeScores(actual, probabilities, options)).logLoss!;
+  return reportProbabilities('logLoss', [actual, probabilities], options).logLoss!;
 }
 
 /** The Brier score: the mean squared error of predicted probabilities. Lower is better. */
@@ -183,15 +262,19 @@ export function brierScore(
   probabilities: ClassScores,
   options: ClassMetricOptions = {},
 ): number {
-  return reportProbabilities(encodeScores(actual, probabilities, options)).brier!;
+  return reportProbabilities('brierScore', [actual, probabilities], options).brier!;
 }
 
-/**
- * RMSE, MAE, R², and the errors in each decile of the true values.
- * @example const report = regressionReport(yTest, await model.predict(XTest));
- */
-export function regressionReport(actual: NumberList, predicted: ArrayLike<number>): NumberReport {
-  const rows = listLabelledRows(actual, predicted);
+function reportNumbers(
+  caller: string,
+  [actual, predicted]: readonly [NumberList, ArrayLike<number>],
+  options: MetricOptions,
+): NumberReport {
+  const { rows, weights } = listLabelledRows(
+    actual,
+    predicted,
+    resolveMetricOptions(caller, options),
+  );
   const truth = Float64Array.from(rows, (row) => {
     checkLabel(actual[row], row, 'number');
     return toNumber(actual[row]);
@@ -200,30 +283,63 @@ export function regressionReport(actual: NumberList, predicted: ArrayLike<number
     if (Number.isFinite(predicted[row])) return predicted[row]!;
     throw configError(`prediction ${row} must be a finite number`, predicted[row]);
   });
-  return evaluatePredictions({ kind: 'numbers', values }, truth) as NumberReport;
+  return evaluateNumbers(truth, values, { weights })!;
+}
+
+/**
+ * RMSE, MAE, R², and the errors in each decile of the true values.
+ * @example const report = regressionReport(yTest, await model.predict(XTest));
+ */
+export function regressionReport(
+  actual: NumberList,
+  predicted: ArrayLike<number>,
+  options: MetricOptions = {},
+): NumberReport {
+  return reportNumbers('regressionReport', [actual, predicted], options);
 }
 
 /** The root mean squared error (RMSE). */
-export function rootMeanSquaredError(actual: NumberList, predicted: ArrayLike<number>): number {
-  return regressionReport(actual, predicted).rmse;
+export function rootMeanSquaredError(
+  actual: NumberList,
+  predicted: ArrayLike<number>,
+  options: MetricOptions = {},
+): number {
+  return reportNumbers('rootMeanSquaredError', [actual, predicted], options).rmse;
 }
 
 /** The mean squared error (MSE). */
-export function meanSquaredError(actual: NumberList, predicted: ArrayLike<number>): number {
-  return regressionReport(actual, predicted).rmse ** 2;
+export function meanSquaredError(
+  actual: NumberList,
+  predicted: ArrayLike<number>,
+  options: MetricOptions = {},
+): number {
+  return reportNumbers('meanSquaredError', [actual, predicted], options).rmse ** 2;
 }
 
 /** The mean absolute error (MAE). */
-export function meanAbsoluteError(actual: NumberList, predicted: ArrayLike<number>): number {
-  return regressionReport(actual, predicted).meanAbsoluteError;
+export function meanAbsoluteError(
+  actual: NumberList,
+  predicted: ArrayLike<number>,
+  options: MetricOptions = {},
+): number {
+  return reportNumbers('meanAbsoluteError', [actual, predicted], options).meanAbsoluteError;
 }
 
 /** The median absolute error. */
-export function medianAbsoluteError(actual: NumberList, predicted: ArrayLike<number>): number {
-  return regressionReport(actual, predicted).medianAbsoluteError;
+export function medianAbsoluteError(
+  actual: NumberList,
+  predicted: ArrayLike<number>,
+  options: MetricOptions = {},
+): number {
+  return reportNumbers('medianAbsoluteError', [actual, predicted], options).medianAbsoluteError;
 }
 
-/** The coefficient of determination R². NaN if all true values are equal. */
-export function r2Score(actual: NumberList, predicted: ArrayLike<number>): number {
-  return regressionReport(actual, predicted).r2 ?? NaN;
+/** The coefficient of determination R². If all true values are equal, it is 1 for exact predictions and else 0. NaN for one row. */
+export function r2Score(
+  actual: NumberList,
+  predicted: ArrayLike<number>,
+  options: MetricOptions = {},
+): number {
+  const { rows, r2, rmse } = reportNumbers('r2Score', [actual, predicted], options);
+  return rows < 2 ? NaN : (r2 ?? Number(rmse === 0));
 }

@@ -17,6 +17,7 @@ import type { AnyRow, Data } from './rows.ts';
 import type { RowChecks } from './strict.ts';
 import type { RegressionScores } from './scores.ts';
 import { getLabelOffset } from '../../models/core/label-offset.ts';
+import type { WeightOptions } from './row-values.ts';
 
 /** Options of a prediction that also returns its interval. */
 export type WithInterval = RowChecks & { readonly interval: true };
@@ -129,13 +130,21 @@ export class NumberModel {
    * Computes RMSE, R² and other metrics. Targets come from `y`, or from the column that was named to `fit`. Rows
    * without a target are skipped. A ranker is evaluated by NDCG, and needs the group column.
    */
-  async score<R extends AnyRow>(X: Data<R>, y?: NumberList): Promise<RegressionScores> {
-    return (await this.#predictor.evaluate(X, y)).metrics as RegressionScores;
+  async score<R extends AnyRow>(
+    X: Data<R>,
+    y?: NumberList,
+    options?: WeightOptions,
+  ): Promise<RegressionScores> {
+    return (await this.#predictor.evaluate(X, y, options)).metrics as RegressionScores;
   }
 
   /** Reports the errors separately for small and large target values, beside a baseline that predicts the mean. */
-  async report<R extends AnyRow>(X: Data<R>, y?: NumberList): Promise<NumberReport> {
-    const { report } = await this.#predictor.evaluate(X, y);
+  async report<R extends AnyRow>(
+    X: Data<R>,
+    y?: NumberList,
+    options?: WeightOptions,
+  ): Promise<NumberReport> {
+    const { report } = await this.#predictor.evaluate(X, y, options);
     if (report?.kind === 'numbers') return report;
     throw configError('scoring needs a regression model and at least one labeled row', 'none');
   }

@@ -18,8 +18,10 @@ import type { Metrics } from '../../models/core/options.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import { findFitted } from './fitted.ts';
 import type { LabelList } from './labels.ts';
-import { withRowList } from './row-list.ts';
-import { readValues, type Data } from './selection.ts';
+import { withRowList, withScoringValues } from './row-list.ts';
+import { readValues, type Data, carryRowValues, hasColumn, readRoleColumns } from './selection.ts';
+import type { WeightOptions } from './row-values.ts';
+import type { RoleColumns } from './estimator-info.ts';
 
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
@@ -60,13 +62,19 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     this.model.predict(await this.step.transform(X));
 
   /** Evaluates the pipeline. Without `y`, the labels are in the column that was named to `fit`. */
-  readonly score = async (X: Input, y?: Y): Promise<Metrics> => {
+  readonly score = async (X: Input, y?: Y, options: WeightOptions = {}): Promise<Metrics> => {
     const target = y === undefined || y === this.#target ? this.#target : undefined;
-    if (target === undefined) return this.model.score(await this.step.transform(X), y);
-    return withRowList(X, undefined, async (rows) => {
-      const labels = readLabelColumn(rows, target) as Y;
-      return this.model.score(await this.step.transform(rows as Input), labels);
-    });
+    const { group } = (this.model as { readonly params?: RoleColumns }).params ?? {};
+    const scoreRows = (all: unknown) =>
+      withScoringValues(all as Input, options, async (rows, values) => {
+        const labels = target === undefined ? y : (readLabelColumn(rows, target) as Y);
+        const carried = {
+          ...values,
+          ...(hasColumn(rows, group) && readRoleColumns(rows, { group })),
+        };
+        return this.model.score(carryRowValues(await this.step.transform(rows), carried), labels);
+      });
+    return target === undefined ? scoreRows(X) : withRowList(X, undefined, scoreRows);
   };
 
   /** The class labels, in the order of the predicted probabilities. Empty unless the final model is a classifier. */

@@ -3,13 +3,22 @@
 //     const model = await pipeline(new Lda({ topics: 20 }), new Logistic()).fit(texts, labels);
 //     await model.predict(['another text']);
 import { configError } from '../../base/errors.ts';
-import { estimatorInfos } from './estimator-info.ts';
+import { estimatorInfos, type RoleColumns } from './estimator-info.ts';
 import { registerEstimator } from './fitted-params.ts';
 import { PipelineModel, readLabelColumn, type FinalModel } from './pipeline-model.ts';
 import { withRowList } from './row-list.ts';
-import { omitColumn } from './selection.ts';
-import { readValidationRows, type FitCallOptions } from './validation-rows.ts';
-import type { Row } from '../../models/anywhere/cells.ts';
+import { readValidationRows, type FitCallOptions, resolveFitOptions } from './validation-rows.ts';
+import {
+  carryRowValues,
+  hasColumn,
+  isPosition,
+  lacksColumn,
+  omitColumns,
+  readRoleColumns,
+  readValues,
+  type Data,
+} from './selection.ts';
+import { attachRowValues, findRowValues, parseRowValues } from './row-values.ts';
 
 /** A transformer: an estimator whose fitted model has `transform`, such as `Pca` or `Lda`. */
 export type Step<Input, Output> = {
@@ -68,23 +77,60 @@ type Fittable<Model> = { fit(X: unknown, y: unknown, options?: FitCallOptions): 
 const withRows = <T>(parts: Parts, X: unknown, use: (rows: unknown) => Promise<T>) =>
   estimatorInfos.has(parts.step) ? withRowList(X, undefined, use) : use(X);
 
+/** The columns with weights and groups that a part names. A position refers to the part's own input, so it is left out. */
+function findNamedColumns(part: Part): RoleColumns {
+  const columns = Object.entries(estimatorInfos.get(part)?.columns ?? {});
+  return Object.fromEntries(columns.filter(([, name]) => name !== undefined && !isPosition(name)));
+}
+
+/**
+ * Takes the final model's weights, groups and times out of the rows, because the transformer's output has none of their
+ * columns. A user's transformer gets the rows as they are, since it may pass the columns on.
+ */
+function separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
+  const { weights, group } = findNamedColumns(parts.model);
+  const readColumn = (name: string, option: string) => readValues(X as Data, name, option);
+  const given = { ...findRowValues(X), ...parseRowValues(options, readColumn) };
+  const hidden = estimatorInfos.has(parts.step) ? [weights, group] : [];
+  const { weights: stepWeights } = findNamedColumns(parts.step);
+  const names = [...hidden, options.sampleWeight, options.group].filter(
+    (name) => name !== stepWeights,
+  );
+  /** The values for the output of the transformer, without those of columns that it still has. */
+  const selectValues = (output: unknown) => {
+    const isLost = (name: unknown): name is string =>
+      hasColumn(X, name) && lacksColumn(output, name);
+    const lost = {
+      ...(isLost(weights) && { sampleWeight: weights }),
+      ...(isLost(group) && { group }),
+    };
+    return { ...parseRowValues(lost, readColumn), ...given };
+  };
+  return { features: omitColumns(X, names), given, selectValues };
+}
+
 async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOptions) {
   // The library's transformers would learn from the label column, and their output has no columns by name.
   const target = typeof y === 'string' && estimatorInfos.has(parts.step) ? y : undefined;
   const labels = target === undefined ? y : readLabelColumn(X, target);
-  const features = target === undefined ? X : (X as Row[]).map((row) => omitColumn(row, target));
+  const { given, selectValues, ...separated } = separateRowValues(parts, X, options);
+  const features = attachRowValues(omitColumns(separated.features, [target]), given);
   const step = await (parts.step as Fittable<PipelineModel['step']>).fit(features, labels);
   const rows = readValidationRows(options, y);
   const validation =
     rows &&
     (await withRows(parts, rows.X, async (held) => ({
-      X: (await step.transform(held)) as object,
+      X: carryRowValues((await step.transform(held)) as object, {
+        ...readRoleColumns(held, findNamedColumns(parts.model)),
+        ...findRowValues(held),
+      }),
       y:
         target !== undefined && typeof rows.y === 'string' ? readLabelColumn(held, rows.y) : rows.y,
     })));
   const final = parts.model as Fittable<PipelineModel['model']>;
+  const output = await step.transform(features);
   const model = await final.fit(
-    await step.transform(features),
+    carryRowValues(output, selectValues(output)),
     labels,
     validation && { validation },
   );
@@ -105,7 +151,7 @@ export function createPipeline(parts: Parts): Pipeline<unknown, unknown, unknown
     clone: (changes = {}) => createPipeline(cloneParts(parts, changes)),
     fit: async (X, y, options = {}) =>
       registerEstimator(
-        await withRows(parts, X, (rows) => fitParts(parts, rows, y, options)),
+        await withRows(parts, X, (rows) => fitParts(parts, rows, y, resolveFitOptions(options))),
         created,
       ),
   };
@@ -115,6 +161,7 @@ export function createPipeline(parts: Parts): Pipeline<unknown, unknown, unknown
     prefixes: partNames.some((part) => !infos[part]?.prefixes.length)
       ? []
       : partNames.flatMap((part) => infos[part]!.prefixes.map((prefix) => `${part}.${prefix}`)),
+    columns: findNamedColumns(parts.model),
     findOption(name) {
       const [part, option] = splitName(name);
       return infos[part]?.findOption(option);

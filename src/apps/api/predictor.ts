@@ -39,6 +39,8 @@ import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import { createRowCheck, type RowChecks } from './strict.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { listOffsets, restoreIntercept } from '../../data/offsets/saved.ts';
+import type { WeightOptions } from './row-values.ts';
+import { withScoringValues } from './row-list.ts';
 
 /** Copies predictions of all rows out of the host's memory. */
 type PredictionReader<T> = (predictions: Predictions) => T[] | Promise<T[]>;
@@ -210,10 +212,25 @@ export class Predictor<P> {
   }
 
   /** Compares predictions with labels: a column of the rows, or y. Rows without a label are left out. */
-  evaluate(X: InputData['X'], y?: InputData['y']): Promise<Evaluation> {
+  evaluate(
+    X: InputData['X'],
+    y?: InputData['y'],
+    options: WeightOptions = {},
+  ): Promise<Evaluation> {
+    return withScoringValues(X, options, (rows, { weights, groups }) => {
+      // NDCG is a mean over queries, which have no weights.
+      return this.#evaluate({
+        X: rows,
+        y,
+        values: this.#group === undefined ? { weights } : { groups },
+      });
+    });
+  }
+
+  #evaluate({ X, y, values }: InputData): Promise<Evaluation> {
     const { labels } = this.#spec;
     const inputOptions = { compared: true, group: this.#group, command: 'evaluate' as const };
-    return this.#withInput({ X, y }, inputOptions, (session, trained, data) => {
+    return this.#withInput({ X, y, values }, inputOptions, (session, trained, data) => {
       if (labels !== 'none' && data.unlabelled === true) {
         const rule = !isMatrix(X)
           ? 'the rows must contain the target column, or y must be given'

@@ -12,10 +12,11 @@ export type OptionKeys<Options, Alias extends string = never> = {
 
 const warned = new Set<string>();
 
-function warnOnce(message: string): void {
+/** Emits a process warning, the first time that it occurs. */
+export function warnOnce(message: string, code = 'UNKNOWN_OPTION'): void {
   if (warned.has(message)) return;
   warned.add(message);
-  process.emitWarning(message, { type: 'PerpetuumWarning', code: 'UNKNOWN_OPTION' });
+  process.emitWarning(message, { type: 'PerpetuumWarning', code });
 }
 
 /** False for what `map` passes after an element: its index and the array. */

@@ -3,6 +3,38 @@
 import { isMatrix, type AnyRow } from './rows.ts';
 import type { Numbers } from './matrix.ts';
 import { forEachRow } from './tables/sources.ts';
+import { isPlain, toRecord } from '../../data/cells/records.ts';
+import { isRecord } from '../../data/cells/values.ts';
+import { resolveOptions } from './resolve-options.ts';
+import { findRowValues, parseRowValues, type RowValues, type WeightOptions } from './row-values.ts';
+import { readRowValues } from './selection.ts';
+
+/**
+ * A copy of a row or a cell, because a source may reuse its objects and buffers for all rows. `seen`: the copies so far, for
+ * objects that refer to each other.
+ */
+function copyValue(value: unknown, seen: Map<object, unknown>): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (seen.has(value)) return seen.get(value);
+  if (value instanceof Date) return new Date(value);
+  if (value instanceof Set) return new Set(value);
+  // The `slice` of a Buffer would not copy.
+  if (ArrayBuffer.isView(value) && 'length' in value) return Uint8Array.prototype.slice.call(value);
+  if (value instanceof Map) return new Map(value);
+  // An instance of a class may have hidden state, and fields that lead anywhere. It is kept.
+  if (!Array.isArray(value) && !isPlain(value)) return value;
+  const copy = (Array.isArray(value) ? value.slice() : { ...value }) as Record<string, unknown>;
+  seen.set(value, copy);
+  for (const key of Array.isArray(copy) ? copy.keys() : Object.keys(copy))
+    copy[key] = copyValue(copy[key], seen);
+  return copy;
+}
+
+/** An instance of a class with only fields, as a plain object. One with methods or getters, as of an ORM, is kept. */
+function flattenInstance(row: object): object {
+  const hasMembers = Object.getOwnPropertyNames(Object.getPrototypeOf(row)).length > 1;
+  return hasMembers || toRecord(row) !== row ? row : { ...row };
+}
 
 /** Calls `use` with rows of numbers or a list of objects: at once if `X` is one of these. */
 export async function withRowList<T>(
@@ -13,11 +45,21 @@ export async function withRowList<T>(
   if (Array.isArray(X) || isMatrix(X)) return use(X as Numbers);
   const rows: unknown[] = [];
   await forEachRow(X as object, signal, (row) => {
-    const isPlain =
-      typeof row === 'object' && row !== null && Object.getPrototypeOf(row) === Object.prototype;
-    // A source may reuse one object for all its rows.
-    rows.push(isPlain ? { ...row } : row);
-    return isPlain ? Object.keys(row).length : 1;
+    const copy = copyValue(isRecord(row) && !isPlain(row) ? flattenInstance(row) : row, new Map());
+    rows.push(copy);
+    return isRecord(copy) ? Object.keys(copy).length : 1;
   });
   return use(rows as AnyRow[]);
+}
+
+/** Calls `use` with the rows to score, and with their values: those that they carry, and the weights of `options`. */
+export async function withScoringValues<X, T>(
+  X: X,
+  options: WeightOptions,
+  use: (rows: X, values: RowValues) => Promise<T>,
+): Promise<T> {
+  const { sampleWeight } = { ...resolveOptions('score', options, { sampleWeight: true }) };
+  return typeof sampleWeight === 'string'
+    ? withRowList(X, undefined, (rows) => use(rows as X, readRowValues(rows, { sampleWeight })))
+    : use(X, { ...findRowValues(X), ...parseRowValues({ sampleWeight }) });
 }

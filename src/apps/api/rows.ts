@@ -94,6 +94,7 @@ export type RowsOptions = Pick<
   | 'coded'
   | 'manyCategories'
   | 'group'
+  | 'groupRole'
   | 'rowColumns'
   | 'weightRules'
   | 'needsOrigin'

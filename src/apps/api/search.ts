@@ -1,10 +1,9 @@
 // Hyperparameter search with estimators. A trial is an ordinary `fit` and `score` on the rows of a fold, so pipelines
 // and users' estimators can be searched, too. src/models/search decides which trials run.
-import { configError, SystemError } from '../../base/errors.ts';
+import { configError } from '../../base/errors.ts';
 import { parseBudget } from '../../base/seconds.ts';
 import { checkThreads, defaultThreads } from '../../base/threads.ts';
 import { singleHostWorld } from '../../base/world.ts';
-import type { Metrics } from '../../models/core/options.ts';
 import {
   listSearchCandidates,
   resolveSpace,
@@ -19,24 +18,23 @@ import {
   type CandidateResult,
   type SearchSummary,
 } from '../../models/search/tune.ts';
-import { estimatorInfos } from './estimator-info.ts';
+import { estimatorInfos, setInAllParts } from './estimator-info.ts';
 import { createInputCache } from './input-cache.ts';
-import type { AnyLabel, LabelList } from './labels.ts';
+import type { LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import type { AnyRow, ColumnOf, Table } from './rows.ts';
 import { withRowList } from './row-list.ts';
+import { countRows, type Data, type Target } from './selection.ts';
 import {
-  countRows,
   createFolds,
-  readValues,
-  scorePart,
-  type Data,
+  foldAliases,
+  foldKeys,
   type Estimator,
   type Evaluated,
   type FoldOptions,
-  type Part,
-  type Target,
-} from './selection.ts';
+} from './folds.ts';
+import { scorePart, toMetricKey, type Scorer } from './scoring.ts';
+import { resolveOptions, type OptionKeys } from './resolve-options.ts';
 
 /** The values to try for each option. */
 export type Grid<Params> = { readonly [Name in keyof Params]?: readonly Params[Name][] };
@@ -56,11 +54,11 @@ export type GridOptions<Fitted = never, Row = never> = FoldOptions & {
    */
   readonly by?: string;
   /**
-   * A custom score, in place of `by`; higher is better. It gets the fitted model and the test rows of a fold with
-   * their labels. Results list it as the metric `score`.
+   * In place of `by`: a metric by scikit-learn's name, such as `'roc_auc'` or `'f1'`, or a function whose result is
+   * listed as the metric `score`.
    * @example scoring: async (model, X, y) => f1Score(y, await model.predict(X))
    */
-  scoring?(model: Fitted, X: Row[], y: AnyLabel[]): number | Promise<number>;
+  readonly scoring?: string | Scorer<Fitted, Row>;
   /** Time after which no further trial starts: seconds, or a string such as `'10m'`. The final refit is not included. */
   readonly budget?: number | string;
   /** Number of threads that the trials share. Default: the estimator's `threads`, or one per core. */
@@ -76,6 +74,8 @@ export type SearchOptions<Fitted = never, Row = never> = GridOptions<Fitted, Row
    * lists, `halvingSearch` takes all combinations.
    */
   readonly trials?: number;
+  /** Alias of `trials`. */
+  readonly nIter?: number;
 };
 
 /** The outcome of a hyperparameter search, with the best model. */
@@ -103,30 +103,46 @@ function planTrials(model: AnyEstimator, X: Data, trials: number, options: AnyOp
   const threads = checkThreads(options.threads ?? own ?? defaultThreads());
   const { lanes, threadsPerLane } = planLanes(threads, trials, estimateBytes(X));
   const { signal } = options;
-  const setInAllSteps = (values: object): Record<string, unknown> =>
-    Object.fromEntries(
-      Object.entries(values).flatMap(([name, value]: [string, unknown]) =>
-        value === undefined ? [] : prefixes.map((prefix) => [prefix + name, value] as const),
-      ),
-    );
   return {
     lanes: prefixes.length === 0 ? 1 : lanes,
-    settings: setInAllSteps({ threads: threadsPerLane, signal }),
-    refitSettings: setInAllSteps({ signal }),
+    settings: setInAllParts(model, { threads: threadsPerLane, signal }),
+    refitSettings: setInAllParts(model, { signal }),
   };
 }
 
-async function scoreTrial(
-  fitted: Evaluated,
-  test: Part,
-  { scoring }: AnyOptions,
-): Promise<Metrics> {
-  const metrics = await scorePart(fitted, test);
-  if (scoring === undefined) return metrics;
-  const y = test.y === undefined ? [] : readValues(test.X, test.y, 'y');
-  const score = await scoring(fitted, test.X as unknown[], y as AnyLabel[]);
-  if (typeof score !== 'number') throw configError('scoring must return a number', score);
-  return { ...metrics, score };
+const gridKeys: OptionKeys<GridOptions, keyof typeof foldAliases> = {
+  ...foldKeys,
+  by: true,
+  scoring: true,
+  budget: true,
+  threads: true,
+  onResult: true,
+};
+
+const resolveSearchOptions = (method: SearchMethod, options: AnyOptions): AnyOptions =>
+  method === 'grid'
+    ? resolveOptions(
+        'gridSearch',
+        options as GridOptions<Evaluated, unknown>,
+        gridKeys,
+        foldAliases,
+      )
+    : resolveOptions(
+        `${method}Search`,
+        options,
+        { ...gridKeys, trials: true },
+        { ...foldAliases, nIter: 'trials' },
+      );
+
+/** The metric that the options name, if any. @throws ERR_CONFIG */
+function resolveMetric({ by, scoring }: AnyOptions): string | undefined {
+  if (scoring === undefined) return by;
+  if (typeof scoring !== 'string' && typeof scoring !== 'function') {
+    throw configError("scoring must be a metric's name or a function", scoring);
+  }
+  const key = typeof scoring === 'string' ? toMetricKey(scoring) : 'score';
+  if ((by ?? key) === key) return key;
+  throw configError('by and scoring are mutually exclusive: remove one of them', by);
 }
 
 type SearchCall = {
@@ -151,17 +167,15 @@ async function searchRows<Params, Fitted>(
   { model, y, ...call }: SearchCall,
   given: SearchOptions<Fitted, never>,
 ): Promise<SearchResult<Params, Fitted>> {
-  const [X, options] = [call.X as Data, given as AnyOptions];
-  const { trials, seed = 1, scoring, by = scoring && 'score' } = options;
-  if (scoring !== undefined && by !== 'score') {
-    throw configError('by and scoring are mutually exclusive: remove one of them', by);
-  }
+  const [X, options] = [call.X as Data, resolveSearchOptions(method, given as AnyOptions)];
+  const { trials, seed = 1, scoring } = options;
+  const by = resolveMetric(options);
   const info = estimatorInfos.get(model);
   const space = resolveSpace(call.space as Space, (name) => info?.findOption(name));
   const sampling = { method, trials, seed, budgetSeconds: parseBudget('budget', options.budget) };
   const candidates = listSearchCandidates(space, sampling);
-  const folds = createFolds(model.params, { X, y }, options);
-  const trialCount = candidates.length * folds.count;
+  const folds = createFolds(model, { X, y }, options);
+  const trialCount = candidates.length * folds.splits.length;
   const { lanes, settings, refitSettings } = planTrials(model, X, trialCount, options);
   const register = createInputCache();
   const selected: ReturnType<typeof folds.select>[] = [];
@@ -169,12 +183,11 @@ async function searchRows<Params, Fitted>(
     ...sampling,
     space,
     by,
-    byOption: 'by',
-    folds: folds.count,
+    byOption: scoring === undefined ? 'by' : 'scoring',
+    folds: folds.splits.length,
     world: singleHostWorld(lanes),
     lanes,
     async runTrial(params, fold) {
-      if (options.signal?.aborted) throw new SystemError('ERR_ABORTED', 'the search was aborted');
       if (selected[fold] === undefined) {
         selected[fold] = folds.select(fold);
         Object.values(selected[fold]).forEach(register);
@@ -182,7 +195,7 @@ async function searchRows<Params, Fitted>(
       const { train, test } = selected[fold];
       const estimator = model.clone({ ...settings, ...params });
       const fitted = await folds.fit(estimator, fold, train).catch(reportDivergence);
-      return typeof fitted === 'string' ? fitted : scoreTrial(fitted, test, options);
+      return typeof fitted === 'string' ? fitted : scorePart(fitted, test, scoring);
     },
     onResult: (result) => options.onResult?.(result),
   });

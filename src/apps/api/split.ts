@@ -1,24 +1,21 @@
 // Splits rows into a training set and a test set, by the rules of the command line's `--test 20%`.
 import { configError } from '../../base/errors.ts';
-import { createHoldoutSplit } from '../../models/metrics/splits.ts';
 import type { Matrix, Numbers, SparseMatrix } from './matrix.ts';
 import { isMatrix } from './rows.ts';
-import {
-  countRows,
-  readAttributes,
-  readValues,
-  selectRows,
-  type Data,
-  type SplitRules,
-} from './selection.ts';
+import { countRows, readValues, selectRows, type Data, readRowValues } from './selection.ts';
+import { createHoldoutSplit } from '../../models/splits/splitter.ts';
+import { splitAliases, splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
+import { resolveOptions, warnOnce, type OptionKeys } from './resolve-options.ts';
 
 /** Options of `trainTestSplit`. */
 export type SplitOptions = SplitRules & {
   /** Fraction of the rows in the test set, between 0 and 1. With `group` or `time` it is approximate. Default: 0.2. */
   readonly testSize?: number;
+  /** The same for the training set, in place of `testSize`. */
+  readonly trainSize?: number;
   /**
    * Keeps the class proportions in both sets: the name of the label column, or a label for each row. `false` turns
-   * this off. Default: `y`, if it is given. Ignored with `group` or `time`, and if most labels are distinct.
+   * this off. Default: `y`, if it is given. Ignored with `time`, and if most labels are distinct.
    */
   readonly stratify?: string | ArrayLike<unknown> | false;
 };
@@ -27,6 +24,28 @@ export type SplitOptions = SplitRules & {
 type Subset<X> = X extends readonly (infer Row)[] ? Row[] : X extends SparseMatrix ? X : Matrix;
 
 type Splittable = Numbers | readonly unknown[];
+
+const keys: OptionKeys<SplitOptions, keyof typeof splitAliases> = {
+  ...splitKeys,
+  testSize: true,
+  trainSize: true,
+  stratify: true,
+};
+
+/** @throws ERR_CONFIG unless it is a fraction */
+function resolveTestShare({ testSize, trainSize }: SplitOptions): number {
+  const isFraction = (size = NaN) => size > 0 && size < 1;
+  // 1 − 0.7 must give the split of 0.3.
+  const rest = isFraction(trainSize) ? Number((1 - trainSize!).toPrecision(14)) : undefined;
+  const share = testSize ?? rest ?? 0.2;
+  if (trainSize !== undefined && share !== rest) {
+    warnOnce(
+      'trainTestSplit ignores trainSize: it must be between 0 and 1, and add up to 1 with testSize',
+    );
+  }
+  if (isFraction(share)) return share;
+  throw configError('testSize must be between 0 and 1', share);
+}
 
 /**
  * Splits rows at random into a training set and a test set. Both keep the order of the rows.
@@ -56,17 +75,22 @@ export function trainTestSplit(
       second,
     );
   }
-  const [y, options] = 'length' in second ? [second, third] : [undefined, second];
+  const [y, given] = 'length' in second ? [second, third] : [undefined, second];
+  const options = resolveOptions('trainTestSplit', given, keys, splitAliases);
   if (!Array.isArray(X) && !isMatrix(X)) {
     throw configError('trainTestSplit needs a list of rows or a matrix', 'a stream or columns');
   }
   const rows = countRows(X);
   if (y !== undefined && y.length !== rows)
     throw configError(`y must have ${rows} values`, y.length);
-  const { testSize: share = 0.2, seed = 1, stratify = y ?? false } = options;
-  if (!(share > 0 && share < 1)) throw configError('testSize must be between 0 and 1', share);
+  const { stratify = y ?? false } = options;
+  const share = resolveTestShare(options);
   const labels = stratify === false ? undefined : readValues(X, stratify, 'stratify');
-  const split = createHoldoutSplit(readAttributes(X, labels, options), { share, seed });
+  const values = readRowValues(X, { ...options, sampleWeight: undefined });
+  const split = createHoldoutSplit(
+    { rows, labels, ...values },
+    { ...toSplitterOptions(options, values), share },
+  );
   const train = selectRows(X, y as never, split.train);
   const test = selectRows(X, y as never, split.holdout);
   if (y === undefined) return { train: train.X, test: test.X };

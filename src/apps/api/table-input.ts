@@ -1,7 +1,7 @@
 // Loads a table in any form into a host: it is collected as typed batches, which the readers of files then load.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { isForTraining } from '../../data/load/sample-options.ts';
+import { isForTraining, type SamplesOptions } from '../../data/load/sample-options.ts';
 import { importSpillRules } from '../../jobs/input.ts';
 import type { Session } from '../../models/core/model.ts';
 import type { FitOptions } from './estimator.ts';
@@ -9,10 +9,14 @@ import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
 import { restoreClassTypes, type Labels } from './labels.ts';
 import { checkNamed } from './rows.ts';
 import { sharedHostPool } from './shared-hosts.ts';
-import { collectTable, type CollectedTable } from './tables/collect.ts';
+import { collectTable, type CollectedTable, rowNumberColumn } from './tables/collect.ts';
 import { createFieldRules, selectFields } from './tables/field-selection.ts';
 import { loadTable } from './tables/load-table.ts';
 import { isStream } from './tables/sources.ts';
+import type { ColumnTable } from '../../data/load-samples.ts';
+import { checkRowCount, hasRowValues, takeRowValues } from './row-values.ts';
+import { applyRowValues } from './apply-row-values.ts';
+import { addTimes } from '../../jobs/row-times.ts';
 
 export type Call = { readonly job: 'fit' | 'predict'; readonly options: FitOptions };
 
@@ -43,7 +47,7 @@ const sharedTables = new WeakMap<object, CollectedTable>();
 /** Reads a table to its end; see `collectTable`. */
 export async function collectInput(
   { job, options: fit }: Call,
-  { X, y, targets: several }: InputData,
+  { X, y, targets: several, values }: InputData,
   options: InputOptions,
 ): Promise<CollectedTable> {
   const { like, labels, check } = options;
@@ -63,6 +67,7 @@ export async function collectInput(
     rules: createFieldRules(options),
     targets,
     beside,
+    values,
     hasClasses: labels === 'class' && isForTraining(options),
     check,
     checkRows: job === 'fit' ? checkRowLimit : undefined,
@@ -84,23 +89,54 @@ export async function withSharedTable<T>(
   return use(standIn).finally(() => table.close());
 }
 
+/** The rows that a load keeps: it drops those without a label, for example. A second load, with the row numbers, tells. */
+async function findKeptRows(
+  { host, warn }: Session,
+  table: ColumnTable,
+  options: SamplesOptions,
+): Promise<Int32Array> {
+  const mark = host.arena.mark();
+  const drop = [
+    ...(options.table?.drop ?? []),
+    ...(options.group === undefined ? [] : [options.group]),
+  ];
+  const numbered = await loadTable(
+    host,
+    { ...table, names: [...table.names, rowNumberColumn] },
+    { ...options, table: { ...options.table, drop }, group: rowNumberColumn, groupRole: 'number' },
+  );
+  if (numbered.spill)
+    await (await importSpillRules()).withSpillCleanup(numbered, warn, () => Promise.resolve());
+  host.arena.release(mark);
+  return numbered.groups!;
+}
+
 /** Loads a collected table into the session's host. @throws ERR_CONFIG, ERR_DATA */
 export async function loadCollected(
   session: Session,
-  { rows, table, labels }: CollectedTable,
-  { check: _check, createSpillPolicy, ...options }: InputOptions,
+  { rows, table, labels, values = {} }: CollectedTable,
+  { check: _check, createSpillPolicy, time, ...options }: InputOptions,
 ): Promise<LoadedInput> {
   if (rows === 0) {
     const hint = 'an iterator, a stream or a cursor can be read only once';
     throw new SystemError('ERR_CONFIG', `the data must have rows, got none; ${hint}`);
   }
   const [[target, distinct] = []] = options.several === undefined ? labels : [];
-  const read = await loadTable(session.host, table, {
+  const loadOptions = {
     ...options,
     label: isForTraining(options) ? target : options.label,
-    spillPolicy: hasDisk() ? await createSpillPolicy?.(session) : undefined,
+    spillPolicy: hasDisk() && !values.weights ? await createSpillPolicy?.(session) : undefined,
     signal: session.signal,
-  });
+  };
+  const read = await loadTable(session.host, table, loadOptions);
   const classes = options.labels === 'class' ? restoreClassTypes(read.classes, distinct ?? []) : [];
-  return { data: read, read, classes, ...(options.several && { labelsByTarget: labels }) };
+  const data = await addTimes(session, read, time);
+  const loaded = { data, read, classes, ...(options.several && { labelsByTarget: labels }) };
+  if (!hasRowValues(values)) return loaded;
+  const kept =
+    read.rows === rows
+      ? values
+      : takeRowValues(values, await findKeptRows(session, table, loadOptions));
+  checkRowCount(kept, read.rows);
+  return applyRowValues(session.host.arena, loaded, { ...kept, like: options.like });
 }

@@ -34,6 +34,7 @@ const seconds = number('', { above: 0, max: 2_000_000 });
 const rules: readonly OptionSpec[] = Object.entries({
   format: choice('', formats),
   crossValidate: folds,
+  timeGap: integer('', { min: 0 }),
   partitions: integer('', { min: 1 }),
   pushTimeout: seconds,
   port: integer('', { min: 1, max: 65535 }),
@@ -98,7 +99,7 @@ function createInput(request: TrainFilesOptions): InputOptions {
 function createEvaluation(
   request: TrainFilesOptions,
 ): Pick<TrainJob, 'test' | 'apart' | 'heldBack' | 'wish'> {
-  const { testSize: share, crossValidate, group, time } = request;
+  const { testSize: share, crossValidate, group, time, timeGap: gap } = request;
   const test = toList(request.test);
   const wish = toThresholdSpec(request);
   if (share !== undefined && !(share > 0 && share < 1)) {
@@ -110,11 +111,13 @@ function createEvaluation(
   if (ways > 1) throw configError('give only one of test, testSize and crossValidate', ways);
   const apart = omitUndefined({ group, time });
   const isApart = Object.keys(apart).length > 0;
-  const asked = Object.keys(split).length > 0 || wish.costs !== undefined;
+  const asked = Object.keys(split).length > 0 || (wish.costs ?? gap) !== undefined;
   return {
     test,
     ...(isApart && { apart }),
-    ...((asked || (isApart && test.length === 0)) && { heldBack: { ...split, asked } }),
+    ...((asked || (isApart && test.length === 0)) && {
+      heldBack: { ...split, ...omitUndefined({ gap }), asked },
+    }),
     ...(Object.keys(wish).length > 0 && { wish }),
   };
 }

@@ -109,6 +109,8 @@ export type TrainFilesOptions = ReadOptions &
     readonly group?: string;
     /** Column with the time of each row. The model is evaluated on the latest rows. */
     readonly time?: string;
+    /** With `time`: the number of rows before each test period that are not trained on. Default: 0. */
+    readonly timeGap?: number;
     /** Directory to save the model in. */
     readonly out?: string;
     /** Directory for the model if it cannot be written to `out`. */

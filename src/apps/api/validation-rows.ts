@@ -7,6 +7,10 @@ import type { FitOptions } from './estimator.ts';
 import { loadInput, type InputData } from './input-data.ts';
 import { rewordError } from './option-names.ts';
 import type { LabelList } from './labels.ts';
+import { resolveOptions } from './resolve-options.ts';
+import { findRowValues, type DependenceOptions, type WeightOptions } from './row-values.ts';
+import { isMatrix } from './rows.ts';
+import { readRoleColumns } from './selection.ts';
 
 /** Rows with their labels, or with the name of their label column. */
 export type LabelledData = {
@@ -16,28 +20,31 @@ export type LabelledData = {
   readonly y?: string | LabelList | undefined;
 };
 
-/** Options of one call of `fit`. */
-export type FitCallOptions = {
-  /**
-   * A validation set for early stopping of boosting and neural networks: rows with the label column, or `{ X, y }`.
-   * Training stops after `patience` rounds without improvement, and keeps the best round. The model's `history` has
-   * both loss curves.
-   */
-  readonly validation?: LabelledData | object | undefined;
-};
+/** Options of one call of `fit`. Groups and times apply to the model's inner splits, as for early stopping. */
+export type FitCallOptions = WeightOptions &
+  DependenceOptions & {
+    /**
+     * A validation set for early stopping of boosting and neural networks: rows with the label column, or `{ X, y }`.
+     * Training stops after `patience` rounds without improvement, and keeps the best round. The model's `history` has
+     * both loss curves.
+     */
+    readonly validation?: LabelledData | object | undefined;
+  };
+
+export const resolveFitOptions = (options: FitCallOptions): FitCallOptions => ({
+  ...resolveOptions(
+    'fit',
+    options,
+    { validation: true, sampleWeight: true, group: true, time: true },
+    { groups: 'group' },
+  ),
+});
 
 /** The validation rows of a call, if it has any. `trainY`: the second argument of `fit`. @throws ERR_CONFIG */
 export function readValidationRows(
   options: FitCallOptions,
   trainY: unknown,
 ): InputData | undefined {
-  const [unknown] = Object.keys(options).filter((name) => name !== 'validation');
-  if (unknown !== undefined) {
-    throw configError(
-      'fit takes only the option validation; pass others to the constructor',
-      unknown,
-    );
-  }
   const { validation } = options;
   if (validation === undefined) return undefined;
   if (typeof validation !== 'object' || validation === null) {
@@ -81,12 +88,20 @@ export async function loadValidationSet(
   { fit: { table }, labels, options, data, validation }: ValidationSource,
 ): Promise<Samples | undefined> {
   const group = groupBy?.(options);
-  const loadOptions = { labels, ...(group !== undefined && { group }) };
+  const weights = options['weights'] as string | undefined;
+  const isTable = validation === undefined || !isMatrix(validation.X);
+  const loadOptions = {
+    labels,
+    group,
+    ...(weights !== undefined && isTable && { rowColumns: { weights } }),
+  };
   if (validation !== undefined) {
     try {
       const named = typeof validation.y === 'string' && { label: validation.y };
       const inputOptions = { ...loadOptions, ...named, like: data, compared: true };
-      const loaded = await loadInput(session, validation, inputOptions);
+      const { X } = validation;
+      const values = { ...(!isTable && readRoleColumns(X, { weights })), ...findRowValues(X) };
+      const loaded = await loadInput(session, { ...validation, values }, inputOptions);
       if (loaded.data.unlabelled !== true) return loaded.data;
       throw configError('the rows must have the label column', 'none');
     } catch (error) {

@@ -5,7 +5,7 @@ import { expandSparkVector, isSparkVector, splitVectorText } from './lists.ts';
 import { callMethod, isCell, isRecord, toCell } from './values.ts';
 
 /** True for an object literal of any realm, and for an object without a prototype. */
-function isPlain(row: object): boolean {
+export function isPlain(row: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(row);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }

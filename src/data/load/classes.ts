@@ -216,11 +216,12 @@ function indexClasses(labels: readonly string[], joinCase: boolean) {
 }
 
 /**
- * Returns each row's ranking group, numbered in order of appearance.
- * @throws ERR_DATA with the text `missingMessage` if a row has no group
+ * Returns each row's group, numbered in order of appearance.
+ * @throws ERR_DATA with the text `missingMessage` if a row of a ranking has no group
  */
 export async function assignGroupIds(
   { pieces, rows }: Pick<ParsedFiles, 'pieces' | 'rows'>,
+  { groupRole }: Pick<SamplesOptions, 'groupRole'>,
   missingMessage: string,
 ): Promise<Int32Array> {
   const numbers = new Map<string, number>();
@@ -230,6 +231,11 @@ export async function assignGroupIds(
   for (const { groups: names, rows: count } of pieces) {
     if (count === 0) continue;
     for (const name of names.split('\n')) {
+      if (groupRole === 'number' || (groupRole === 'split' && name === '')) {
+        groups[row] = name === '' ? -1 - row : Number(name);
+        row += 1;
+        continue;
+      }
       const number = numbers.get(name) ?? numbers.size;
       if (name === '')
         throw new SystemError(

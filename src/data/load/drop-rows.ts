@@ -2,6 +2,7 @@
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
+import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
 
 /** Moves the given rows, in ascending order, to the start of a block. */
 function compactBlock(
@@ -69,7 +70,9 @@ export function keepRows(
     return { ...target, classes: dropAbsentClasses(target.classes, [remaining]) };
   });
   const labels = blocks.map((block) => view(block.target, block.rows));
-  const { groups, ids } = data;
+  const { ids, offsets } = data;
+  if (offsets !== undefined)
+    rows.forEach((row, i) => (arena.f64[offsets / 8 + i] = arena.f64[offsets / 8 + row]!));
   const names = ids?.parts.flatMap(({ lines }) => lines.split('\n')) ?? [];
   const lines = names.filter((_, row) => isKept[row]).join('\n');
   return {
@@ -79,7 +82,7 @@ export function keepRows(
     blocks,
     classes: fixedClasses ? data.classes : dropAbsentClasses(data.classes, labels),
     ...(targets && { targets }),
-    ...(groups && { groups: rows.map((row) => groups[row]!) }),
+    ...takeGroupsAndTimes(data, rows),
     ...(ids && { ids: { ...ids, parts: [{ rows: rows.length, lines }] } }),
   };
 }

@@ -4,7 +4,7 @@
 //                         whose columns go by position keeps it, zeroed: Samples.weightColumn.
 //   --exposure COLUMN   → Samples.offsets, its logarithm. The column stays, zeroed: predictions read it in later data.
 import { SystemError } from '../../base/errors.ts';
-import { allocateRowValues } from '../../engine/dataset/rows/row-values.ts';
+import { allocateRowValues, isWeight } from '../../engine/dataset/rows/row-values.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { sumBy } from '../../base/lists.ts';
@@ -13,6 +13,7 @@ import {
   readColumn,
   findColumn,
   removeColumn,
+  clearWeightColumn,
 } from '../../engine/dataset/rows/columns.ts';
 import { keepRows } from './drop-rows.ts';
 import type { SamplesOptions } from './sample-options.ts';
@@ -22,7 +23,8 @@ export type RowColumnOptions = Pick<SamplesOptions, 'rowColumns' | 'weightRules'
 
 type RowColumnContext = { readonly arena: Arena; readonly gather: Gather };
 
-const isWeight = (value: number) => value >= 0 && value < Infinity;
+const allZeroRule = 'all sample weights are 0; at least one must be positive';
+
 const isPositive = (value: number) => value > 0 && value < Infinity;
 
 /** The message for the first invalid value of a column, if there is one. */
@@ -63,8 +65,7 @@ export async function checkWeights(
   }
   const positive = sumBy(hosts, (host) => host.rows);
   if (positive === 0) {
-    const rule = 'all sample weights are 0; at least one must be positive';
-    throw new SystemError('ERR_DATA', `--weights ${name}: ${rule}`);
+    throw new SystemError('ERR_DATA', `--weights ${name}: ${allZeroRule}`);
   }
   const warnings = message === undefined ? [] : [`${message}, and such rows are dropped`];
   return { rows, dropped: data.rows - positive, warnings };
@@ -79,7 +80,6 @@ export function describeWeights({ weights }: Samples, dropped: number): string[]
       ? []
       : [`dropped ${dropped} ${dropped === 1 ? 'row' : 'rows'} with weight 0`]),
     ...(unit === 1 ? [] : [`a weight of ${Number(unit.toPrecision(3))} counts as one row`]),
-    'the metrics ignore sample weights',
   ];
 }
 
@@ -93,6 +93,20 @@ function reserveColumn(arena: Arena, data: Samples, column: number): Samples {
   return { ...data, blocks, ...(schema && { schema: { ...schema, features: features! } }) };
 }
 
+/** Stores the weights of this host's rows, on the scale of rows. */
+async function storeWeights(
+  { arena, gather }: RowColumnContext,
+  rawWeights: Float64Array,
+  isLegacy = false,
+) {
+  const { weights, unit } = await rescaleWeights(rawWeights, gather);
+  const counts = isLegacy ? rawWeights : weights;
+  const sum = await sumWeights(counts, gather);
+  const areWhole = (await gather(weights.every(Number.isInteger))).every(Boolean);
+  const scale = isLegacy ? ({ legacy: true } as const) : { unit, areWhole };
+  return { at: allocateRowValues(arena, counts), total: sum, sum, ...scale };
+}
+
 async function takeWeights(
   { arena, gather }: RowColumnContext,
   data: Samples,
@@ -101,13 +115,8 @@ async function takeWeights(
   const name = rowColumns?.['weights'];
   if (name === undefined) return data;
   const column = findColumn(data, name, 'weights');
-  const rawWeights = readWeights(arena, data, column);
   const isLegacy = weightRules?.legacy === true;
-  const { weights, unit } = await rescaleWeights(rawWeights, gather);
-  const counts = isLegacy ? rawWeights : weights;
-  const sum = await sumWeights(counts, gather);
-  const areWhole = (await gather(weights.every(Number.isInteger))).every(Boolean);
-  const scale = isLegacy ? ({ legacy: true } as const) : { unit, areWhole };
+  const weights = await storeWeights({ arena, gather }, readWeights(arena, data, column), isLegacy);
   // A column that is the exposure too is read from later data.
   const isExposed = name === rowColumns?.['exposure'];
   const keepsColumn = isExposed || like?.schema?.features.some((feature) => feature.name === name);
@@ -115,7 +124,22 @@ async function takeWeights(
   const rest = isRemoved
     ? removeColumn(arena, data, column)
     : { ...reserveColumn(arena, data, column), ...(!isExposed && { weightColumn: column }) };
-  return { ...rest, weights: { at: allocateRowValues(arena, counts), total: sum, sum, ...scale } };
+  return { ...rest, weights };
+}
+
+/** Takes the weights out of a test set, which keeps all its rows. @throws ERR_DATA for invalid weights */
+export async function takeTestWeights(
+  context: RowColumnContext,
+  data: Samples,
+  options: RowColumnOptions,
+): Promise<Samples> {
+  const { like, rowColumns } = options;
+  await checkWeights(context, data, { rowColumns });
+  const column = findColumn(data, rowColumns!['weights']!, 'weights');
+  const weights = await storeWeights(context, readWeights(context.arena, data, column));
+  const isAppended = column >= like!.columns;
+  const rest = isAppended ? removeColumn(context.arena, data, column) : data;
+  return { ...(await clearWeightColumn(context.arena, rest, like)), weights };
 }
 
 /** The logarithms of the exposures in a column. @throws ERR_DATA unless all are positive */
@@ -147,9 +171,32 @@ export async function takeRowColumns(
   return { ...rest, nonzeros: sumBy(entries, (count) => count) };
 }
 
+const createLocalContext = (arena: Arena): RowColumnContext => ({
+  arena,
+  gather: (local) => Promise.resolve([local]),
+});
+
+/** Gives the rows of one host weights that are not a column, and drops those of weight 0. @throws ERR_DATA if all are 0 */
+export async function addWeights(
+  arena: Arena,
+  data: Samples,
+  { weights, fixedClasses }: { readonly weights: Float64Array; readonly fixedClasses: boolean },
+): Promise<Samples> {
+  const rows = Int32Array.from(weights.keys()).filter((row) => weights[row]! > 0);
+  if (rows.length === 0) throw new SystemError('ERR_DATA', allZeroRule);
+  const remaining =
+    rows.length === data.rows
+      ? data
+      : { ...keepRows(arena, data, { rows, fixedClasses }), rowNumbers: rows };
+  return {
+    ...remaining,
+    weights: await storeWeights(createLocalContext(arena), weights.filter(isPositive)),
+  };
+}
+
 /** Drops the rows of weight 0 from a training set of one host, and takes out its weights and exposures. */
 export async function prepareLocalRows(arena: Arena, data: Samples, options: RowColumnOptions) {
-  const context: RowColumnContext = { arena, gather: (local) => Promise.resolve([local]) };
+  const context = createLocalContext(arena);
   if (options.rowColumns?.['weights'] === undefined) {
     return { data: await takeRowColumns(context, data, options), notes: [], warnings: [] };
   }

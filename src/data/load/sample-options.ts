@@ -41,11 +41,17 @@ export type SamplesOptions = LoadOptions &
     readonly imageSize?: { readonly width: number; readonly height: number } | undefined;
     /** CSV: whether a column that names the rows is kept as their ids. */
     readonly ids?: boolean | undefined;
-    /** Ranking: the column that names each row's group (`qid` in libsvm). Every host then reads all rows. */
+    /** The column that names each row's group (`qid` in libsvm). Every host gets the groups of all rows. */
     readonly group?: string | undefined;
     /**
+     * By default groups are the queries of a ranking, and every row needs one. 'split': they only keep rows together,
+     * and a row without one stands alone. 'number': the cells are the group ids themselves.
+     */
+    readonly groupRole?: 'split' | 'number' | undefined;
+    /**
      * CSV: per-row metadata columns that are not features, such as weights, keyed by the option that names them. Their
-     * missing cells are NaN. Unless `compared` is set, they are taken out of the data: see row-columns.ts.
+     * missing cells are NaN. They are taken out of the data: see row-columns.ts. A test set keeps its exposures, and
+     * may lack the weights.
      */
     readonly rowColumns?: Readonly<Record<string, string>> | undefined;
     readonly weightRules?: WeightRules | undefined;

@@ -127,7 +127,7 @@ export async function loadLibsvm(
     classes: merged.classes,
     ...pickUnknownClasses(merged),
     ...(group !== undefined && {
-      groups: await assignGroupIds(parsed, `${path} has no qid: entry`),
+      groups: await assignGroupIds(parsed, options, `${path} has no qid: entry`),
     }),
     warnings: [
       ...probes.flatMap(({ notes = [] }) => notes),

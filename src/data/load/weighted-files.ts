@@ -1,15 +1,17 @@
-// Loads a training set with sample weights or exposures from files. If some rows weigh 0, the files are read again
+// Loads data with sample weights or exposures from files. If training rows weigh 0, the files are read again
 // without them, so that column types, categories, words, classes and the shares of the hosts are those of the others.
-import { toFault } from '../../base/errors.ts';
+import { toFault, SystemError } from '../../base/errors.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 import type { Probes } from '../probe/shapes.ts';
 import { asCsvShape } from '../table/profile.ts';
 import { findWeightField } from '../table/weighted-means.ts';
 import { keepRows } from './drop-rows.ts';
-import { checkWeights, describeWeights, takeRowColumns } from './row-columns.ts';
+import { checkWeights, describeWeights, takeRowColumns, takeTestWeights } from './row-columns.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import type { Session } from './session.ts';
 import { gatherShards, selectLocalRows } from './shares.ts';
+import { hasColumn } from '../table/find-columns.ts';
+import type { SpillPolicy } from './spill-policy.ts';
 
 type SampleLoader = (
   session: Session,
@@ -98,12 +100,55 @@ async function loadWeighted(session: Session, files: WeightedLoad) {
   };
 }
 
-/** @throws as `load`; ERR_CONFIG if a named column is absent, ERR_DATA for its invalid values */
+/** Loads a test or validation set with its weights. Undefined if it has none, or none that can be used. */
+async function loadTestWeights(session: Session, { load, probes, options }: WeightedLoad) {
+  const { like, rowColumns: { weights: name } = {} } = options;
+  if (name === undefined || like === undefined) return undefined;
+  const isPresent =
+    like.schema?.named === true
+      ? probes.every((probe) => probe.format === 'csv' && hasColumn(asCsvShape(probe), name))
+      : like.weightColumn !== undefined;
+  if (!isPresent) return undefined;
+  const mark = session.arena.mark();
+  try {
+    const spillPolicy = options.spillPolicy && refuseSpill(options.spillPolicy);
+    const data = await load(session, probes, {
+      ...options,
+      like: addWeightFeature(like, name),
+      spillPolicy,
+    });
+    const context = createContext(session);
+    return { ...data, ...(await takeTestWeights(context, data, options)), labels: data.labels };
+  } catch (error) {
+    const { code, message } = toFault(error);
+    if (code !== 'ERR_DATA' && code !== 'ERR_CONFIG') throw error;
+    session.notify({
+      text: `${probes[0].path}: its metrics are not weighted: ${message}`,
+      doubt: true,
+    });
+    session.arena.release(mark);
+    return undefined;
+  }
+}
+
+const refuseSpill = (policy: SpillPolicy): SpillPolicy => ({
+  ...policy,
+  async choose(estimate) {
+    if ((await policy.choose(estimate)) === undefined) return undefined;
+    throw new SystemError('ERR_CONFIG', '--weights needs the rows in memory');
+  },
+});
+
+/**
+ * Undefined for a test set without weights.
+ * @throws as `load`; for a training set ERR_CONFIG if a named column is absent, and ERR_DATA for its invalid values
+ */
 export async function loadWithRowColumns(
   session: Session,
   files: WeightedLoad,
-): Promise<LoadedSamples> {
+): Promise<LoadedSamples | undefined> {
   const { load, probes, options } = files;
+  if (options.compared === true && options.extend !== true) return loadTestWeights(session, files);
   const name = options.rowColumns?.['weights'];
   const like = name !== undefined && options.like && addWeightFeature(options.like, name);
   const { data, dropped, warnings } =

@@ -17,6 +17,7 @@ import { withLabelsAt, withTarget } from '../../engine/dataset/targets.ts';
 import { moveRows, type RowArray, type Transfer } from './exchange.ts';
 import type { Span } from './spans.ts';
 import { createRowPermutation } from './permutation.ts';
+import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
 
 type Shuffle = {
   readonly arena: Arena;
@@ -88,11 +89,16 @@ async function shuffleRowValues(shuffle: Shuffle): Promise<Samples> {
     return { ...target, place: copyFlat(target.place, 4), ...(exact !== undefined && { exact }) };
   };
   const labels = viewBlocks(data, ({ target }, row) => target + row * 4);
-  // These serve to split and to name rows, which happens outside of a training.
-  const { ids: _, groups: __, times: ___, rowNumbers: ____, ...rest } = data;
+  // These name rows, which happens outside of a training.
+  const { ids: _, rowNumbers: __, ...rest } = data;
+  const { findSource } = createRowPermutation(data.rows, shuffle.seed);
+  const sources = Int32Array.from(data.groups ?? data.times ?? [], (_value, row) =>
+    findSource(row),
+  );
   const { weights, offsets, targets } = data;
   const shuffled: Samples = {
     ...rest,
+    ...takeGroupsAndTimes(data, sources),
     shuffleSeed: shuffle.seed,
     blocks: withLabelsAt(data.blocks, addCopy(labels, 4), copyExact(data)),
     ...(weights && { weights: { ...weights, at: copyFlat(weights.at, 8) } }),

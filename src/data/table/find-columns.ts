@@ -89,3 +89,6 @@ function requireSameHeader(first: Probe, other: Probe): void {
 export function requireSameColumns([first, ...others]: Probes): void {
   for (const other of others) requireSameHeader(first, other);
 }
+
+export const hasColumn = (shape: CsvShape, text: string): boolean =>
+  matchColumns(listNamedColumns(shape), text.trim()).length === 1;

@@ -208,7 +208,7 @@ async function collectRowNames(
   parsed: ParsedFiles,
   probe: Probe,
   { id = -1 }: FieldMapping,
-  { group }: SamplesOptions,
+  { group, groupRole }: SamplesOptions,
 ) {
   const parts = parsed.pieces.flatMap(({ names: lines, rows }) =>
     rows === 0 ? [] : { rows, lines },
@@ -216,7 +216,9 @@ async function collectRowNames(
   const missingMessage = `${probe.path}: ${group} is empty`;
   return {
     ...(id >= 0 && { ids: { column: asCsvShape(probe).names[id] ?? 'id', parts } }),
-    ...(group !== undefined && { groups: await assignGroupIds(parsed, missingMessage) }),
+    ...(group !== undefined && {
+      groups: await assignGroupIds(parsed, { groupRole }, missingMessage),
+    }),
   };
 }
 

@@ -183,10 +183,12 @@ export type Samples = LabelScaling & {
     /** True if every output format of predictions includes the names. */
     readonly always?: true;
   };
-  /** Group index of each row, for ranking. If set, this host has all rows. */
+  /** Group of each row of all hosts: the query of a ranking, or rows that splits keep together. */
   readonly groups?: Int32Array;
-  /** Time of each row, in any unit, for splits into past and future. If set, this host has all rows. */
+  /** Time of each row of all hosts, in any unit, for splits into past and future. */
   readonly times?: Float32Array;
+  /** The training resumes a checkpoint of a release whose inner splits ignored groups, times and weights. */
+  readonly legacySplits?: true;
   /**
    * Weights of this host's rows, f64 at `at`; absent if all rows weigh the same. They are loaded as numbers of rows
    * (load/weight-scale.ts), and a model may get them in another scale (core/sample-weights.ts).

@@ -60,6 +60,7 @@ export type ResumeInfo = {
   readonly defaults: Readonly<Record<string, unknown>>;
   /** See `TrainJob`. */
   readonly legacyWeights: boolean;
+  readonly legacySplits: boolean;
   /** False if the training began in a version that subtracted no column offsets. */
   readonly hasOffsets: boolean;
   /** False if it began in a version that left out columns with many categories. */
@@ -157,17 +158,8 @@ export function loadResumeInfo(
     const [defaults = {}] = await comm.allGather(
       localStates[0] ? extractDefaults(localStates[0].identity) : {},
     );
-    const isOld =
-      localStates[0] !== undefined && localStates[0].identity.weightsAtLoad === undefined;
-    const [legacyWeights = false] = await comm.allGather(
-      isOld && job.options['weights'] !== undefined,
-    );
-    const [hasOffsets = true] = await comm.allGather(
-      localStates[0] === undefined || localStates[0].identity.offsets === true,
-    );
-    const [hasManyCategories = true] = await comm.allGather(
-      localStates[0] === undefined || localStates[0].identity.manyCategories === true,
-    );
+    const lacks = async (feature: keyof Identity) =>
+      (await comm.allGather(localStates[0] !== undefined && !localStates[0].identity[feature]))[0]!;
     const [first] = states;
     const inheritsPartitions = first !== undefined && partitions === undefined;
     return {
@@ -177,9 +169,10 @@ export function loadResumeInfo(
       states,
       identity: localStates[0]?.identity,
       defaults,
-      legacyWeights,
-      hasOffsets,
-      hasManyCategories,
+      legacyWeights: (await lacks('weightsAtLoad')) && job.options['weights'] !== undefined,
+      legacySplits: await lacks('innerSplits'),
+      hasOffsets: !(await lacks('offsets')),
+      hasManyCategories: !(await lacks('manyCategories')),
       warmStartPath: from ?? undefined,
       release: () => opened?.lock.release(),
     };

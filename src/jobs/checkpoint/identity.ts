@@ -28,6 +28,8 @@ export type Identity = {
   readonly named?: Hashes;
   /** Sample weights were taken out of the data when it was loaded. States of earlier versions lack this. */
   readonly weightsAtLoad?: true;
+  /** Set if inner splits follow groups, times and weights. A state without it continues with the splits that it had. */
+  readonly innerSplits?: true;
   /** Set if columns far from zero may have offsets. A state without it continues with the columns as they are. */
   readonly offsets?: true;
   /** Set if columns with many categories may be used. A state without it continues with the columns that it had. */
@@ -41,6 +43,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'data',
   'heldBack',
   'fewCategories',
+  'legacySplits',
   'legacyWeights',
   'memory',
   'needsOrigin',
@@ -87,6 +90,7 @@ export async function computeIdentity(
     job: normalizeJson(Object.fromEntries(fields)) as Identity['job'],
     ...(job.typed && { given: job.typed }),
     ...(job.options['weights'] !== undefined && !job.legacyWeights && { weightsAtLoad: true }),
+    ...(!job.legacySplits && { innerSplits: true }),
     ...(job.needsOrigin === undefined && { offsets: true }),
     ...(job.fewCategories === undefined && { manyCategories: true }),
     kernels,

@@ -13,12 +13,6 @@ import type { LooseModel, Model, TrainRequest } from '../../models/core/model.ts
 import { formatOptionFlags, type ModelOptions } from '../../models/core/options.ts';
 import { explainOrigin } from '../../models/core/origin.ts';
 import { createSplitUnits } from '../../models/core/subset.ts';
-import {
-  createCrossValidationSplits,
-  createHoldoutSplit,
-  selectAttributes,
-  type Split,
-} from '../../models/metrics/splits.ts';
 import { listSearchCandidates } from '../../models/search/space.ts';
 import { runTrial } from '../../models/search/trial.ts';
 import { tune, type CandidateResult, type SearchSummary } from '../../models/search/tune.ts';
@@ -32,6 +26,8 @@ import type { LoadedTraining } from '../train-result.ts';
 import { selectTableOptions } from '../training-data.ts';
 import { openLanes } from './lanes.ts';
 import type { SearchSpec } from './spec.ts';
+import { createCrossValidationSplits, createHoldoutSplit } from '../../models/splits/splitter.ts';
+import { selectAttributes, type Split } from '../../models/splits/attributes.ts';
 
 export type SearchContext = {
   readonly job: TrainJob & { readonly search: SearchSpec };
@@ -84,10 +80,10 @@ const divideData = (arena: Arena, data: Dataset) =>
 function createFolds({ host, data, job }: LoadedTraining, folds: number): readonly Split[] {
   const { facts } = divideData(host.arena, data);
   const { seed, heldBack } = job;
-  const share = heldBack?.share;
-  if (share === undefined) return createCrossValidationSplits(facts, { folds, seed });
-  const { train: rows } = createHoldoutSplit(facts, { share, seed });
-  const splits = createCrossValidationSplits(selectAttributes(facts, rows), { folds, seed });
+  const { share, gap } = heldBack ?? {};
+  if (share === undefined) return createCrossValidationSplits(facts, { folds, gap, seed });
+  const { train: rows } = createHoldoutSplit(facts, { share, gap, seed });
+  const splits = createCrossValidationSplits(selectAttributes(facts, rows), { folds, gap, seed });
   return splits.map(({ train, holdout }) => {
     return { train: train.map((i) => rows[i]!), holdout: holdout.map((i) => rows[i]!) };
   });

@@ -13,14 +13,6 @@ import { SystemError } from '../../base/errors.ts';
 import { formatMetric } from '../../base/format.ts';
 import { parseSeconds } from '../../base/seconds.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import {
-  createCrossValidationSplits,
-  selectAttributes,
-  assignFolds,
-  createHoldoutSplit,
-  type RowAttributes,
-  type Split,
-} from '../metrics/splits.ts';
 import { pickBestEntry, averageMetrics, signedScore } from '../metrics/compare.ts';
 import { checkWarmStart } from '../core/warm-start-checks.ts';
 import type { Defined } from '../core/define.ts';
@@ -43,6 +35,12 @@ import { runTrial } from '../search/trial.ts';
 import { readRowAttributes, takeSamples } from '../core/subset.ts';
 import { listCandidates, formatCandidate, capFolds, type Candidate } from './candidates.ts';
 import { orderCandidates, extrapolateSeconds } from './trials.ts';
+import {
+  createCrossValidationSplits,
+  assignFolds,
+  createHoldoutSplit,
+} from '../splits/splitter.ts';
+import { selectAttributes, type RowAttributes, type Split } from '../splits/attributes.ts';
 
 const table = {
   budget: text('time budget: 60s, 10m, 2h', { placeholder: 'TIME', defaultText: '60s' }),

@@ -25,35 +25,14 @@ import {
 } from '../metrics/report.ts';
 import { readPositiveClass, type OperatingPoint } from '../metrics/positive-class.ts';
 import { averageMetrics } from '../metrics/compare.ts';
-import type { Arena } from '../../engine/memory/arena.ts';
 import type { Model, Session, TrainedModel } from './model.ts';
 import type { Metrics } from './options.ts';
-import { concatArrays } from '../../base/concat.ts';
 import type { Predictions } from './predictions.ts';
-import { readExactLabels } from '../../data/exact-labels.ts';
-
-/** The labels of this host's rows: class indices, or regression targets. */
-export function readLabels(arena: Arena, data: Dataset): Int32Array | Float32Array {
-  if (data.kind === 'ratings') return new Float32Array(0);
-  const isNumber = data.kind === 'samples' && data.labels === 'number';
-  const blocks = data.blocks.map((block) => {
-    const rows = 'rows' in block ? block.rows : block.documents;
-    const cells = isNumber ? arena.f32 : arena.i32;
-    return cells.subarray(block.target / 4, block.target / 4 + rows);
-  });
-  return isNumber
-    ? concatArrays(blocks as Float32Array[], Float32Array)
-    : concatArrays(blocks as Int32Array[], Int32Array);
-}
-
-/** Class indices, or numbers. */
-export type TrueLabels = Int32Array | Float32Array | Float64Array;
-
-/** The labels of this host's rows for metrics: like `readLabels`, but numbers are as given, in float64. */
-export const readTrueLabels = (arena: Arena, data: Dataset): TrueLabels =>
-  data.kind === 'samples' && data.labels === 'number'
-    ? readExactLabels(arena, data)
-    : readLabels(arena, data);
+import { readTrueLabels, type TrueLabels } from './read-labels.ts';
+import { normalizeWeights, type RowWeights } from '../metrics/weights.ts';
+import { countWeights, weightOf } from './sample-weights.ts';
+import { concatHosts } from './parallel/host-scan.ts';
+import { limitResample, resampleSamples } from '../resample.ts';
 
 export type ReportWithCurves =
   | { readonly report: ClassReport; readonly curves: readonly ClassCurves[] }
@@ -70,6 +49,7 @@ type Evaluator = {
 };
 
 type EvaluatorOptions = {
+  readonly weights?: RowWeights;
   readonly maxBytes?: number | undefined;
   readonly unknownClasses?: readonly string[] | undefined;
 };
@@ -80,22 +60,27 @@ type EvaluatorOptions = {
  */
 export function createEvaluator(
   truth: TrueLabels,
-  { maxBytes, unknownClasses }: EvaluatorOptions = {},
+  { maxBytes, unknownClasses, weights: given }: EvaluatorOptions = {},
 ): Evaluator {
+  const weights = normalizeWeights(given);
   let classes: ClassEvaluator | undefined;
   let numbers: NumberEvaluator | undefined;
   return {
     add(predictions, first) {
       if (!(truth instanceof Int32Array)) {
         if (predictions.kind !== 'numbers') return;
-        numbers ??= createNumberEvaluator(predictions, truth);
+        numbers ??= createNumberEvaluator(predictions, truth, weights);
         numbers.add(predictions, first);
       } else if (
         predictions.kind === 'classes' &&
         truth.length > 0 &&
         predictions.classes.length > 0
       ) {
-        classes ??= createClassEvaluator({ ...predictions, unknownClasses }, truth, maxBytes);
+        classes ??= createClassEvaluator(
+          { ...predictions, unknownClasses, weights },
+          truth,
+          maxBytes,
+        );
         classes.add(predictions, first);
       }
     },
@@ -118,8 +103,9 @@ export function createEvaluator(
 export function evaluatePredictions(
   predictions: Predictions,
   truth: TrueLabels,
+  weights?: RowWeights,
 ): Report | undefined {
-  const evaluator = createEvaluator(truth);
+  const evaluator = createEvaluator(truth, { weights });
   evaluator.add(predictions, 0);
   return runToCompletion(evaluator.end())?.report;
 }
@@ -213,9 +199,11 @@ async function computeReport(
 ): Promise<Report | undefined> {
   const { host, world } = session;
   const truth = readTrueLabels(host.arena, data);
+  const localWeights = data.kind === 'samples' ? countWeights(host.arena, data) : undefined;
+  const weights = localWeights && (await concatHosts(world, localWeights));
   let evaluator: Evaluator | undefined;
   const open = (all: TrueLabels) =>
-    (evaluator = createEvaluator(all, { maxBytes, unknownClasses: data.unknownClasses }));
+    (evaluator = createEvaluator(all, { maxBytes, weights, unknownClasses: data.unknownClasses }));
   if (world.size > 1) {
     const { gatherPredictions } = await import('./evaluate-hosts.ts');
     await gatherPredictions(session, data, { truth, predict, createEvaluator: open });
@@ -233,9 +221,19 @@ async function computeReport(
   return report;
 }
 
+/** A model's own metrics, such as the inertia, count all rows alike. They get each row as often as it weighs. */
+function repeatByWeight({ host, world }: Session, data: Dataset): Dataset {
+  if (data.kind !== 'samples' || world.size > 1) return data;
+  return resampleSamples(
+    host.arena,
+    data,
+    Math.min(Math.ceil(weightOf(data)), limitResample(data)),
+  );
+}
+
 /**
- * Computes the standard classification or regression metrics, and the model's own metrics where needed. All hosts must
- * call this.
+ * Computes the standard classification or regression metrics, and the model's own metrics where needed. Rows count by
+ * their sample weights. All hosts must call this.
  */
 export async function evaluateModel<Data extends Dataset>(
   session: Session,
@@ -255,7 +253,8 @@ export async function evaluateModel<Data extends Dataset>(
   }
   // A metric learner (purpose `patterns`) trains on labels, but predicts coordinates.
   if (model.purpose === 'patterns' || !hasReport(model, trained.facts, data)) {
-    return { metrics: await model.evaluate(session, trained, data) };
+    const rows = trained.facts['task'] === 'ranking' ? data : repeatByWeight(session, data);
+    return { metrics: await model.evaluate(session, trained, rows as Data) };
   }
   const predict = (localSession: Session, part: Dataset) =>
     predictRows(localSession, model, trained, part as Data, { probabilities: true });

@@ -1,11 +1,11 @@
 // Trains a model on one fold of loaded data, for held-out evaluations and searches.
 import { countRecords, type Dataset } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import type { Split } from '../metrics/splits.ts';
 import { attachSchema } from './attach-schema.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from './model.ts';
 import type { ModelOptions } from './options.ts';
 import { createSplitUnits, takeSubset, type SplitUnits } from './subset.ts';
+import type { Split } from '../splits/attributes.ts';
 
 /** The session of a trial: it reports no progress or warnings, and saves nothing. */
 export const muteSession = (session: Session): Session => ({
@@ -31,7 +31,11 @@ export function createDivision<Data extends Dataset>(arena: Arena, data: Data): 
     // TypeScript cannot know that the data has the kind that the model reads.
     return createSplitUnits(arena, all) as SplitUnits<Dataset> as SplitUnits<Data>;
   }
-  return { facts: { rows: countRecords(data) }, take: (ids) => takeSubset(arena, data, ids) };
+  const dependence = all.kind === 'samples' && { groups: all.groups, times: all.times };
+  return {
+    facts: { rows: countRecords(data), ...dependence },
+    take: (ids) => takeSubset(arena, data, ids),
+  };
 }
 
 /** A split, and the function that takes its parts from the data. */

@@ -1,6 +1,5 @@
-// Held-out rows for early stopping. They are either a share of the data, selected by a hash of the row index, or the
-// rows of a validation file, which are appended to the data. The stopping criterion is the loss or an evaluation
-// metric.
+// Early stopping: its options, its metric, and the rows of a validation set, which are appended to the training set.
+// Without one, inner-splits.ts holds out some of the training rows.
 import { SystemError } from '../../base/errors.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { softmax } from '../../base/softmax.ts';
@@ -12,11 +11,15 @@ import { readPositiveClass } from '../metrics/positive-class.ts';
 import { signedScore } from '../metrics/compare.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { takeSamples } from './subset.ts';
-import { evaluatePredictions, readLabels } from './evaluate.ts';
+import { evaluatePredictions } from './evaluate.ts';
 import { resolveMetricKey, metricNames, type MetricName } from './metrics.ts';
 import { choice, text } from './options.ts';
 import { countLocalRows } from './parallel/rows.ts';
 import type { Predictions } from './predictions.ts';
+import { readLabels } from './read-labels.ts';
+import type { Holdout } from './inner-splits.ts';
+import { countWeights } from './sample-weights.ts';
+import type { RowWeights } from '../metrics/weights.ts';
 
 export const validationOption = {
   validation: text('validation set for early stopping, instead of a held-out fraction', {
@@ -32,44 +35,9 @@ export const stopByOption = {
 export const stopMetric = (stopBy: MetricName | 'loss', task: string) =>
   stopBy === 'loss' ? undefined : resolveMetricKey('stop-by', stopBy, { task, more: ['loss'] });
 
-export type Holdout = {
-  /** Held-out share of all rows. */
-  readonly held: number;
-  /** Index of the first appended validation row. Undefined if the held-out rows are drawn from the data. */
-  readonly heldFrom: number | undefined;
-};
-
-const hashRange = 2 ** 32;
-
-/** Encodes the choice of held-out rows as one number for kernels: see `isHeldOut` of assembly/math.ts. */
-export const encodeHoldout = ({ held, heldFrom }: Holdout): number =>
-  heldFrom === undefined ? held * hashRange : hashRange + heldFrom;
-
-/** The same hash as `mix` of assembly/math.ts. */
-export function mix(seed: number, row: number): number {
-  let z = (seed + Math.imul(row, 0x9e3779b9)) | 0;
-  z = Math.imul(z ^ (z >>> 16), 0x21f0aaad);
-  z = Math.imul(z ^ (z >>> 15), 0x735a2d97);
-  return (z ^ (z >>> 15)) >>> 0;
-}
-
-/** The seed with which a host's own rows, counted from 0, hash like the rows from `firstRow` on of the data set. */
-export const shiftSeed = (seed: number, firstRow: number): number =>
-  (seed + Math.imul(firstRow, 0x9e3779b9)) >>> 0;
-
-/** The arguments of `isHeldOut` for a host's own rows, counted from 0. */
-export function encodeLocalHoldout(
-  { held, heldFrom }: Holdout,
-  { seed, data }: { readonly seed: number; readonly data: Pick<Samples, 'first'> },
-) {
-  const from = heldFrom === undefined ? undefined : Math.max(0, heldFrom - data.first);
-  return { seed: shiftSeed(seed, data.first), held: encodeHoldout({ held, heldFrom: from }) };
-}
-
-/** The same rule as `isHeldOut` of assembly/math.ts. */
-export function isHeldOut(seed: number, row: number, limit: number): boolean {
-  return limit < hashRange ? mix(seed, row) < limit : row >= limit - hashRange;
-}
+/** True if the rows count by their weights in --stop-by. Class weights alone, which have no unit, do not change a metric. */
+export const weighsStopMetric = ({ weights, legacySplits }: Samples): boolean =>
+  weights?.unit !== undefined && !legacySplits;
 
 /** The rows of this host whose label occurs in the training data, too. */
 export function keepKnownLabels(arena: Arena, data: Samples): Samples {
@@ -79,7 +47,7 @@ export function keepKnownLabels(arena: Arena, data: Samples): Samples {
   return known.length < truth.length ? takeSamples(arena, data, known) : data;
 }
 
-/** The weights of the training rows, followed by a weight of 1 for each validation row. */
+/** The weights of the training rows, followed by those of the validation rows: 1, unless they have their own. */
 function joinWeights(
   { f64, allocate }: Arena,
   data: Samples,
@@ -88,14 +56,17 @@ function joinWeights(
   const { weights } = data;
   if (weights === undefined) return {};
   const [rows, end] = [countLocalRows(data), countLocalRows(data) + countLocalRows(validation)];
-  const more = validation.rows;
+  const more = validation.weights?.total ?? validation.rows;
   const at = allocate(end * 8 + 16);
   f64.copyWithin(at / 8, weights.at / 8, weights.at / 8 + rows);
-  f64.fill(1, at / 8 + rows, at / 8 + end);
+  const own = countWeights({ f64 }, validation);
+  if (own === undefined) f64.fill(1, at / 8 + rows, at / 8 + end);
+  else f64.set(own, at / 8 + rows);
   return {
     weights: {
       ...weights,
       at,
+      ...(validation.weights?.areWhole === false && { areWhole: false }),
       total: weights.total + more,
       sum: weights.sum * (1 + more / weights.total),
     },
@@ -178,28 +149,20 @@ function scoresToPredictions(labels: Labels, rows: number, scores: Scores): Pred
   return { kind: 'classes', classes, wanted: readPositiveClass(labels), best, probabilities };
 }
 
-/** Computes the metric `name`, signed so that larger is better. Skips rows of weight 0, unless all weights are 0. */
+/** Computes the metric `name`, signed so that larger is better. */
 export function computeStoppingScore(
   labels: Labels,
   truth: Int32Array | Float32Array,
   {
     name,
     scores,
-    weightOf,
-  }: {
-    readonly name: string;
-    readonly scores: Scores;
-    readonly weightOf: (row: number) => number;
-  },
+    weights,
+  }: { readonly name: string; readonly scores: Scores; readonly weights: RowWeights },
 ): number {
-  const all = Array.from(truth.keys());
-  const weighted = all.filter((row) => weightOf(row) > 0);
-  const rows = weighted.length > 0 ? weighted : all;
-  const subset = truth.slice(0, rows.length);
-  rows.forEach((row, i) => (subset[i] = truth[row]!));
   const report = evaluatePredictions(
-    scoresToPredictions(labels, rows.length, (i) => scores(rows[i]!)),
-    subset,
+    scoresToPredictions(labels, truth.length, scores),
+    truth,
+    weights,
   );
   return report === undefined ? -Infinity : signedScore(extractMetrics(report), name);
 }

@@ -3,8 +3,8 @@ import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { RegressionLoss } from '../metrics/losses.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { readLabels } from './evaluate.ts';
 import { choice, number, text } from './options.ts';
+import { readLabels } from './read-labels.ts';
 
 export const lossOptions = {
   loss: choice('regression loss', ['squared', 'poisson', 'gamma', 'tweedie', 'huber', 'quantile']),

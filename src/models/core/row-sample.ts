@@ -4,7 +4,7 @@ import { createPrng } from '../../base/prng.ts';
 import { splitRange } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { readLabels } from './evaluate.ts';
+import { readLabels } from './read-labels.ts';
 
 /** A stratum may differ from its expected size by this many standard deviations of a random sample. */
 const deviationsMax = 4;

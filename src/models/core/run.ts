@@ -41,7 +41,7 @@ export type RunOptions = {
  */
 function stripForWorkers(data: Dataset): Dataset {
   if (data.kind !== 'samples') return data;
-  const { schema: _, ids: __, ...samples } = data;
+  const { schema: _schema, ids: _ids, groups: _groups, times: _times, ...samples } = data;
   return { ...samples, columnNames: [] };
 }
 

@@ -10,9 +10,9 @@ import { allocateRowValues } from '../../engine/dataset/rows/row-values.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { countLocalRows } from './parallel/rows.ts';
 import type { Train } from './fit-result.ts';
-import { readLabels } from './evaluate.ts';
 import type { Session } from './model.ts';
 import { choice, text } from './options.ts';
+import { readLabels } from './read-labels.ts';
 
 export const weightsOption = {
   weights: text('sample weight column', { placeholder: 'COLUMN' }),

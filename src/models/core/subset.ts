@@ -8,11 +8,12 @@ import type {
   Target,
 } from '../../engine/dataset/dataset.ts';
 import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
-import type { RowAttributes } from '../metrics/splits.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { splitRange } from '../../base/ranges.ts';
-import { readLabels } from './evaluate.ts';
 import { allocateExactLabels, readExactLabels } from '../../data/exact-labels.ts';
+import { readLabels } from './read-labels.ts';
+import type { RowAttributes } from '../splits/attributes.ts';
+import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
 
 /** Finds the block of each row, and the row's index in that block. */
 function* locateRows<Block>(
@@ -110,7 +111,7 @@ export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>
       arena.copy(x + i * rowBytes, from, rowBytes);
     });
   }
-  const { groups, times, weights, offsets, targets, rowNumbers } = data;
+  const { weights, offsets, targets, rowNumbers } = data;
   const takeTarget = (target: Target): Target => {
     const place = alloc(count * 4);
     for (let i = 0; i < count; i++) i32[place / 4 + i] = i32[target.place / 4 + rows[i]!]!;
@@ -136,8 +137,7 @@ export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>
     first: 0,
     nonzeros: own.nonzeros,
     blocks: [{ ...own, ...takeExactLabels(arena, locations), rows: count, x, value: values }],
-    ...(groups && { groups: Int32Array.from(rows, (row) => groups[row]!) }),
-    ...(times && { times: Float32Array.from(rows, (row) => times[row]!) }),
+    ...takeGroupsAndTimes(data, rows),
     ...(rowNumbers && { rowNumbers: Int32Array.from(rows, (row) => rowNumbers[row]!) }),
     ...(weights && { weights: takeWeights(weights) }),
     ...(offsets !== undefined && { offsets: takeF64(offsets) }),

@@ -3,14 +3,19 @@
 //   log loss   −(1/n) Σ ln max(p(true class), ε)
 //   Brier      two classes: (1/n) Σ (p(second) − y)²; more: (1/n) Σ_i Σ_k (p_ik − y_ik)²
 //
+// With sample weights, counts and means are weighted.
 // The definitions are scikit-learn's. A class that the training data lacks counts like any other: the model never
 // predicts it, and gives it probability 0. The report lists such classes after the model's.
 import { forEachRange, runToCompletion, type Steps } from '../../base/steps.ts';
 import { unknownClassIndex } from '../../base/unknown-classes.ts';
 import { proportionMargin } from './margins.ts';
-import { rankInSteps } from './ranking.ts';
+import { rankInSteps, type ScoreList } from './ranking.ts';
 import type { ClassReport, Mistake, ClassMetrics } from './report.ts';
 import { choosePositiveClass } from './positive-class.ts';
+import { summarizeWeights, type RowWeights } from './weights.ts';
+
+/** Models predict in single precision. Scores that users pass keep all their digits. */
+type Floats = Float32Array | Float64Array;
 
 /** Scores of some rows, with their true classes. */
 export type ScoredRows = {
@@ -21,10 +26,11 @@ export type ScoredRows = {
   readonly unknownClasses?: readonly string[] | undefined;
   /** Class index of each row; −1 without a label, and below that for an unknown class (base/unknown-classes.ts). */
   readonly truth: Int32Array;
+  readonly weights?: RowWeights;
   /** Rows × classes, row-major. */
-  readonly probabilities?: Float32Array;
+  readonly probabilities?: Floats;
   /** Scores that are not probabilities: the larger, the likelier. */
-  readonly scores?: Float32Array;
+  readonly scores?: Floats;
 };
 
 /** ε of the log loss: that of scikit-learn for float64. assembly/trees/predict.ts has it, too. */
@@ -40,7 +46,7 @@ const rankedBytes = (classes: number) => 4 * classes + 8;
 
 /** The log-odds ln(p / (1 − p)) of a class for a row. Unlike p, they tell nearly certain rows apart. */
 function rowLogOdds(
-  probabilities: Float32Array,
+  probabilities: Floats,
   row: number,
   classes: number,
   classIndex: number,
@@ -58,9 +64,9 @@ export const splitScoresByClass = (rows: ScoredRows, one: number) =>
   runToCompletion(splitScores(rows, one));
 
 function* splitScores(
-  { classes: { length: K }, truth, probabilities, scores }: ScoredRows,
+  { classes: { length: K }, truth, weights, probabilities, scores }: ScoredRows,
   one: number,
-): Steps<readonly [positives: Float64Array, negatives: Float64Array] | undefined> {
+): Steps<readonly [positives: ScoreList, negatives: ScoreList] | undefined> {
   const values = probabilities ?? scores;
   if (values === undefined) return undefined;
   let [positives, others] = [0, 0];
@@ -70,7 +76,11 @@ function* splitScores(
       else if (truth[row] !== -1) others += 1;
     }
   });
-  const sides = [new Float64Array(positives), new Float64Array(others)] as const;
+  const allocate = (length: number) => ({
+    scores: new Float64Array(length),
+    weights: weights && new Float64Array(length),
+  });
+  const sides = [allocate(positives), allocate(others)] as const;
   const counts = [0, 0];
   yield* forEachRange(truth.length, K, (first, last) => {
     for (let row = first; row < last; row++) {
@@ -80,7 +90,8 @@ function* splitScores(
         probabilities === undefined
           ? values[row * K + one]!
           : rowLogOdds(probabilities, row, K, one);
-      sides[side][counts[side]!++] = score;
+      if (weights) sides[side].weights![counts[side]!] = weights[row]!;
+      sides[side].scores[counts[side]!++] = score;
     }
   });
   return sides;
@@ -118,7 +129,7 @@ export type PredictedRows = ScoredRows & PredictionBatch;
 /** Adds a batch of predictions to the sums. The batch starts at row `first` of `truth`. */
 function addRows(
   sums: Sums,
-  { classes: { length: K }, truth }: Pick<ScoredRows, 'classes' | 'truth'>,
+  { classes: { length: K }, truth, weights }: ScoredRows,
   { best, probabilities }: PredictionBatch,
   first: number,
 ): void {
@@ -128,15 +139,16 @@ function addRows(
     const isKnown = target >= 0;
     const label = isKnown ? target : K + unknownClassIndex(target);
     const cell = label * K + predicted;
-    sums.counts.set(cell, (sums.counts.get(cell) ?? 0) + 1);
+    const weight = weights?.[first + row] ?? 1;
+    sums.counts.set(cell, (sums.counts.get(cell) ?? 0) + weight);
     if (isKnown) sums.known += 1;
     if (probabilities === undefined) return;
-    sums.withProbabilities += 1;
+    sums.withProbabilities += weight;
     const probability = isKnown ? probabilities[row * K + label]! : 0;
-    sums.logLossSum += computeRowLogLoss(probability);
-    if (!isKnown) sums.brierSum += 1;
+    sums.logLossSum += weight * computeRowLogLoss(probability);
+    if (!isKnown) sums.brierSum += weight;
     for (let k = 0; k < K; k++) {
-      sums.brierSum += (probabilities[row * K + k]! - (k === label ? 1 : 0)) ** 2;
+      sums.brierSum += weight * (probabilities[row * K + k]! - (k === label ? 1 : 0)) ** 2;
     }
   });
 }
@@ -209,7 +221,8 @@ function* buildClassReport(
     unknownClasses = [],
     wanted = choosePositiveClass(labels),
     truth: { length: rows },
-  }: Pick<ScoredRows, 'classes' | 'unknownClasses' | 'wanted' | 'truth'>,
+    weights,
+  }: ScoredRows,
   { counts, known, withProbabilities, logLossSum, brierSum }: Sums,
   scored: ScoredRows | undefined,
 ): Steps<ClassReport> {
@@ -230,13 +243,17 @@ function* buildClassReport(
   const auc = meanOfDefined(ranked.map((entry) => entry.auc));
   const averagePrecision = meanOfDefined(ranked.map((entry) => entry.averagePrecision));
   const right = classes.reduce((sum, entry) => sum + entry.right, 0);
+  const { total, effectiveRows } = summarizeWeights(weights, rows);
+  // Weights that are summed in different orders may differ by rounding.
+  const accuracy = Math.min(1, right / total);
   return {
     kind: 'classes',
     rows,
+    ...(weights && { weighted: true }),
     unknown: rows - known,
-    accuracy: right / rows,
-    margin: proportionMargin(right, rows),
-    guess: { label: majority.label, accuracy: majority.rows / rows },
+    accuracy,
+    margin: proportionMargin(accuracy, effectiveRows),
+    guess: { label: majority.label, accuracy: majority.rows / total },
     classes,
     ...(wanted >= 0 && { wanted: labels[wanted]! }),
     ...(length <= confusionMax && { confusion: buildConfusionMatrix(length, cells) }),
@@ -265,11 +282,11 @@ export type ClassEvaluator = {
 
 /** Evaluates predictions batch by batch, and keeps scores only for ranking. `maxBytes`: memory limit for that, in bytes. */
 export function createClassEvaluator(
-  { classes, unknownClasses, wanted }: Pick<ScoredRows, 'classes' | 'unknownClasses' | 'wanted'>,
+  { classes, unknownClasses, wanted, weights }: Omit<ScoredRows, 'truth'>,
   truth: Int32Array,
   maxBytes = Infinity,
 ): ClassEvaluator {
-  const base = { classes, unknownClasses, truth, ...(wanted !== undefined && { wanted }) };
+  const base = { classes, unknownClasses, truth, weights, ...(wanted !== undefined && { wanted }) };
   const sums: Sums = {
     counts: new Map(),
     known: 0,
@@ -279,7 +296,7 @@ export function createClassEvaluator(
   };
   const cells = truth.length * classes.length;
   const isUnranked = cells > rankedMax || truth.length * rankedBytes(classes.length) > maxBytes;
-  const scores: { probabilities?: Float32Array; scores?: Float32Array } = {};
+  const scores: { probabilities?: Floats; scores?: Floats } = {};
   return {
     isUnranked,
     add(batch, first) {
@@ -287,7 +304,8 @@ export function createClassEvaluator(
       const name = batch.probabilities === undefined ? 'scores' : 'probabilities';
       const values = batch[name];
       if (values === undefined || isUnranked) return;
-      scores[name] ??= new Float32Array(cells);
+      scores[name] ??=
+        values instanceof Float64Array ? new Float64Array(cells) : new Float32Array(cells);
       scores[name].set(values, first * classes.length);
     },
     *end() {

@@ -8,6 +8,7 @@ const lowerIsBetter = new Set([
   'logLoss',
   'brier',
   'rmse',
+  'meanSquaredError',
   'mae',
   'meanAbsoluteError',
   'medianAbsoluteError',

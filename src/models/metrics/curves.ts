@@ -85,8 +85,8 @@ function computePrecisionRecallCurve(steps: readonly ThresholdStep[]): readonly 
 }
 
 function computeCalibration(
-  { classes, truth }: ScoredRows,
-  probabilities: Float32Array,
+  { classes, truth, weights }: ScoredRows,
+  probabilities: ArrayLike<number>,
   classIndex: number,
 ): CalibrationBin[] {
   const sums = Array.from({ length: bins }, () => ({ rows: 0, predicted: 0, found: 0 }));
@@ -94,9 +94,10 @@ function computeCalibration(
     const p = probabilities[row * classes.length + classIndex]!;
     const bin = sums[Math.min(bins - 1, Math.floor(p * bins))];
     if (label === -1 || bin === undefined) return;
-    bin.rows += 1;
-    bin.predicted += p;
-    if (label === classIndex) bin.found += 1;
+    const weight = weights?.[row] ?? 1;
+    bin.rows += weight;
+    bin.predicted += weight * p;
+    if (label === classIndex) bin.found += weight;
   });
   return sums.flatMap(({ rows, predicted, found }, i): CalibrationBin[] => {
     if (rows === 0) return [];

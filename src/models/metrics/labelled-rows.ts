@@ -6,22 +6,32 @@
 //   count the first digits ─▶ find the bucket of the wanted rank ─▶ sort that bucket or, if it is large, repeat
 //                                                                   with the next digit
 import { forEachRange, sortInSteps, type Steps } from '../../base/steps.ts';
+import { sortWeighted } from '../../base/weighted-quantile.ts';
+import { summarizeWeights, type RowWeights } from './weights.ts';
 
 /** Returns a value for a row. */
 export type RowValue = (row: number) => number;
 
 export type LabelledRows = {
   readonly count: number;
+  /** See `summarizeWeights`. */
+  readonly total: number;
+  readonly effectiveRows: number;
+  readonly getWeight: RowValue;
   each(call: (row: number) => void): Steps;
-  /** Σ getValue(row), in the order of the rows. */
+  /** Σ weight · getValue(row), in the order of the rows. */
   sum(getValue: RowValue): Steps<number>;
-  /** The values at these indices of the sorted order. `ranks` must be ascending. */
+  /** The values at these indices of the sorted order. `ranks` must be ascending. Ignores the weights. */
   sortedAt(getValue: RowValue, ranks: readonly number[]): Steps<readonly number[]>;
+  /** The values just below and just above this fraction of the total weight. */
+  bracket(getValue: RowValue, level: number): Steps<readonly number[]>;
 };
 
 /** Maximum size of a bucket that is sorted directly. */
 const sortedMax = 2 ** 20;
 const digits = 4;
+/** A fraction of the total weight that exceeds its rounding error, and little else. */
+const justBelow = 1e-11;
 
 const cell = new Float64Array(1);
 const words = new Uint32Array(cell.buffer);
@@ -92,18 +102,43 @@ function* select(
 }
 
 /** `numbers`: the true value of each row, or NaN. */
-export function* createLabelledRows(numbers: ArrayLike<number>): Steps<LabelledRows> {
+export function* createLabelledRows(
+  numbers: ArrayLike<number>,
+  allWeights: RowWeights,
+): Steps<LabelledRows> {
+  const weights = allWeights?.map((weight, row) => (Number.isNaN(numbers[row]!) ? 0 : weight));
+  const getWeight: RowValue = weights ? (row) => weights[row]! : () => 1;
   const each = (call: (row: number) => void) =>
     forEachRange(numbers.length, 2, (first, last) => {
       for (let row = first; row < last; row++) if (!Number.isNaN(numbers[row]!)) call(row);
     });
   function* sum(getValue: RowValue) {
     let all = 0;
-    yield* each((row) => (all += getValue(row)));
+    yield* each((row) => (all += getWeight(row) * getValue(row)));
     return all;
   }
+  let count = 0;
+  yield* each(() => count++);
+  function* bracket(getValue: RowValue, level: number) {
+    if (weights === undefined) {
+      const ranks = [Math.ceil(level * count) - 1, Math.floor(level * count)];
+      return yield* select(
+        { each },
+        getValue,
+        ranks.map((rank) => Math.max(0, Math.min(count - 1, rank))),
+      );
+    }
+    const { count: total, at } = sortWeighted(
+      weights.map((_, row) => getValue(row)),
+      weights,
+    );
+    return [at((level - justBelow) * total), at(level * total)];
+  }
   return {
-    count: yield* sum(() => 1),
+    count,
+    ...summarizeWeights(weights, count),
+    getWeight,
+    bracket,
     each,
     sum,
     sortedAt: (getValue, ranks) => select({ each }, getValue, ranks),

@@ -7,7 +7,7 @@
 //   quantile                  α r if the number is above the prediction, (1−α) |r| if below
 
 import type { Steps } from '../../base/steps.ts';
-import { createLabelledRows, type LabelledRows, type RowValue } from './labelled-rows.ts';
+import type { LabelledRows, RowValue } from './labelled-rows.ts';
 import { meanMargin } from './margins.ts';
 import type { LossReport } from './loss-report.ts';
 
@@ -66,29 +66,26 @@ function* fitBaseline(
 ): Steps<number> {
   if (!isLogarithmic(loss)) {
     const level = loss.kind === 'quantile' ? loss.quantile : 0.5;
-    const rank = Math.min(rows.count - 1, Math.floor(level * rows.count));
-    return (yield* rows.sortedAt(truth, [rank]))[0]!;
+    return (yield* rows.bracket(truth, level))[1]!;
   }
   return (yield* rows.sum(truth)) / (yield* rows.sum(exposure));
 }
 
-/** Skips rows without a true value. `exposures`: the time or size that each value was counted over; default 1. */
+/** `exposures`: the time or size that each value was counted over; default 1. */
 export function* evaluateLoss(
   loss: RegressionLoss,
-  numbers: ArrayLike<number>,
+  { rows, truth }: { readonly rows: LabelledRows; readonly truth: RowValue },
   {
     predicted,
     exposures,
   }: { readonly predicted: ArrayLike<number>; readonly exposures?: ArrayLike<number> | undefined },
 ): Steps<LossReport> {
-  const rows = yield* createLabelledRows(numbers);
-  const truth = (row: number) => numbers[row]!;
   const exposure = exposures === undefined ? () => 1 : (row: number) => exposures[row]!;
   const baseline = yield* fitBaseline(loss, rows, truth, exposure);
   function* mean(predict: RowValue, power = 1) {
     return (
       (yield* rows.sum((row) => computeRowLoss(loss, truth(row), predict(row)) ** power)) /
-      rows.count
+      rows.total
     );
   }
   const prediction = (row: number) => predicted[row]!;
@@ -96,7 +93,7 @@ export function* evaluateLoss(
   return {
     name: lossNames[loss.kind],
     value,
-    margin: meanMargin(value, yield* mean(prediction, 2), rows.count),
+    margin: meanMargin(value, yield* mean(prediction, 2), rows.effectiveRows),
     guess: yield* mean((row) => baseline * exposure(row)),
   };
 }

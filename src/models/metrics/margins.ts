@@ -7,9 +7,9 @@ import type { ClassReport } from './report.ts';
 /** 95 % of a normal distribution lie within this many standard errors of its mean. */
 export const Z_95 = 1.96;
 
-/** Distance from `right / rows` to the farther end of its Wilson interval. */
-export function proportionMargin(right: number, rows: number): number {
-  const [p, k] = [right / rows, Z_95 ** 2 / rows];
+/** Distance from the proportion `p` to the farther end of its Wilson interval. */
+export function proportionMargin(p: number, rows: number): number {
+  const k = Z_95 ** 2 / rows;
   const middle = (p + k / 2) / (1 + k);
   const half = Math.sqrt(k * p * (1 - p) + k ** 2 / 4) / (1 + k);
   return half + Math.abs(middle - p);

@@ -9,10 +9,12 @@ import { runToCompletion } from '../../base/steps.ts';
 import { averageClassMetrics, computeRates, computeRowLogLoss, meanOfDefined } from './classes.ts';
 import { integrateThresholds, type ThresholdStep } from './ranking.ts';
 
-/** Calls `visit` with each row's label and scores: a logit for each class, or the predicted number. */
-export type ScoreVisitor = (visit: (label: number, scores: Float64Array) => void) => void;
+/** Calls `visit` with each row's label, scores and sample weight. Scores are a logit for each class, or the predicted number. */
+export type ScoreVisitor = (
+  visit: (label: number, scores: Float64Array, weight: number) => void,
+) => void;
 
-/** What some rows add up to. `low` and `high` bound their log odds. */
+/** What some rows add up to. `rows` is their total weight; `low` and `high` bound their log odds. */
 export type Totals = Readonly<Record<'rows' | 'sum' | 'low' | 'high', number>>;
 
 export type MergeableMetric = {
@@ -36,12 +38,15 @@ type RowTerm = (label: number, scores: Float64Array) => number;
 
 function sumTerms(forEachRow: ScoreVisitor, term: RowTerm): Totals {
   const totals = { rows: 0, sum: 0, low: 0, high: 0 };
-  forEachRow((label, scores) => {
-    totals.rows += 1;
-    totals.sum += term(label, scores);
+  forEachRow((label, scores, weight) => {
+    totals.rows += weight;
+    totals.sum += weight * term(label, scores);
   });
   return totals;
 }
+
+/** Counts are integers, which add up exactly in any order. This power of two scales the weights to fill their range. */
+const chooseCountScale = ({ rows }: Totals): number => 2 ** Math.floor(Math.log2(2 ** 30 / rows));
 
 function argmax(scores: Float64Array): number {
   let best = 0;
@@ -93,13 +98,15 @@ const createClassMeanMetric = (
 ): MergeableMetric => ({
   cells: 3 * classes,
   total: (rows) => sumTerms(rows, () => 0),
-  count: (forEachRow, _, counts) =>
-    forEachRow((label, scores) => {
-      const predicted = argmax(scores);
-      counts[3 * label]! += 1;
-      counts[3 * predicted + 1]! += 1;
-      if (predicted === label) counts[3 * label + 2]! += 1;
-    }),
+  count(forEachRow, totals, counts) {
+    const countScale = chooseCountScale(totals);
+    forEachRow((label, scores, weight) => {
+      const [predicted, count] = [argmax(scores), Math.round(countScale * weight)];
+      counts[3 * label]! += count;
+      counts[3 * predicted + 1]! += count;
+      if (predicted === label) counts[3 * label + 2]! += count;
+    });
+  },
   finish: (_, counts) =>
     averageClassMetrics(
       upTo(classes).map((k) =>
@@ -134,9 +141,9 @@ function createRankingMetric(
     cells: 2 * bins * ranked.length,
     total(forEachRow) {
       const totals = { rows: 0, sum: 0, low: Infinity, high: -Infinity };
-      forEachRow((_, scores) => {
+      forEachRow((_, scores, weight) => {
         toLogOdds(scores);
-        totals.rows += 1;
+        totals.rows += weight;
         for (const k of ranked) {
           totals.low = Math.min(totals.low, scores[k]!);
           totals.high = Math.max(totals.high, scores[k]!);
@@ -144,13 +151,17 @@ function createRankingMetric(
       });
       return totals;
     },
-    count(forEachRow, { low, high }, counts) {
+    count(forEachRow, totals, counts) {
+      const { low, high } = totals;
+      const countScale = chooseCountScale(totals);
       const scale = high > low ? (bins - 1) / (high - low) : 0;
-      forEachRow((label, scores) => {
+      forEachRow((label, scores, weight) => {
         toLogOdds(scores);
         for (let i = 0; i < ranked.length; i++) {
           const bin = Math.round((scores[ranked[i]!]! - low) * scale);
-          counts[2 * (i * bins + bin) + Number(label === ranked[i])]! += 1;
+          counts[2 * (i * bins + bin) + Number(label === ranked[i])]! += Math.round(
+            countScale * weight,
+          );
         }
       });
     },

@@ -6,23 +6,20 @@ import { createLabelledRows, type LabelledRows, type RowValue } from './labelled
 import { evaluateLoss, type RegressionLoss } from './losses.ts';
 import { meanMargin } from './margins.ts';
 import type { Decile, IntervalReport, NumberReport } from './report.ts';
+import type { RowWeights } from './weights.ts';
 
 const parts = 10;
 
 const square = (value: number) => value * value;
 
-function* computeMedian({ count, sortedAt }: LabelledRows, getValue: RowValue): Steps<number> {
-  const middle = count >> 1;
-  const [low = 0, high = low] = yield* sortedAt(
-    getValue,
-    count % 2 === 1 ? [middle] : [middle - 1, middle],
-  );
+function* computeMedian({ bracket }: LabelledRows, getValue: RowValue): Steps<number> {
+  const [low = 0, high = low] = yield* bracket(getValue, 0.5);
   return (low + high) / 2;
 }
 
 /** Divides the rows into deciles of their true values. Equal values stay together. */
 function* computeDeciles(
-  { count, each, sortedAt }: LabelledRows,
+  { count, each, sortedAt, getWeight }: LabelledRows,
   truth: RowValue,
   error: RowValue,
 ): Steps<Decile[]> {
@@ -34,7 +31,14 @@ function* computeDeciles(
     ranks.filter((rank) => rank >= 0),
   );
   const ends = Float64Array.from(new Set(last));
-  const deciles = Array.from(ends, (to) => ({ from: to, to, rows: 0, sum: 0, absolute: 0 }));
+  const deciles = Array.from(ends, (to) => ({
+    from: to,
+    to,
+    rows: 0,
+    weight: 0,
+    sum: 0,
+    absolute: 0,
+  }));
   yield* each((row) => {
     const [number, residual] = [truth(row), error(row)];
     let part = 0;
@@ -42,11 +46,16 @@ function* computeDeciles(
     const decile = deciles[part]!;
     decile.from = Math.min(decile.from, number);
     decile.rows += 1;
-    decile.sum += residual;
-    decile.absolute += Math.abs(residual);
+    decile.weight += getWeight(row);
+    decile.sum += getWeight(row) * residual;
+    decile.absolute += getWeight(row) * Math.abs(residual);
   });
-  return deciles.map(({ sum, absolute, ...decile }) => {
-    return { ...decile, meanError: sum / decile.rows, meanAbsoluteError: absolute / decile.rows };
+  return deciles.map(({ weight, sum, absolute, ...decile }) => {
+    return {
+      ...decile,
+      meanError: sum / (weight || 1),
+      meanAbsoluteError: absolute / (weight || 1),
+    };
   });
 }
 
@@ -54,6 +63,7 @@ function* computeDeciles(
 type EvaluationExtras = {
   readonly loss?: RegressionLoss | undefined;
   readonly exposures?: ArrayLike<number> | undefined;
+  readonly weights?: RowWeights;
   /** Prediction interval of each row. */
   readonly ends?: Intervals | undefined;
   /** The numbers are days since 1970. */
@@ -68,7 +78,7 @@ type Intervals = {
 
 /** Counts the rows whose number lies in their interval. */
 function* evaluateIntervals(
-  { count, sum }: LabelledRows,
+  { total, sum }: LabelledRows,
   { percent, low, high }: Intervals,
   truth: RowValue,
 ) {
@@ -76,39 +86,42 @@ function* evaluateIntervals(
   return {
     percent,
     inside: yield* sum((row) => (isInside(row) ? 1 : 0)),
-    meanWidth: (yield* sum((row) => high[row]! - low[row]!)) / count,
+    meanWidth: (yield* sum((row) => high[row]! - low[row]!)) / total,
   } satisfies IntervalReport;
 }
 
 function* buildNumberReport(
   numbers: ArrayLike<number>,
   predicted: ArrayLike<number>,
-  { loss, exposures, ends, dated }: EvaluationExtras = {},
+  { loss, exposures, weights, ends, dated }: EvaluationExtras = {},
 ): Steps<NumberReport | undefined> {
-  const labelled = yield* createLabelledRows(numbers);
-  const { count: rows, sum } = labelled;
-  if (rows === 0) return undefined;
+  const labelled = yield* createLabelledRows(numbers, weights);
+  const { count: rows, total, effectiveRows, sum } = labelled;
+  if (total === 0) return undefined;
   const truth = (row: number) => numbers[row]!;
   const error = (row: number) => predicted[row]! - truth(row);
   const size = (row: number) => Math.abs(error(row));
-  const mean = (yield* sum(truth)) / rows;
+  const mean = (yield* sum(truth)) / total;
   const totalSquares = yield* sum((row) => square(truth(row) - mean));
   const squares = yield* sum((row) => square(error(row)));
-  const meanAbsoluteError = (yield* sum(size)) / rows;
+  const meanAbsoluteError = (yield* sum(size)) / total;
   return {
     kind: 'numbers',
     rows,
-    rmse: Math.sqrt(squares / rows),
+    ...(weights && { weighted: true }),
+    rmse: Math.sqrt(squares / total),
     meanAbsoluteError,
-    margin: meanMargin(meanAbsoluteError, squares / rows, rows),
+    margin: meanMargin(meanAbsoluteError, squares / total, effectiveRows),
     medianAbsoluteError: yield* computeMedian(labelled, size),
     r2: totalSquares > 0 ? 1 - squares / totalSquares : null,
     guess: {
       value: mean,
-      rmse: Math.sqrt(totalSquares / rows),
-      meanAbsoluteError: (yield* sum((row) => Math.abs(truth(row) - mean))) / rows,
+      rmse: Math.sqrt(totalSquares / total),
+      meanAbsoluteError: (yield* sum((row) => Math.abs(truth(row) - mean))) / total,
     },
-    ...(loss && { loss: yield* evaluateLoss(loss, numbers, { predicted, exposures }) }),
+    ...(loss && {
+      loss: yield* evaluateLoss(loss, { rows: labelled, truth }, { predicted, exposures }),
+    }),
     ...(ends && { interval: yield* evaluateIntervals(labelled, ends, truth) }),
     ...(dated && { dated }),
     deciles: yield* computeDeciles(labelled, truth, error),
@@ -120,7 +133,9 @@ export const evaluateNumbers = (
   ...args: Parameters<typeof buildNumberReport>
 ): NumberReport | undefined => runToCompletion(buildNumberReport(...args));
 
-type PredictionBatch = Omit<EvaluationExtras, 'loss'> & { readonly values: ArrayLike<number> };
+type PredictionBatch = Omit<EvaluationExtras, 'loss' | 'weights'> & {
+  readonly values: ArrayLike<number>;
+};
 
 export type NumberEvaluator = {
   /** Adds a batch of predictions that starts at row `first`. */
@@ -141,11 +156,13 @@ export function createNumberEvaluator(
     dated,
   }: PredictionBatch & Pick<EvaluationExtras, 'loss'>,
   truth: ArrayLike<number>,
+  weights?: RowWeights,
 ): NumberEvaluator {
   const numbers = () => new Float64Array(truth.length);
   const values = firstValues instanceof Float32Array ? new Float32Array(truth.length) : numbers();
   const all = {
     loss,
+    weights,
     dated,
     exposures: exposures && numbers(),
     ends: ends && { percent: ends.percent, low: numbers(), high: numbers() },

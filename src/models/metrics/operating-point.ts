@@ -4,6 +4,7 @@ import { SystemError } from '../../base/errors.ts';
 import { splitScoresByClass, type PredictedRows } from './classes.ts';
 import { sweepThresholds } from './ranking.ts';
 import { choosePositiveClass, type OperatingPoint } from './positive-class.ts';
+import { summarizeWeights } from './weights.ts';
 
 /** Costs of a missed row and of a false alarm, in any unit. */
 export type Costs = { readonly missed: number; readonly falseAlarm: number };
@@ -48,20 +49,21 @@ function findCheapestPoint(
   const sides = splitScoresByClass(predicted, predicted.classes.indexOf(label));
   if (sides === undefined) return point;
   const [positives, negatives] = sides;
+  const { total } = summarizeWeights(positives.weights, positives.scores.length);
   const sigmoid = (odds: number) => 1 / (1 + Math.exp(-odds));
   let best = { cost: Infinity, threshold: exact };
   const offer = (cost: number, threshold: number) => {
     const isNearer = Math.abs(threshold - exact) < Math.abs(best.threshold - exact);
     if (cost < best.cost || (cost === best.cost && isNearer)) best = { cost, threshold };
   };
-  let above = { share: 1, cost: costs.missed * positives.length };
+  let above = { share: 1, cost: costs.missed * total };
   for (const { score, positives: hits, negatives: alarms } of sweepThresholds(
     positives,
     negatives,
   )) {
     const p = sigmoid(score);
     offer(above.cost, (above.share + p) / 2);
-    const cost = costs.missed * (positives.length - hits) + costs.falseAlarm * alarms;
+    const cost = costs.missed * (total - hits) + costs.falseAlarm * alarms;
     above = { share: p, cost };
   }
   offer(above.cost, above.share / 2);

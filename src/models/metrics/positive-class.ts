@@ -27,6 +27,13 @@ function isYes(label: string, other: string): boolean {
   });
 }
 
+/** Index of the one of two classes that means yes, if there is one. */
+export function findYesClass(classes: readonly string[]): number | undefined {
+  const [one = '', other = ''] = classes.map(normalizeLabel);
+  const [isOne, isOther] = [isYes(one, other), isYes(other, one)];
+  return isOne === isOther ? undefined : Number(isOther);
+}
+
 /**
  * Index of the positive class; −1 unless there are two classes. If neither label means yes, it is the class with
  * fewer `rows`, or the second in a tie.
@@ -36,10 +43,7 @@ export function choosePositiveClass(
   rows: readonly number[] = [],
 ): number {
   if (classes.length !== 2) return -1;
-  const [one = '', other = ''] = classes.map(normalizeLabel);
-  const [isOne, isOther] = [isYes(one, other), isYes(other, one)];
-  if (isOne !== isOther) return isOne ? 0 : 1;
-  return (rows[0] ?? 0) < (rows[1] ?? 0) ? 0 : 1;
+  return findYesClass(classes) ?? ((rows[0] ?? 0) < (rows[1] ?? 0) ? 0 : 1);
 }
 
 /** Index of a saved model's positive class, from its metadata. Cards of earlier versions do not name the class. */

@@ -26,6 +26,8 @@ export type ClassReport = {
   readonly kind: 'classes';
   /** Number of evaluated rows. */
   readonly rows: number;
+  /** Set if the rows have sample weights. Metrics are then weighted, and so are the counts that they are based on. */
+  readonly weighted?: true;
   /** Number of rows whose class did not occur in training. They count as misclassified. */
   readonly unknown: number;
   /** Fraction of rows that are classified correctly. */
@@ -79,6 +81,8 @@ export type NumberReport = {
   readonly kind: 'numbers';
   /** Number of evaluated rows. */
   readonly rows: number;
+  /** Set if the rows have sample weights. Metrics are then weighted, and so are the counts that they are based on. */
+  readonly weighted?: true;
   /** Root mean squared error. */
   readonly rmse: number;
   /** Mean absolute error. */

@@ -29,7 +29,7 @@ import { limitResample, resampleRows, takeUnweighted } from '../resample.ts';
 import {
   findBestChoice,
   findNeighbours,
-  evaluateLeaveOneOut,
+  evaluateChoices,
   neighboursBytes,
   storePoints,
   shouldStandardize,
@@ -151,7 +151,7 @@ async function storeRows(
     ? await shouldStandardize(session, data, search)
     : values.standardize === true;
   const stored = await storePoints(session, data, { from, standardize });
-  const metrics = await evaluateLeaveOneOut(session, data, stored, search);
+  const metrics = await evaluateChoices(session, data, stored, { ...search, from, standardize });
   const best = findBestChoice(metrics);
   const { accuracy, rmse = 0 } = metrics[best]!;
   // Leave-one-out is impossible with a single row, so the error then counts as 0.

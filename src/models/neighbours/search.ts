@@ -26,6 +26,7 @@ import { appendPointsProgram, type Scaling } from '../core/parallel/points.ts';
 import { neighboursEntries } from './sparse-points.ts';
 import { choiceBytes, neighboursFind } from './program.ts';
 import type { Votes } from './votes.ts';
+import { createInnerSplits, findDependence } from '../core/inner-splits.ts';
 
 /** Maximum number of rows that are predicted to evaluate a setting. */
 const maxEvaluationRows = 1000;
@@ -231,11 +232,13 @@ function isStoredSparse(arena: Arena, data: Samples, { scaling, from }: StoreInp
   return isMostlyZeros(data) && centres.every((centre) => centre === 0);
 }
 
+type StoreOptions = ScalingOptions & { readonly from?: TrainedModel | undefined };
+
 /** Stores the rows as points, after the points of a given model. */
 export async function storePoints(
   session: Session,
   data: Samples,
-  { from, ...scalingOptions }: ScalingOptions & { readonly from?: TrainedModel | undefined },
+  { from, ...scalingOptions }: StoreOptions,
 ) {
   const { arena } = session.host;
   const { rows: before } = (from?.facts ?? { rows: 0 }) as Pick<NeighboursMetadata, 'rows'>;
@@ -272,12 +275,14 @@ export type Choices = {
   readonly votes: Votes;
 };
 
-/** Leave-one-out metrics on a sample of the rows, for each choice of k. */
-export async function evaluateLeaveOneOut(
+type StoredPoints = Awaited<ReturnType<typeof storePoints>>;
+
+/** Metrics on a sample of the rows, for each choice of k. `areStored`: they are the points, and do not vote for themselves. */
+async function scoreChoices(
   session: Session,
   data: Samples,
-  { tensors, facts, before }: Awaited<ReturnType<typeof storePoints>>,
-  { choices, votes }: Choices,
+  { tensors, facts, before }: StoredPoints,
+  { choices, votes, areStored }: Choices & { readonly areStored: boolean },
 ): Promise<readonly Metrics[]> {
   const { arena } = session.host;
   const weights = countWeights(arena, data);
@@ -289,25 +294,46 @@ export async function evaluateLeaveOneOut(
     rows.map((row) => before + row),
     selfIndices / 4,
   );
-  const input = { data: takeSamples(arena, data, rows), choices, own: selfIndices };
+  const input = { data: takeSamples(arena, data, rows), choices, own: areStored ? selfIndices : 0 };
   const trained = { model: 'neighbours', tensors, facts: { ...facts, neighbours: 1, votes } };
   return readMetrics(session, await runSearch(session, trained, input), input, data.classes.length);
 }
 
-/** Like `evaluateLeaveOneOut`, but the points are a sample too, with scaled or unscaled columns. */
+/**
+ * Leave-one-out metrics for each choice of k. The nearest rows would be those of the same group or time, so such data
+ * gets a holdout instead.
+ */
+export async function evaluateChoices(
+  session: Session,
+  data: Samples,
+  points: StoredPoints,
+  options: Choices & StoreOptions,
+): Promise<readonly Metrics[]> {
+  if (findDependence(data) === undefined)
+    return scoreChoices(session, data, points, { ...options, areStored: true });
+  const { arena } = session.host;
+  const mark = arena.mark();
+  const { train, holdout } = createInnerSplits(arena, data, { share: 0.2, seed: 1 })[0]!;
+  const others = await storePoints(session, takeSamples(arena, data, train), options);
+  const metrics = await scoreChoices(session, takeSamples(arena, data, holdout), others, {
+    ...options,
+    areStored: false,
+  });
+  arena.release(mark);
+  return metrics;
+}
+
+/** Like `evaluateChoices`, but the points are a sample too, with scaled or unscaled columns. */
 async function evaluateOnSample(
   session: Session,
   allData: Samples,
-  { choices, votes, ...scalingOptions }: Choices & ScalingOptions,
+  options: Choices & ScalingOptions,
 ): Promise<readonly Metrics[]> {
   const { arena } = session.host;
   const count = Math.min(allData.rows, maxSampleRows);
   const rows = pickSampleRows(arena, allData, count);
   const data = count < allData.rows ? takeSamples(arena, allData, rows) : allData;
-  return evaluateLeaveOneOut(session, data, await storePoints(session, data, scalingOptions), {
-    choices,
-    votes,
-  });
+  return evaluateChoices(session, data, await storePoints(session, data, options), options);
 }
 
 /** True for sparse data without a schema, whose columns are never scaled. */

@@ -2,8 +2,8 @@
 // held out with and without a shuffle, and when a checkpoint resumes on another number of hosts.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { createRowPermutation } from '../../data/shuffle/permutation.ts';
-import { encodeHoldout, isHeldOut } from '../core/holdout.ts';
 import type { WorkerContext } from './state.ts';
+import { encodeHoldout, isHeldOut } from '../core/inner-splits.ts';
 
 /**
  * Copies the group's row index: training rows to the front of `to`, and held-out rows to its end, in reverse order.
@@ -16,15 +16,16 @@ export function splitHoldout(
 ): number {
   const { rows, shuffleSeed } = ctx.data as Samples;
   const { first, last } = workerGroup.rows;
-  const [seed, limit] = [ctx.seed | 0, encodeHoldout(ctx.options)];
-  if (shuffleSeed === undefined) {
-    return ctx.kernels.net_hold_out(last - first, first, seed, limit, from, to);
+  const rule = encodeHoldout(ctx.options, ctx.seed);
+  // A mask is in the order of the shuffled rows.
+  if (shuffleSeed === undefined || ctx.options.heldMask !== undefined) {
+    return ctx.kernels.net_hold_out(last - first, first, rule.seed | 0, rule.held, from, to);
   }
   const { findSource } = createRowPermutation(rows, shuffleSeed);
   const { i32 } = ctx.arena;
   let [front, back] = [0, last - first];
   for (let i = 0; i < last - first; i++) {
-    const entry = isHeldOut(seed, findSource(first + i), limit) ? --back : front++;
+    const entry = isHeldOut(ctx.arena, rule, findSource(first + i)) ? --back : front++;
     for (let word = 0; word < 4; word++) {
       i32[to / 4 + 4 * entry + word] = i32[from / 4 + 4 * i + word]!;
     }

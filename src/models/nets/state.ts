@@ -14,7 +14,6 @@ import {
 } from '../../engine/dataset/rows/windows.ts';
 import { panelBytes } from '../core/work-sizes.ts';
 import type { Context, PushContext, Setup } from '../../engine/program/program.ts';
-import type { Holdout } from '../core/holdout.ts';
 import { countLocalRows, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { getWorkerGroup, memberWeightRows } from './worker-group.ts';
 import type { Loss } from './loss.ts';
@@ -33,6 +32,7 @@ import {
 import type { LocalSteps, Stage } from './rounds.ts';
 import { sliceBatch, type DutyCycle } from './duty-cycle.ts';
 import { packRows, panelSizes, type Weights } from './weights.ts';
+import type { Holdout } from '../core/inner-splits.ts';
 
 export type NetOptions = OptimizerOptions &
   Holdout & {

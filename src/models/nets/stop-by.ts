@@ -2,7 +2,7 @@
 // outputs of the evaluated rows to a buffer; in another phase the first member computes the metric and records 1 −
 // metric as the loss of the pass.
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { readIndexedLabels, computeStoppingScore } from '../core/holdout.ts';
+import { readIndexedLabels, computeStoppingScore, weighsStopMetric } from '../core/holdout.ts';
 import { lossRow, lossTable, toLossUnits } from './pass-loss.ts';
 import { rowWeightsAddress, evaluationRange, type WorkerContext, outputBytes } from './state.ts';
 
@@ -40,8 +40,10 @@ export function recordStopMetric(worker: WorkerContext, pass: number): void {
     arena.f32.subarray(first + row * units, first + (row + 1) * units);
   const rowWeights = rowWeightsAddress(worker, directory);
   // Each weight is the last cell of a 16-byte record, in the order of the row index.
-  const weightOf = (row: number) =>
-    rowWeights === 0 ? 1 : arena.f32[(rowWeights + 16 * row + 12) / 4]!;
-  const cost = 1 - computeStoppingScore(data, labels, { name: options.stopBy, scores, weightOf });
+  const readWeight = (row: number) => arena.f32[(rowWeights + 16 * row + 12) / 4]!;
+  const weights = weighsStopMetric(data)
+    ? new Float64Array(count).map((_, row) => readWeight(row))
+    : undefined;
+  const cost = 1 - computeStoppingScore(data, labels, { name: options.stopBy, scores, weights });
   ctx.table(lossTable).inc(pass, lossRow(toLossUnits(cost), 1, ctx.partitions));
 }

@@ -13,7 +13,7 @@ import { averageMetrics } from '../metrics/compare.ts';
 import { windowBytes } from '../../engine/dataset/rows/windows.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import { checkShape, tensorAddress } from '../core/warm-start-checks.ts';
-import { joinValidation, stopMetric, type Holdout } from '../core/holdout.ts';
+import { joinValidation, stopMetric } from '../core/holdout.ts';
 import type { FitResult } from '../core/fit-result.ts';
 import { requireClasses } from '../core/labels.ts';
 import { withInitialRows } from '../store/initial-rows.ts';
@@ -55,6 +55,8 @@ import { createWarmStartRows, exportWeights } from './tensors.ts';
 import { planDutyCycle } from './duty-cycle.ts';
 import type { MultiTargets } from './loss.ts';
 import { withWinograd } from './winograd.ts';
+import type { Holdout } from '../core/inner-splits.ts';
+import { planHoldout } from '../core/inner-splits.ts';
 
 type Request = TrainRequest<Samples, NetOptionValues>;
 
@@ -375,6 +377,21 @@ function selectHoldout({ host, world }: Session, request: Request) {
   return joinValidation(host.arena, data, { validation, heldOut: options.heldOut });
 }
 
+/** Chooses the rows that a run holds out. */
+async function addHoldout(
+  session: Session,
+  { data, seed }: Request,
+  options: NetOptions,
+): Promise<NetOptions> {
+  const { heldMask } = await planHoldout(session, data, { ...options, seed });
+  if (heldMask === undefined) return options;
+  if (data.spill === undefined) return { ...options, heldMask };
+  session.warn(
+    'early stopping ignores --group and --time, because the rows are on disk: it may stop too late',
+  );
+  return options;
+}
+
 /** Means and scales of the columns: from the model that training continues, or else from the data. */
 async function prepareScaling(
   session: Session,
@@ -438,12 +455,12 @@ export async function trainNet(
     from === undefined
       ? netTrain
       : withInitialRows(netTrain, createWarmStartRows(session.host, from, baseOptions.net));
-  const start = (options: NetOptions) =>
+  const start = async (options: NetOptions) =>
     run(dropObsoleteParts(session), program, {
       data: multiTargets ? labelWithRowIndices(session.host.arena, data) : split.data,
       seed,
       audit,
-      options,
+      options: await addHoldout(session, request, options),
       partitions: request.partitions ?? workers,
       workers: localWorkers,
       userKernels: facts.kernels,

@@ -4,7 +4,6 @@ import { evaluateModel } from '../core/evaluate.ts';
 import type { Model, Session, TrainRequest } from '../core/model.ts';
 import type { Metrics } from '../core/options.ts';
 import { muteSession, withFoldModel, type Fold } from '../core/fold-model.ts';
-import { resampleSamples } from '../resample.ts';
 
 /** The metrics on the held-out rows, which count by their sample weights, and the seconds of the training. */
 export function runTrial<Data extends Dataset>(
@@ -16,9 +15,7 @@ export function runTrial<Data extends Dataset>(
   const startMs = performance.now();
   return withFoldModel(quiet, { model, request }, fold, async (trained, test) => {
     const seconds = (performance.now() - startMs) / 1000;
-    // TypeScript cannot infer the type of the data from its kind.
-    const rows = test.kind === 'samples' ? resampleSamples(session.host.arena, test) : test;
-    const { metrics } = await evaluateModel(quiet, model, trained, rows as Data);
+    const { metrics } = await evaluateModel(quiet, model, trained, test);
     // Takes the training rows again, because mf reorders its ratings.
     const seen = model.ranking && fold.take(fold.train);
     const ranked = seen && (await model.ranking?.(quiet, trained, { data: test, seen, top: 10 }));

@@ -9,6 +9,7 @@ import type { Session } from '../core/model.ts';
 import { countLocalRows, partitionRows } from '../core/parallel/rows.ts';
 import { findGroupFrom, sortByGroup, storeGroups } from './groups.ts';
 import { redistributeRows } from './redistribute.ts';
+import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
 
 /** The validation rows whose label the training data has, numbered across the hosts. */
 async function selectValidationRows({ host, world }: Session, rows: Samples): Promise<Samples> {
@@ -17,10 +18,20 @@ async function selectValidationRows({ host, world }: Session, rows: Samples): Pr
   const all = await collective(world, 'validation', (comm) => comm.allGather(local));
   return {
     ...known,
+    // The totals only scale the weights, and must be equal on all hosts.
+    ...(rows.weights && { weights: { ...rows.weights, at: known.weights!.at } }),
     first: sumBy(all.slice(0, world.rank), ([count]) => count),
     rows: sumBy(all, ([count]) => count),
     nonzeros: sumBy(all, ([, count]) => count),
   };
+}
+
+/** The groups and times of the training rows at their new `positions`. Queries without times are split by their first rows. */
+function moveAttributes(train: Samples, positions: Int32Array | undefined) {
+  if (positions !== undefined && train.times === undefined) return {};
+  const sources = new Int32Array((train.groups ?? train.times)?.length ?? 0);
+  for (let row = 0; row < sources.length; row++) sources[positions?.[row] ?? row] = row;
+  return takeGroupsAndTimes(train, sources);
 }
 
 type Arrangement = {
@@ -66,7 +77,10 @@ export async function arrangeRows(
     return { first: bounds[first]!, last: bounds[last]! };
   });
   return {
-    data: await redistributeRows(session, data, { positions, shards }),
+    data: {
+      ...(await redistributeRows(session, data, { positions, shards })),
+      ...moveAttributes(train, sorted?.positions),
+    },
     holdout,
     bounds,
     groups: sorted && storeGroups(arena, sorted.starts, { rows: shards[world.rank]!, top: top! }),

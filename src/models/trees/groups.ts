@@ -4,9 +4,10 @@ import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { shiftSeed } from '../core/holdout.ts';
 import type { Session } from '../core/model.ts';
 import { partitionRows } from '../core/parallel/rows.ts';
+import { lowerBound } from '../../base/lists.ts';
+import { shiftSeed } from '../../base/mix.ts';
 
 /** The groups of this host, with its rows counted from 0. */
 export type Groups = {
@@ -55,13 +56,7 @@ export async function sortByGroup({ host, world }: Session, data: Samples) {
 
 /** The first group that begins at `row` or after it. `starts` ends with the number of rows. */
 export function findGroupFrom(starts: Int32Array, row: number): number {
-  let [low, high] = [0, starts.length - 1];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (starts[middle]! < row) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return Math.min(lowerBound(starts, row), starts.length - 1);
 }
 
 /** Stores the groups of a host that has `rows` of the sorted rows. */

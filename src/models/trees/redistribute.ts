@@ -19,7 +19,8 @@ type Batch = { readonly blocks: readonly SampleBlock[]; readonly numbers: readon
 
 /** The rows without what is stored apart from their blocks. */
 function stripRowValues(data: Samples): Samples {
-  const { weights: _, offsets: __, groups: ___, targets: ____, rowNumbers: _____, ...rest } = data;
+  const { weights: _weights, offsets: _offsets, targets: _targets, ...plain } = data;
+  const { groups: _groups, times: _times, rowNumbers: _rowNumbers, ...rest } = plain;
   return localSamples(rest);
 }
 

@@ -3,13 +3,13 @@ import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { MAX_CODES } from '../../engine/dataset/schema.ts';
 import { tensorAddress } from '../core/warm-start-checks.ts';
-import { readLabels } from '../core/evaluate.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { scanHosts } from '../core/parallel/host-scan.ts';
 import { balancedWeights, storeFloats } from '../core/row-columns.ts';
 import { countWeights } from '../core/sample-weights.ts';
 import { binRows } from './bins.ts';
 import type { TreeCounts, TreesMetadata } from './stored.ts';
+import { readLabels } from '../core/read-labels.ts';
 
 /** Sizes of leaves count rows, and so do the weights. */
 export const treeWeights = { scale: 'counts', dropsInvalid: true } as const;

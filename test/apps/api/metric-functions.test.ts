@@ -1,11 +1,70 @@
-// The exported metric functions against values worked out by hand, and the train/test split.
+// The exported metric functions against stored values of scikit-learn (testdata/scikit-learn/metrics.py) and
+// values from their formulas, and the train/test split.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import * as library from '../../../src/index.ts';
+import { packageFolder } from '../../helpers/command.ts';
 
 const { trainTestSplit } = library;
 const isNear = (actual: number, expected: number, tolerance = 1e-12) =>
   assert.ok(Math.abs(actual - expected) < tolerance, `${actual}, not ${expected}`);
+
+type StoredCall = readonly [name: 'f1Score', options: object, value: number | number[][] | null];
+
+test('metrics: equal those of scikit-learn, for any labels, class counts and weights', () => {
+  const text = readFileSync(
+    join(packageFolder, 'test/testdata/scikit-learn/metrics.jsonl'),
+    'utf8',
+  );
+  const differences = text
+    .trim()
+    .split('\n')
+    .flatMap((line) => {
+      const [actual, predicted, sampleWeight, calls] = JSON.parse(line) as [
+        number[],
+        number[],
+        number[] | null,
+        StoredCall[],
+      ];
+      return calls.flatMap(([name, options, expected]) => {
+        const value = library[name](actual, predicted, {
+          ...options,
+          ...(sampleWeight && { sampleWeight }),
+        });
+        const isEqual =
+          typeof expected === 'number'
+            ? Math.abs(value - expected) < 1e-11
+            : JSON.stringify(value) === JSON.stringify(expected);
+        return isEqual
+          ? []
+          : JSON.stringify({ name, options, actual, predicted, sampleWeight, value, expected });
+      });
+    });
+  assert.equal(differences, []);
+});
+
+test('metrics: labels without a standard positive class get the greater one, with a warning', async () => {
+  await new Promise(setImmediate);
+  const warned = new Promise<Error>((resolve) => process.once('warning', resolve));
+  assert.is(library.recallScore(['fraud', 'ok', 'ok'], ['ok', 'ok', 'ok']), 1);
+  assert.is(library.recallScore(['fraud', 'fraud', 'ok'], ['ok', 'ok', 'ok']), 1);
+  assert.match((await warned).message, 'recallScore takes "ok" as the positive class');
+});
+
+test('split: takes the options of scikit-learn', () => {
+  const rows = Array.from({ length: 30 }, (_, id) => ({ id }));
+  assert.equal(trainTestSplit(rows, { shuffle: false, testSize: 0.1 }).test, rows.slice(27));
+  assert.equal(
+    trainTestSplit(rows, { trainSize: 0.7, randomState: 4 }),
+    trainTestSplit(rows, { testSize: 0.3, seed: 4 }),
+  );
+  assert.equal(trainTestSplit(rows, { time: 'id', gap: 4 }), {
+    train: rows.slice(0, 20),
+    test: rows.slice(24),
+  });
+});
 
 test('metrics: of predicted classes', () => {
   const actual = ['yes', 'yes', 'yes', 'no', 'no', null];
@@ -42,11 +101,10 @@ test('metrics: of scores and probabilities', () => {
   );
   isNear(library.rocAucScore(actual, columns, { classes: [1, 0] }), 3 / 4);
   isNear(library.averagePrecisionScore(actual, p), (1 + 2 / 3) / 2);
-  // Probabilities are rounded to float32.
   isNear(library.logLoss(actual, p), -Math.log(0.9 * 0.6 * 0.35 * 0.8) / 4, 1e-6);
   isNear(library.brierScore(actual, p), (0.01 + 0.16 + 0.4225 + 0.04) / 4, 1e-6);
   assert.throws(() => library.logLoss(actual, [0, 0, 1, 2]), /probability must be from 0 to 1/);
-  assert.throws(() => library.rocAucScore([1, 1], [0.1, 0.2], { classes: [0, 1] }), /two classes/);
+  assert.ok(Number.isNaN(library.rocAucScore([1, 1], [0.1, 0.2], { classes: [0, 1] })));
 });
 
 test('metrics: of predicted numbers', () => {

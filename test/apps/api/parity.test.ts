@@ -55,6 +55,7 @@ const trainCounterparts: Readonly<Record<string, readonly [string, Options]>> = 
   group: ['a', { group: 'a' }],
   'cross-validate': ['3', { crossValidate: 3 }],
   time: ['a', { time: 'a' }],
+  'time-gap': ['3 --time a', { time: 'a', timeGap: 3 }],
   threshold: ['0.3', { threshold: 0.3 }],
   cost: ['fn=5,fp=2', { costs: { falseNegative: 5, falsePositive: 2 } }],
   positive: ['1', { positive: 1 }],
@@ -117,7 +118,10 @@ const namedCounterparts: Readonly<Record<string, readonly string[]>> = {
     ...namesIn<library.ClassModel>({ probabilities: 'predictProbabilities' }),
     ...namesIn<library.FactorModel>({ inverse: 'inverseTransform' }),
   ],
-  evaluate: namesIn<library.ScoreOptions>({ 'exclude-known': 'exclude', top: 'top' }),
+  evaluate: [
+    ...namesIn<library.ScoreOptions>({ 'exclude-known': 'exclude', top: 'top' }),
+    ...namesIn<library.WeightOptions>({ weights: 'sampleWeight' }),
+  ],
   explain: namesIn<library.ExplainOptions>({
     row: 'row',
     class: 'label',

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { ClassModel } from '../../../src/apps/api/class-model.ts';
 import { Lasso, Logistic } from '../../../src/apps/api/predicting.ts';
 import { load } from '../../../src/apps/api/load.ts';
-import { crossValidate } from '../../../src/apps/api/selection.ts';
+import { crossValidate } from '../../../src/apps/api/cross-validation.ts';
 import { close } from '../../../src/apps/api/shared-hosts.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';

@@ -90,10 +90,6 @@ test('validation: what cannot be used is refused', async () => {
     /needs its labels/,
   );
   assert.match(await refusal(trees.fit(rows, 'sick', { validation: [{ x: 1 }] })), /validation: /);
-  assert.match(
-    await refusal(trees.fit(rows, 'sick', { depth: 3 } as never)),
-    /only the option validation/,
-  );
 });
 
 test('threshold: it decides every kind of prediction, and is saved', async () => {

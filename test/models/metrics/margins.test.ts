@@ -27,7 +27,7 @@ test('margins: the true accuracy lies within them, also where hardly any row is 
   ] as const) {
     const held = measureShare(() => {
       const right = Array.from({ length: rows }, uniform).filter((x) => x < accuracy).length;
-      return Math.abs(right / rows - accuracy) <= proportionMargin(right, rows);
+      return Math.abs(right / rows - accuracy) <= proportionMargin(right / rows, rows);
     });
     assert.ok(held > 0.93, `${accuracy} of ${rows} rows: ${held}`);
     assert.ok(held < 0.99 || accuracy > 0.9, `${accuracy} of ${rows} rows: ${held}, too wide`);

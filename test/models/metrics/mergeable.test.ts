@@ -11,15 +11,15 @@ import {
   type ScoreVisitor,
 } from '../../../src/models/metrics/mergeable.ts';
 
-type Row = { readonly label: number; readonly scores: readonly number[] };
+type Row = { readonly label: number; readonly scores: readonly number[]; readonly weight: number };
 
 /** Scores that favour the label, and differ by about `spread`. Of more than two classes, the last has no rows. */
-function drawRows(classes: number, spread: number): readonly Row[] {
+function drawRows(classes: number, spread: number, maxWeight = 1): readonly Row[] {
   const prng = createPrng(classes);
-  return upTo(2000).map(() => {
+  return upTo(2000).map((row) => {
     const label = prng.below(Math.max(2, classes - 1));
     const score = (k: number) => 3 + spread * (prng.uniform() + (k === label ? 0.3 : 0));
-    return { label, scores: upTo(Math.max(1, classes)).map(score) };
+    return { label, scores: upTo(Math.max(1, classes)).map(score), weight: 1 + (row % maxWeight) };
   });
 }
 
@@ -28,7 +28,9 @@ function evaluateInParts(name: MergeableName, classes: number, rows: readonly Ro
   const parts = [rows.slice(0, 300), [], rows.slice(300)].map(
     (part): ScoreVisitor =>
       (visit) =>
-        part.forEach(({ label, scores }) => visit(label, Float64Array.from(scores))),
+        part.forEach(({ label, scores, weight }) =>
+          visit(label, Float64Array.from(scores), weight),
+        ),
   );
   const totals = mergeTotals(parts.map((part) => metric.total(part)));
   const counts = new Int32Array(metric.cells);
@@ -41,7 +43,11 @@ function evaluateByReport(name: string, classes: number, rows: readonly Row[]): 
   const score = computeStoppingScore(
     { classes: upTo(classes).map(String), wanted: '0' },
     classes > 0 ? Int32Array.from(labels) : Float32Array.from(labels),
-    { name, scores: (row) => rows[row]!.scores, weightOf: () => 1 },
+    {
+      name,
+      scores: (row) => rows[row]!.scores,
+      weights: Float64Array.from(rows, ({ weight }) => weight),
+    },
   );
   return Math.abs(score);
 }
@@ -61,6 +67,14 @@ const cases: readonly (readonly [MergeableName, classes: number[], tolerance: nu
 for (const [name, classCounts, tolerance] of cases) {
   test(`merged ${name} is that of the report`, () => {
     for (const classes of classCounts) {
+      const weighted = drawRows(classes, 1, 7);
+      const difference =
+        evaluateInParts(name, classes, weighted) - evaluateByReport(name, classes, weighted);
+      // The report normalizes the weights, which rounds them.
+      assert.ok(
+        Math.abs(difference) <= tolerance + 2000 * Number.EPSILON,
+        `weighted: ${difference}`,
+      );
       for (const spread of [0, 0.01, 30]) {
         const rows = drawRows(classes, spread);
         const error = evaluateInParts(name, classes, rows) - evaluateByReport(name, classes, rows);

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { runToCompletion } from '../../../src/base/steps.ts';
 import { createLabelledRows } from '../../../src/models/metrics/labelled-rows.ts';
 import { evaluateNumbers } from '../../../src/models/metrics/numbers.ts';
-import { evaluateRanking } from '../../../src/models/metrics/ranking.ts';
+import { rankInSteps } from '../../../src/models/metrics/ranking.ts';
 import { extractMetrics } from '../../../src/models/metrics/report.ts';
 import { formatHeadline, describeCoverage } from '../../../src/models/metrics/format.ts';
 import { chooseThreshold, applyThreshold } from '../../../src/models/metrics/operating-point.ts';
@@ -30,6 +30,9 @@ const ofTwo = {
   best: Int32Array.from(second, (p) => (p >= 0.5 ? 1 : 0)),
   probabilities: Float32Array.from(second.flatMap((p) => [1 - p, p])),
 };
+
+const evaluateRanking = (positives: Float64Array, negatives: Float64Array) =>
+  runToCompletion(rankInSteps({ scores: positives }, { scores: negatives }));
 
 test('report: the baseline for dates is a date', () => {
   const report = evaluateNumbers([18628, 18630, 18632], [18629, 18630, 18631], { dated: true });
@@ -195,7 +198,10 @@ test('report: places among a million and more numbers, many of which are equal o
     const wanted = values.toSorted();
     const places = [0, 1, 149_999, 750_000, 750_001, rows - 1];
     const found = runToCompletion(
-      runToCompletion(createLabelledRows(values)).sortedAt((row) => values[row]!, places),
+      runToCompletion(createLabelledRows(values, undefined)).sortedAt(
+        (row) => values[row]!,
+        places,
+      ),
     );
     assert.equal(
       found,

@@ -10,6 +10,7 @@ import { BatchBuilder } from './batch-builder.ts';
 import type { ColumnChunk } from './chunk.ts';
 import type { FieldRules, FieldSelection } from './field-selection.ts';
 import { isStream, openList, visitChunkRows, visitTable } from './sources.ts';
+import { checkRowCount, hasRowValues, type RowValues } from '../row-values.ts';
 
 export type CollectOptions = {
   readonly selection: FieldSelection;
@@ -21,6 +22,8 @@ export type CollectOptions = {
     readonly name: string | undefined;
     readonly cells: ArrayLike<unknown>;
   }[];
+  /** Values for each row that are no columns. With them, the batches get the column `rowNumberColumn`. */
+  readonly values?: RowValues | undefined;
   /** Whether to collect the distinct labels. */
   readonly hasClasses: boolean;
   /** An additional check of each row. */
@@ -37,8 +40,12 @@ export type CollectedTable = {
   readonly table: ColumnTable;
   /** The distinct cells of each column to predict, as the caller passed them. Empty sets without `hasClasses`. */
   readonly labels: ReadonlyMap<string, ReadonlySet<Cell>>;
+  readonly values: RowValues | undefined;
   close(): Promise<void>;
 };
+
+/** A column of the batches that is not among the table's names. It tells which rows a load has kept. */
+export const rowNumberColumn = '(row number)';
 
 function findFreeName(isTaken: (name: string) => boolean): string {
   let name = 'label';
@@ -112,6 +119,11 @@ class Collector {
       list.name ??= findFreeName((name) => builder.columns.has(name) || this.#taken.has(name));
       return [list.name, list.column.take(builder.rows)];
     });
+    if (hasRowValues(this.#options.values)) {
+      const numbers = builder.createColumn(rowNumberColumn, undefined);
+      for (let row = 0; row < builder.rows; row++) numbers.put(row, builder.firstRow + row);
+      labels.push([rowNumberColumn, numbers.take(builder.rows)]);
+    }
     this.#pacedCells = 0;
     return this.store.add(builder.takeBatch([...typed, ...labels]));
   }
@@ -200,13 +212,14 @@ export async function collectTable(
   options: CollectOptions,
   taken: ReadonlySet<string> = new Set(),
 ): Promise<CollectedTable> {
-  const { targets, selection, signal } = options;
+  const { targets, selection, signal, values } = options;
   const collector = new Collector(X, options, taken);
   const { builder, beside, store } = collector;
   try {
     await visitTable(X, collector, { signal, isRead: selection.isRead });
     await collector.flush();
     const names = finishTable(collector, targets);
+    checkRowCount(values ?? {}, collector.rows);
     const clash = beside.find(
       ({ name }, i) => name !== options.beside[i]!.name && builder.columns.has(name!),
     );
@@ -221,7 +234,7 @@ export async function collectTable(
         table.batches = [];
         return store.close();
       };
-      return { rows: collector.rows, table, labels, close };
+      return { rows: collector.rows, table, labels, values, close };
     }
     // A field first appeared after the column of the labels had taken its name.
     if (isStream(X))

@@ -15,6 +15,10 @@ export const evaluationOptions = {
     placeholder: 'K',
   }),
   time: text('COLUMN', 'time column: the latest rows become the test set'),
+  timeGap: integer('with --time: number of rows before each test period that are not trained on', {
+    defaultText: '0',
+    min: 0,
+  }),
   threshold: number(
     'binary classification: probability threshold for predicting the positive class',
     {
@@ -91,7 +95,7 @@ export function parseEvaluation(
   options: EvaluationValues,
   flags: Flags,
 ): Pick<TrainJob, 'test' | 'apart' | 'heldBack' | 'wish'> {
-  const { test, group, time, threshold, cost, positive: label } = options;
+  const { test, group, time, timeGap: gap, threshold, cost, positive: label } = options;
   if (threshold !== undefined && cost !== undefined) {
     throw usageError('--cost chooses the threshold', 'use either --threshold or --cost');
   }
@@ -101,11 +105,17 @@ export function parseEvaluation(
   // A recorded run must not depend on measured times.
   const holdsOutByDefault = wantsReport && test.length === 0 && flags['record'] === undefined;
   const holdout = parseHoldoutSplit(options) ?? (holdsOutByDefault ? { asked: false } : undefined);
+  if (gap !== undefined && (time === undefined || holdout === undefined)) {
+    throw usageError(
+      '--time-gap is for splits by time',
+      'use it with --time COLUMN, and without --test FILE',
+    );
+  }
   return {
     // Keep only file names: a value such as --test 20% asks for held-out rows instead.
     test: test.filter((word) => matchPercent(word) === undefined),
     ...optionalGroup('apart', { group, time }),
-    ...(holdout && { heldBack: holdout }),
+    ...(holdout && { heldBack: { ...holdout, ...(gap !== undefined && { gap, asked: true }) } }),
     ...optionalGroup('wish', { label, threshold, costs }),
   };
 }

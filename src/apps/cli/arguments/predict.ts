@@ -137,6 +137,7 @@ export const evaluate = defineCommand({
   examples: ['evaluate churn later.csv', 'evaluate churn later.csv --page churn.html'],
   options: {
     page: text('FILE', 'write an HTML report with ROC, precision-recall and calibration curves'),
+    weights: text('COLUMN', 'sample weight column for the metrics'),
     excludeKnown: texts(
       'DATA',
       'mf: the training ratings; adds ranking metrics on the other items',
@@ -149,7 +150,7 @@ export const evaluate = defineCommand({
   },
   groups: inputGroups,
   read(parsed) {
-    const { page: file, excludeKnown: seen, top: topK } = parsed.options;
+    const { page: file, excludeKnown: seen, top: topK, weights } = parsed.options;
     const rows = parseModelInput(parsed);
     if (parsed.given['top'] !== undefined && seen.length === 0) {
       const next = 'pass the ratings that the model was trained on';
@@ -158,6 +159,7 @@ export const evaluate = defineCommand({
     return createJobRequest(parsed.given, {
       command: 'evaluate',
       ...rows,
+      ...(weights !== undefined && { weights }),
       page: file === undefined ? undefined : { file, command: parsed.line },
       ranking: seen.length === 0 ? undefined : { seen, top: topK },
     });

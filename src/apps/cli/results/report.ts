@@ -114,7 +114,8 @@ export function formatReport(report: Report, style: ReportStyle): string {
     report.kind === 'numbers'
       ? formatRegression(report, style)
       : formatClassification(report, style);
-  const heading = `${describeRows(report.rows)}. Baseline: ${describeBaseline(report)}.\n`;
+  const weighted = report.weighted ? ', weighted' : '';
+  const heading = `${describeRows(report.rows)}${weighted}. Baseline: ${describeBaseline(report)}.\n`;
   const metrics = [...lines, ...extraLines, formatScoreLine(report)].filter(Boolean);
   const shown = tables.filter((table) => table !== undefined);
   const blocks = [wrapText(heading, width), ...shown, wrapText(`${metrics.join('\n')}\n`, width)];

@@ -1,5 +1,6 @@
 // Numbers that accompany the rows of a data set, such as sample weights: one f64 for each row of the host.
 import type { Arena } from '../../memory/arena.ts';
+import type { Samples } from '../dataset.ts';
 
 /** Copies a number for each row into the host's memory, and returns its address. */
 export function allocateRowValues(arena: Arena, values: ArrayLike<number>): number {
@@ -7,3 +8,14 @@ export function allocateRowValues(arena: Arena, values: ArrayLike<number>): numb
   arena.f64.set(values, at / 8);
   return at;
 }
+
+/** The groups and times of some rows, as far as the data has them. */
+export const takeGroupsAndTimes = (
+  { groups, times }: Pick<Samples, 'groups' | 'times'>,
+  rows: ArrayLike<number>,
+): Pick<Samples, 'groups' | 'times'> => ({
+  ...(groups && { groups: Int32Array.from(rows, (row) => groups[row]!) }),
+  ...(times && { times: Float32Array.from(rows, (row) => times[row]!) }),
+});
+
+export const isWeight = (value: number): boolean => value >= 0 && value < Infinity;

@@ -25,7 +25,6 @@ import {
   run,
   runLocal,
 } from '../../core/run.ts';
-import { readLabels } from '../../core/evaluate.ts';
 import { allocateDenseRows } from '../../explain/sample.ts';
 import { columnScales, computeMeanAndStdDev } from '../../core/parallel/moments.ts';
 import { computeNearestAccuracy } from '../../neighbours/search.ts';
@@ -37,6 +36,7 @@ import { drawPairs, readPairs } from './pairs.ts';
 import { findPreconditioner, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
+import { readLabels } from '../../core/read-labels.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 

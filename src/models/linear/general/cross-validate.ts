@@ -2,13 +2,13 @@
 // mean loss on the held-out rows.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { computeRowLoss, type RegressionLoss } from '../../metrics/losses.ts';
-import { createCrossValidationSplits } from '../../metrics/splits.ts';
 import type { FitResult, Train } from '../../core/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import type { PathPoint, OptionValues } from '../../core/options.ts';
 import { countWeights } from '../../core/sample-weights.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
 import { checkCanSplit, fitSplit, type SplitResult } from '../shared/fit-split.ts';
+import { createInnerSplits } from '../../core/inner-splits.ts';
 
 type Values = OptionValues<typeof elasticNetOptions>;
 type Request = TrainRequest<Samples, Values>;
@@ -61,7 +61,7 @@ export async function trainWithCrossValidation(
   const { data, options, seed } = request;
   const { folds, oneStandardError } = options;
   checkCanSplit(session, data, `--folds with --loss ${options.loss}`);
-  const splits = createCrossValidationSplits({ rows: data.rows }, { folds, seed });
+  const splits = createInnerSplits(session.host.arena, data, { folds, seed });
   const weights = countWeights(session.host.arena, data);
   const scores: CvScore[] = [];
   for (const ratio of listLambdaRatios(options)) {

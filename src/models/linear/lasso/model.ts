@@ -56,6 +56,7 @@ import { workingSetProgram } from '../solvers/working-set/program.ts';
 import { canShardLasso, chooseLassoSolver } from '../solvers/choose.ts';
 import { solveSharded } from './sharded.ts';
 import { estimateNewtonBytes } from '../solvers/newton/solve.ts';
+import { planFolds } from '../../core/inner-splits.ts';
 
 const defaultTolerance = 1e-6;
 /** Maximum number of block solves per λ. */
@@ -267,8 +268,11 @@ async function train(kind: Kind, session: Session, request: Request): Promise<Fi
   const resolved = applyDefaultFolds(request.options, data);
   const baseOptions = toLassoSolverOptions(resolved, { tolerance, passes: maxPasses });
   checkOptions(kind, baseOptions, data);
+  const folds = await planFolds(session, data, { count: baseOptions.folds, seed: request.seed });
   const options = {
     ...baseOptions,
+    folds: folds.count,
+    foldTable: folds.table,
     alpha: await balanceAlpha(session, data, baseOptions),
     ...(from !== undefined && { from: tensorAddress(from, 'weights') }),
   };

@@ -2,13 +2,13 @@
 // choose λ.
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Split } from '../../metrics/splits.ts';
 import type { Train } from '../../core/fit-result.ts';
-import { readLabels } from '../../core/evaluate.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import type { NumberPredictions } from '../../core/predictions.ts';
 import { takeSamples } from '../../core/subset.ts';
 import { predictRegression } from './regression.ts';
+import { readLabels } from '../../core/read-labels.ts';
+import type { Split } from '../../splits/attributes.ts';
 
 /** @throws ERR_CONFIG unless all rows are in the memory of this host */
 export function checkCanSplit({ world }: Session, { spill }: Samples, option: string): void {

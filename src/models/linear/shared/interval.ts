@@ -2,13 +2,13 @@
 // Lei et al. 2018). For counts and amounts, each error is divided by its expected spread, which grows with the mean.
 import { sortWeighted, type OrderStatistics } from '../../../base/weighted-quantile.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { createCrossValidationSplits, createHoldoutSplit } from '../../metrics/splits.ts';
 import { checkInterval } from '../../core/regression-loss.ts';
 import type { FitResult, Train } from '../../core/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { countWeights } from '../../core/sample-weights.ts';
 import { computeErrorScale, type LinearInterval } from '../one-row.ts';
 import { checkCanSplit, fitSplit } from './fit-split.ts';
+import { createInnerSplits } from '../../core/inner-splits.ts';
 
 /** From this many rows on, holding out a fifth gives enough errors. Fewer rows are cross-validated. */
 const minHoldoutRows = 1000;
@@ -30,11 +30,8 @@ export async function trainWithInterval<Options extends { readonly exposure?: st
   const { data, options, seed } = request;
   checkInterval({ ...options, interval: percent, task: 'regression' });
   checkCanSplit(session, data, '--interval');
-  const facts = { rows: data.rows };
-  const splits =
-    data.rows >= minHoldoutRows
-      ? [createHoldoutSplit(facts, { share: 0.2, seed })]
-      : createCrossValidationSplits(facts, { folds: Math.min(5, data.rows), seed });
+  const size = data.rows >= minHoldoutRows ? { share: 0.2 } : { folds: Math.min(5, data.rows) };
+  const splits = createInnerSplits(session.host.arena, data, { ...size, seed });
   const errors: number[] = [];
   const counts = countWeights(session.host.arena, data);
   for (const split of splits) {

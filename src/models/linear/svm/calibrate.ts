@@ -7,6 +7,7 @@ import type { Session, TrainRequest } from '../../core/model.ts';
 import { weightOf } from '../../core/sample-weights.ts';
 import { solveMargin } from './solve.ts';
 import { holdoutStride, type MarginOptions } from '../solvers/dual-svm/layout.ts';
+import { planFolds } from '../../core/inner-splits.ts';
 
 type Request = Omit<TrainRequest<Samples>, 'options'> & {
   readonly options: { readonly calibrationFolds: number };
@@ -99,15 +100,15 @@ export async function calibrate(
   { problem, width }: Machine,
 ): Promise<number> {
   const { arena, kernels } = session.host;
-  const { data, options } = request;
+  const { data, options, seed } = request;
   const cells = data.rows * holdoutStride(width);
   const scores = arena.allocate(cells * 4);
   arena.wipe(scores, cells * 4);
-  const folds = options.calibrationFolds;
-  for (let fold = 0; fold < folds; fold++) {
+  const folds = await planFolds(session, data, { count: options.calibrationFolds, seed });
+  for (let fold = 0; fold < folds.count; fold++) {
     const { held } = await solveMargin(session, request, {
       ...problem,
-      fold: { index: fold, count: folds },
+      fold: { ...folds, index: fold },
     });
     // Each row has a score in one fold, and 0 in the others.
     kernels.f32_add(cells, held, scores);

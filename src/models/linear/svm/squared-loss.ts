@@ -3,7 +3,6 @@
 //
 // The cost of a row is its weight times the weight of its class, and 0 where a fold holds the row out.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { readLabels } from '../../core/evaluate.ts';
 import type { Session } from '../../core/model.ts';
 import { balanceClassWeights } from '../../core/sample-weights.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
@@ -14,6 +13,8 @@ import { losses } from '../solvers/newton/losses.ts';
 import { computeMachineScores } from './scores.ts';
 import type { MarginRequest, MarginProblem } from './solve.ts';
 import { holdoutStride } from '../solvers/dual-svm/layout.ts';
+import { readLabels } from '../../core/read-labels.ts';
+import { writeFoldMask } from '../../core/inner-splits.ts';
 
 /** The loss. `machines`: number of classes that are each learnt against the rest; absent for two classes. */
 function describeLoss(
@@ -50,7 +51,11 @@ async function computeRowCosts(
   }
   const weighted: Samples = { ...data, weights: { at, total: data.rows, sum: data.rows } };
   if (fold === undefined) return { costs, mask: 0, weighted };
-  kernels.folds_mask(localRows, data.first, fold.index, fold.count, seed, mask);
+  writeFoldMask({ arena, kernels, seed }, fold, {
+    first: data.first,
+    last: data.first + localRows,
+    mask,
+  });
   kernels.mask_weigh(localRows, mask, at);
   return { costs, mask, weighted };
 }

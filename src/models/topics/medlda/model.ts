@@ -49,10 +49,10 @@ import { medldaRotation } from './program.ts';
 import { prepareWarmStart } from './warm-start.ts';
 import { predictLabels, formatLabelSet } from './predict-labels.ts';
 import { listLabels, getClassLabels, writeLabelSets, scoreLabelSets } from './sets.ts';
-import { readLabels } from '../../core/evaluate.ts';
 import { lockStepOnly } from '../../core/unused.ts';
 import { call } from '../../core/parallel/call.ts';
 import { takeSubset } from '../../core/subset.ts';
+import { readLabels } from '../../core/read-labels.ts';
 
 /** `samples`: number of averaged passes. */
 type MedldaFacts = TopicFacts & {

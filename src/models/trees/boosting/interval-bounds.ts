@@ -3,8 +3,6 @@
 // (conformalized quantile regression, Romano, Patterson and Candès 2019).
 import { sortWeighted } from '../../../base/weighted-quantile.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { readLabels } from '../../core/evaluate.ts';
-import { encodeLocalHoldout, isHeldOut } from '../../core/holdout.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
 import { sides, boundTensorName, type IntervalBound, type Interval } from '../interval.ts';
@@ -12,6 +10,13 @@ import { predictNumbers } from '../score.ts';
 import { gatherLabelSample, resampleLabels } from './labels.ts';
 import { quantileLoss } from './loss.ts';
 import type { BoostOptions } from './worker-group.ts';
+import { readLabels } from '../../core/read-labels.ts';
+import {
+  encodeHoldout,
+  planHoldout,
+  type HoldoutRule,
+  isHeldOut,
+} from '../../core/inner-splits.ts';
 
 /** Held-out share of the rows, unless --held-out or --validation is given. */
 const defaultHoldout = 0.2;
@@ -34,11 +39,7 @@ type BoundsRequest = {
 async function conformalWidth(
   session: Session,
   { data, options, percent, toModel }: BoundsRequest,
-  {
-    bounds,
-    seed,
-    held,
-  }: { readonly bounds: readonly BoundModel[] } & ReturnType<typeof encodeLocalHoldout>,
+  { bounds, rule }: { readonly bounds: readonly BoundModel[]; readonly rule: HoldoutRule },
 ): Promise<number> {
   const { arena } = session.host;
   const mark = arena.mark();
@@ -47,7 +48,7 @@ async function conformalWidth(
     predicted.push((await predictNumbers(session, toModel(end), data)).slice());
   arena.release(mark);
   const labels = readLabels(arena, data);
-  const rows = Array.from(labels.keys()).filter((row) => isHeldOut(seed, row, held));
+  const rows = Array.from(labels.keys()).filter((row) => isHeldOut(arena, rule, row));
   const gather = (read: (row: number) => number) =>
     concatHosts(session.world, Float64Array.from(rows, read));
   const scores = sortWeighted(
@@ -82,10 +83,10 @@ export async function trainIntervalBounds(
     const loss = quantileLoss(labels, quantile);
     bounds.push(await grow({ ...boundOptions, loss }, `${sides[i]!}EndLoss`));
   }
-  const width = await conformalWidth(session, request, {
-    bounds,
-    ...encodeLocalHoldout(boundOptions, request),
-  });
+  const { data, seed } = request;
+  const holdout = await planHoldout(session, data, { ...boundOptions, seed });
+  const rule = encodeHoldout(holdout, seed, data.first);
+  const width = await conformalWidth(session, request, { bounds, rule });
   const [low, high] = bounds.map(({ facts: { trees, offset } }, i) => {
     return { trees, offset: offset + (i === 0 ? -width : width) };
   });

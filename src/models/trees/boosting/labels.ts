@@ -2,11 +2,11 @@
 // of hosts, which must all call these functions.
 import type { World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { readLabels } from '../../core/evaluate.ts';
 import type { Session } from '../../core/model.ts';
 import { concatHosts, scanHosts } from '../../core/parallel/host-scan.ts';
 import { sampleRowsMax } from '../../core/regression-loss.ts';
 import { getResamplingWeights, limitResample, resampleShards } from '../../resample.ts';
+import { readLabels } from '../../core/read-labels.ts';
 
 /** This host's part of `count` labels. `first`: the index of its first one. */
 export type LabelShard = Readonly<Record<'first' | 'count', number>> & {

@@ -5,7 +5,6 @@
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { PushContext, ScheduleContext, Setup } from '../../../engine/program/program.ts';
-import { isHeldOut } from '../../core/holdout.ts';
 import {
   onEveryPartition,
   rangeItems,
@@ -23,6 +22,8 @@ import { readPositiveClass } from '../../metrics/positive-class.ts';
 import { inferLink } from './loss.ts';
 import type { BoostOptions } from './worker-group.ts';
 import { rowRange, type WorkerState } from './worker.ts';
+import { isHeldOut } from '../../core/inner-splits.ts';
+import { weighsStopMetric } from '../../core/holdout.ts';
 
 /** Asks for each partition's totals; with the `totals` of all rows, for the counts. `offset` is added to regression scores. */
 type HoldoutPhase = { readonly kind: 'holdout'; readonly offset: number; readonly totals?: Totals };
@@ -51,21 +52,22 @@ export const holdoutBuffer = (setup: Problem) => ({
 
 /** Leaves out rows of weight 0. */
 function listHeldRows(ctx: WorkerContext, partition: number): Int32Array {
-  const { seed, held } = ctx.state.draws;
   const { first, last } = rowRange(ctx, { first: partition, last: partition + 1 });
   const weights = ctx.arena.f32.subarray(ctx.options.weights / 4);
   const rows: number[] = [];
   for (let row = first; row < last; row++)
-    if (isHeldOut(seed, row, held) && weights[row]! > 0) rows.push(row);
+    if (isHeldOut(ctx.arena, ctx.state.draws, row) && weights[row]! > 0) rows.push(row);
   return Int32Array.from(rows);
 }
 
 function visitHeldRows(ctx: WorkerContext, partition: number, offset: number): ScoreVisitor {
   const { held } = ctx.state;
   if (!held.has(partition)) held.set(partition, listHeldRows(ctx, partition));
-  const { i32, f32 } = ctx.arena;
+  const { i32, f32, f64 } = ctx.arena;
   const { directory, outputs, loss } = ctx.options;
-  const classes = (ctx.data as Samples).classes.length;
+  const data = ctx.data as Samples;
+  const classes = data.classes.length;
+  const weights = weighsStopMetric(data) ? f64.subarray(data.weights!.at / 8) : undefined;
   const labels = (classes > 0 ? i32 : f32).subarray(directory / 4 + 3);
   const [all, isExp] = [f32.subarray(ctx.buffer('scores') / 4), inferLink(loss) === 'exp'];
   const scores = new Float64Array(Math.max(1, classes));
@@ -79,7 +81,7 @@ function visitHeldRows(ctx: WorkerContext, partition: number, offset: number): S
       for (let k = 0; k < outputs; k++)
         scores[scores.length - outputs + k] = all[row * outputs + k]!;
       if (classes === 0) scores[0] = isExp ? Math.exp(offset + scores[0]) : offset + scores[0];
-      visit(labels[4 * row]!, scores);
+      visit(labels[4 * row]!, scores, weights?.[row] ?? 1);
     }
   };
 }

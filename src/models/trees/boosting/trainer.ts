@@ -7,6 +7,7 @@ import { treeTensors } from '../stored.ts';
 import type { TargetEncoder } from '../target-encoding/encoder.ts';
 import { boostGrow } from './program.ts';
 import { type BoostOptions, boostStepNs } from './worker-group.ts';
+import { planHoldout } from '../../core/inner-splits.ts';
 
 /** Event handler for an auxiliary run: its progress events have only `objective`, as `name`. */
 const renameObjective =
@@ -32,7 +33,13 @@ export const createTrainer =
     // `minLeaf` and `lambda` are given in rows; the kernels expect them in units of the hessian.
     const { curvature = 1 } = unscaled.loss;
     const { minLeaf, lambda } = unscaled;
-    const options = { ...unscaled, minLeaf: curvature * minLeaf, lambda: curvature * lambda };
+    const holdout = await planHoldout(session, data, { ...unscaled, seed });
+    const options = {
+      ...unscaled,
+      ...holdout,
+      minLeaf: curvature * minLeaf,
+      lambda: curvature * lambda,
+    };
     const stepNs = boostStepNs({ data, options });
     const onEvent =
       loss === undefined ? session.onEvent.bind(session) : renameObjective(session, loss);

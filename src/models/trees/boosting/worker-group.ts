@@ -4,7 +4,6 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { maxBy } from '../../../base/lists.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
-import type { Holdout } from '../../core/holdout.ts';
 import type { MergeableName } from '../../metrics/mergeable.ts';
 import type { BinnedRows } from '../bins.ts';
 import type { Groups } from '../groups.ts';
@@ -12,6 +11,7 @@ import { locateWorker } from '../shards.ts';
 import type { WarmStartTrees } from '../table.ts';
 import { sliceColumns, type ColumnSlice, type HistogramLayout } from './layout.ts';
 import { maxLogStep, type Loss } from './loss.ts';
+import type { Holdout } from '../../core/inner-splits.ts';
 
 /** Options that the boosting model passes to its program. */
 export type BoostOptions = BinnedRows &

@@ -5,7 +5,6 @@ import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Context, PushContext } from '../../../engine/program/program.ts';
 import { partitionGroups, rankBytes } from '../groups.ts';
-import { encodeLocalHoldout } from '../../core/holdout.ts';
 import { lossCode } from './loss.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
@@ -13,6 +12,7 @@ import { call } from '../../core/parallel/call.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { Phase, RoundParams } from './phases.ts';
 import type { BoostOptions, GroupContext } from './worker-group.ts';
+import { encodeHoldout } from '../../core/inner-splits.ts';
 
 export type WorkerState = ReturnType<typeof startWorker>;
 
@@ -37,7 +37,7 @@ export function startWorker({ arena, data, options, seed }: Context<BoostOptions
     /** Number of rows on this host. */
     rows,
     /** The seed and the held-out rows, as kernels take them. */
-    draws: encodeLocalHoldout(options, { seed, data: data as Samples }),
+    draws: encodeHoldout(options, seed, (data as Samples).first),
     spare: arena.allocate(Math.max(rows * 4 + 64, ranks, workBytes)),
     /** For sparse rows: address of a buffer for one column's bins, indexed by row. */
     codes: options.sparse === undefined ? 0 : arena.allocate(rows + 16),

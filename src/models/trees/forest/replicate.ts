@@ -3,10 +3,10 @@ import { collective, type Communicator } from '../../../base/collective.ts';
 import { sumBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { readLabels } from '../../core/evaluate.ts';
 import type { Session } from '../../core/model.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { BinnedRows } from '../bins.ts';
+import { readLabels } from '../../core/read-labels.ts';
 
 /** Bytes that all hosts together send in a round. */
 const roundBytes = 16 * 2 ** 20;

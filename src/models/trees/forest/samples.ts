@@ -4,8 +4,6 @@
 import { collective } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import type { World } from '../../../base/world.ts';
-import { readLabels } from '../../core/evaluate.ts';
-import { mix } from '../../core/holdout.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import { storeFloats } from '../../core/row-columns.ts';
 import { noSample, sampleMetadata, sampleNodes } from '../interval.ts';
@@ -13,6 +11,8 @@ import { forEachTreeSum, replaceNodes } from '../predict.ts';
 import { bagBytes } from '../score.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { resampleBags, type Bagged } from './out-of-bag.ts';
+import { readLabels } from '../../core/read-labels.ts';
+import { mix } from '../../../base/mix.ts';
 
 /** Each node's index within its tree. */
 function indexNodes(starts: Int32Array, count: number): Float32Array {

@@ -9,7 +9,6 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { MAX_CODES } from '../../../engine/dataset/schema.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { findTensor } from '../../core/axes.ts';
-import { encodeLocalHoldout, isHeldOut, mix, type Holdout } from '../../core/holdout.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { visitSample } from '../../core/visit-sample.ts';
@@ -21,6 +20,13 @@ import { readResponses, type ResponseOptions } from './responses.ts';
 import { findSparseValue, type TrainingBins } from './rows.ts';
 import { computePrior, fitBinTable, foldCount, type Categories } from './statistics.ts';
 import { attachEncodings, viewEncodings } from './tensor.ts';
+import {
+  encodeHoldout,
+  findFold,
+  planFolds,
+  isHeldOut,
+  type Holdout,
+} from '../../core/inner-splits.ts';
 
 type EncoderOptions = BinnedTable &
   ResponseOptions & {
@@ -57,25 +63,22 @@ async function readColumns(session: Session, data: Samples): Promise<readonly Co
   return columns;
 }
 
-/** Separates the hash of the folds from the hash that holds rows out. */
-const foldStream = 0x7e57;
-
-/** The fold of each of this host's rows, by its number among all rows; `foldCount` for a held-out row. */
-function assignFolds(
-  { i32 }: Arena,
+/** The fold of each of this host's rows; `foldCount` for a held-out row. */
+async function assignFolds(
+  session: Session,
   data: Samples,
   { seed, groups, ...holdout }: Holdout & Pick<EncoderOptions, 'seed' | 'groups'>,
-): Uint8Array {
-  const local = encodeLocalHoldout(holdout, { seed, data });
-  const foldSeed = mix(seed, foldStream);
-  const findFold = (row: number) =>
-    isHeldOut(local.seed, row, local.held)
-      ? foldCount
-      : mix(foldSeed, data.first + row) % foldCount;
+): Promise<Uint8Array> {
+  const { arena } = session.host;
+  const rule = encodeHoldout(holdout, seed, data.first);
+  const plan = { ...(await planFolds(session, data, { count: foldCount, seed })), seed };
+  const assign = (row: number) =>
+    isHeldOut(arena, rule, row) ? foldCount : findFold(arena, plan, data.first + row);
   const folds = new Uint8Array(countLocalRows(data));
-  if (groups === undefined) return folds.map((_, row) => findFold(row));
+  if (groups === undefined) return folds.map((_, row) => assign(row));
+  const { i32 } = arena;
   for (let at = groups.starts / 4; at < groups.starts / 4 + groups.count; at++)
-    folds.fill(findFold(i32[at]!), i32[at], i32[at + 1]);
+    folds.fill(assign(i32[at]!), i32[at], i32[at + 1]);
   return folds;
 }
 
@@ -143,8 +146,11 @@ export async function createTargetEncoder(
     columns: columns.length,
   };
   return {
-    async encode({ held, heldFrom }) {
-      const rows = { responses, folds: assignFolds(arena, data, { ...options, held, heldFrom }) };
+    async encode({ held, heldFrom, heldMask }) {
+      const rows = {
+        responses,
+        folds: await assignFolds(session, data, { ...options, held, heldFrom, heldMask }),
+      };
       const prior = await computePrior(world, rows);
       const added: Encoding[] = [];
       for (const [j, { column, codes, count }] of columns.entries()) {

@@ -1,9 +1,9 @@
 // The values whose means are a category's target statistics: a number, or the indicators of the classes.
 import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { readLabels } from '../../core/evaluate.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { countWeights } from '../../core/sample-weights.ts';
+import { readLabels } from '../../core/read-labels.ts';
 
 /** With more classes and targets than this, several share a statistic. It bounds the memory per category. */
 const dimensionsMax = 16;

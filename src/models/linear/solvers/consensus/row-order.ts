@@ -3,10 +3,10 @@
 import { broadcast, collective } from '../../../../base/collective.ts';
 import { sumBy } from '../../../../base/lists.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import { readLabels } from '../../../core/evaluate.ts';
 import type { Session } from '../../../core/model.ts';
 import { estimateShuffleBytes } from '../../../core/shuffling.ts';
 import type { ConsensusOptions } from './layout.ts';
+import { readLabels } from '../../../core/read-labels.ts';
 
 /** Above this correlation of adjacent labels, the rows count as sorted. */
 const maxAutocorrelation = 0.15;

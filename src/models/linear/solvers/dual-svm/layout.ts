@@ -19,6 +19,7 @@ import { defineResultTable } from '../../shared/results.ts';
 import type { InitialWeights } from '../../../core/warm-start-checks.ts';
 import type { ScheduleSteps } from '../../../core/parallel/phases.ts';
 import { align } from '../../../../engine/memory/address.ts';
+import type { Folds } from '../../../core/inner-splits.ts';
 
 export type MarginOptions = {
   /** numbers: regression; rest: one-vs-rest; together: Crammer–Singer. */
@@ -35,7 +36,7 @@ export type MarginOptions = {
   /** Addresses of the weights of a trained model. */
   readonly from?: InitialWeights;
   /** Rows of this fold are held out and scored: see `held`. */
-  readonly fold?: { readonly index: number; readonly count: number };
+  readonly fold?: Folds & { readonly index: number };
 };
 
 /** A call of assembly/margin/interior.ts or newton.ts for a problem. */

@@ -30,6 +30,7 @@ import {
 } from './layout.ts';
 import { listSums } from './sums.ts';
 import { type MarginState, type Push, type PhaseOfKind, type Unit, forEachChunk } from './unit.ts';
+import { writeFoldMask } from '../../../core/inner-splits.ts';
 
 export function startMargin(ctx: Context<MarginOptions>): MarginState {
   const shape = getShape(ctx);
@@ -93,7 +94,7 @@ function open(ctx: Push, unit: Unit): void {
   const stride = holdoutStride(shape.width);
   const holdout = unit.at('held', stride * 4) / 4;
   arena.f32.fill(0, holdout, holdout + (last - first) * stride);
-  kernels.folds_mask(last - first, first, fold.index, fold.count, seed, unit.at('mask', 8));
+  writeFoldMask({ arena, kernels, seed }, fold, { first, last, mask: unit.at('mask', 8) });
 }
 
 /** Computes each row's cost from its class and its weight. Runs once for all problems, and again on resuming. */

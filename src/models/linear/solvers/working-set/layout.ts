@@ -20,6 +20,8 @@ export type LassoOptions = LambdaOptions & {
   readonly alpha: number;
   /** Folds of cross-validation; 0: none. */
   readonly folds: number;
+  /** See `Folds.table`. */
+  readonly foldTable?: number | undefined;
   readonly oneStandardError: boolean;
   readonly intercept: boolean;
   readonly standardize: boolean;

@@ -40,6 +40,7 @@ import {
   type VectorName,
   type Survivors,
 } from './layout.ts';
+import { writeFoldMask } from '../../../core/inner-splits.ts';
 
 /** Steps that all workers carry out together. */
 export type LassoPhase =
@@ -241,10 +242,10 @@ function startPartition(workspace: Workspace, p: number, fold: number): void {
   if (workspace.masked) {
     const masked = vector('maskedResiduals');
     arena.f64.fill(0, masked / 8, masked / 8 + columns.length);
-    const { folds } = options;
+    const held = { index: fold, count: options.folds, table: options.foldTable };
     const mask = vector('mask');
     if (fold < 0) arena.f64.fill(1, mask / 8, mask / 8 + last - first);
-    else totalWeight = kernels.folds_mask(last - first, first, fold, folds, workspace.seed, mask);
+    else totalWeight = writeFoldMask(workspace, held, { first, last, mask });
     const weights = weightsAddress(workspace.data, first);
     if (weights > 0) totalWeight = kernels.mask_weigh(last - first, weights, mask);
     writeAddress(arena, workspace.at('masks') + 4 * p, vector('mask'));

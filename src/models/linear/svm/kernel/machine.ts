@@ -8,11 +8,9 @@ import { throwConfigError } from '../../../../base/errors.ts';
 import { createPrng } from '../../../../base/prng.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { sliceSamples } from '../../../../engine/dataset/rows/slice.ts';
-import { createHoldoutSplit } from '../../../metrics/splits.ts';
 import { gemmWorkBytes, panelBytes } from '../../../core/work-sizes.ts';
 import { tensorAddress } from '../../../core/warm-start-checks.ts';
 import type { FitResult } from '../../../core/fit-result.ts';
-import { readLabels } from '../../../core/evaluate.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../../core/model.ts';
 import type { OptionValues } from '../../../core/options.ts';
 import { bufferAddress, runLocal } from '../../../core/run.ts';
@@ -25,6 +23,7 @@ import { takeSamples } from '../../../core/subset.ts';
 import type { svmOptions } from '../options.ts';
 import { rbfRows, rbfStride, whitenPoints, type Points } from './program.ts';
 import { call } from '../../../core/parallel/call.ts';
+import { createInnerSplits } from '../../../core/inner-splits.ts';
 
 type Values = OptionValues<typeof svmOptions>;
 export type SvmRequest = TrainRequest<Samples, Values>;
@@ -149,10 +148,7 @@ async function tuneHyperparameters(
   const count = Math.min(allData.rows, tuningSizes.rows);
   const sampleRows = pickSampleRows(arena, allData, count);
   const data = takeSamples(arena, allData, sampleRows);
-  const { train: trainRows, holdout } = createHoldoutSplit(
-    { rows: count, labels: readLabels(arena, data) },
-    { share: 0.25, seed },
-  );
+  const { train: trainRows, holdout } = createInnerSplits(arena, data, { share: 0.25, seed })[0]!;
   const [trainData, holdoutData] = [trainRows, holdout].map((rows) =>
     takeSamples(arena, data, rows),
   ) as [Samples, Samples];

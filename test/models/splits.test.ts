@@ -1,13 +1,16 @@
 // Test rows are never training rows, nor of their groups, nor older.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createTestPrng } from '../helpers/lab.ts';
 import {
   createCrossValidationSplits,
   createHoldoutSplit,
-  type RowAttributes,
-  type Split,
-} from '../../../src/models/metrics/splits.ts';
-import { createTestPrng } from '../../helpers/lab.ts';
+  assignFolds,
+  markHoldout,
+} from '../../src/models/splits/splitter.ts';
+import type { RowAttributes, Split } from '../../src/models/splits/attributes.ts';
+import { upTo } from '../../src/base/lists.ts';
+import { selectAttributes } from '../../src/models/splits/attributes.ts';
 
 type GeneratedRows = RowAttributes & { readonly seed: number };
 
@@ -90,9 +93,9 @@ test('splits: any share of the rows is held out, to a row, and to a group where 
   }
 });
 
-test('splits: a share that is one whole part is the first part of a cross-validation', () => {
+test('splits: for independent rows, a share that is one whole part is the first part of a cross-validation', () => {
   for (const made of tables()) {
-    if (made.times !== undefined) continue;
+    if ((made.times ?? made.groups) !== undefined) continue;
     for (const folds of [2, 4, 5, 10]) {
       const [first] = createCrossValidationSplits(made, { folds, seed: 1 });
       assert.equal(createHoldoutSplit(made, { share: 1 / folds, seed: 1 }), first, `1 of ${folds}`);
@@ -122,7 +125,92 @@ test('splits: impossible splits are refused', () => {
   );
   assert.throws(() => createHoldoutSplit(one, { share: 0.1, seed: 1 }), /two groups.*, got 1/);
   const same = { rows: 9, times: new Float32Array(9) };
-  assert.throws(() => createHoldoutSplit(same, { share: 0.2, seed: 1 }), /enough distinct times/);
+  assert.throws(
+    () => createHoldoutSplit(same, { share: 0.2, seed: 1 }),
+    /at least 2 distinct times, got 1/,
+  );
+});
+
+const repeatIds = (sizes: readonly number[]) =>
+  Int32Array.from(sizes.flatMap((size, id) => Array<number>(size).fill(id)));
+
+test('splits: the seed draws the groups, whatever their sizes; one that exceeds the test set is trained on', () => {
+  const groups = repeatIds([2000, ...upTo(40).map((i) => 5 + i)]);
+  const attributes = { rows: groups.length, groups };
+  const tested = new Set<number>();
+  for (let seed = 1; seed <= 30; seed++) {
+    const { holdout } = createHoldoutSplit(attributes, { share: 0.1, seed });
+    assert.ok(Math.abs(holdout.length - 298) <= 22, `${holdout.length} rows`);
+    for (const row of holdout) tested.add(groups[row]!);
+  }
+  assert.equal([tested.size, tested.has(0)], [40, false]);
+  assert.not.equal(
+    assignFolds(attributes, { folds: 3, seed: 1 }),
+    assignFolds(attributes, { folds: 3, seed: 2 }),
+  );
+});
+
+test('splits: group folds and holdouts share out the groups of a rare class', () => {
+  const groups = repeatIds(upTo(100).map(() => 4));
+  const attributes = { rows: 400, groups, labels: groups.map((id) => Number(id < 5)) };
+  for (let seed = 1; seed <= 30; seed++) {
+    const splits = [
+      ...createCrossValidationSplits(attributes, { folds: 5, seed }),
+      createHoldoutSplit(attributes, { share: 0.2, seed }),
+    ];
+    for (const { holdout } of splits)
+      assert.equal([holdout.length, holdout.filter((row) => row < 20).length], [80, 4]);
+  }
+});
+
+test('splits: the side of a group or a time does not depend on the order of the rows', () => {
+  for (const made of tables()) {
+    if ((made.times ?? made.groups) === undefined) continue;
+    const reversed = selectAttributes(made, Int32Array.from(upTo(made.rows)).reverse());
+    const options = { folds: 4, share: 0.3, seed: made.seed };
+    for (const assign of [assignFolds, markHoldout])
+      assert.equal(assign(reversed, options).reverse(), assign(made, options));
+  }
+});
+
+test('splits: k time folds need only k + 1 distinct times, however uneven', () => {
+  for (const sizes of [
+    [1, 1, 1, 90],
+    [90, 1, 1, 1],
+    [1, 90, 1, 1],
+  ]) {
+    const attributes = { rows: 93, times: repeatIds(sizes) };
+    const splits = createCrossValidationSplits(attributes, { folds: 3, seed: 1 });
+    assert.equal(
+      splits.map(({ holdout }) => holdout.length),
+      sizes.slice(1),
+    );
+    assert.ok(createHoldoutSplit(attributes, { share: 0.2, seed: 1 }).holdout.includes(92));
+  }
+});
+
+test('splits: a gap leaves out the last training rows, with all rows of their time', () => {
+  const split = (times: ArrayLike<number>, gap: number) =>
+    createCrossValidationSplits({ rows: 12, times }, { folds: 2, gap, seed: 1 }).map(
+      ({ train, holdout }) => [train.at(-1), holdout[0]],
+    );
+  assert.equal(split(upTo(12), 1), [
+    [2, 4],
+    [6, 8],
+  ]);
+  assert.equal(split(repeatIds([2, 2, 2, 2, 2, 2]), 1), [
+    [1, 4],
+    [5, 8],
+  ]);
+  assert.throws(() => split(upTo(12), 4), /a gap of 4 rows leaves none of the 4 earlier rows/);
+});
+
+test('splits: without a shuffle, a fold is consecutive rows of each class', () => {
+  const attributes = { rows: 9, labels: [0, 0, 1, 0, 0, 1, 0, 0, 1] };
+  assert.equal(
+    [...assignFolds(attributes, { folds: 3, seed: 1, shuffle: false })],
+    [0, 0, 0, 1, 1, 1, 2, 2, 2],
+  );
 });
 
 test.run();

@@ -1,0 +1,150 @@
+// Cross-validation of estimators: their scores, or their out-of-fold predictions.
+//
+//     const scores = await crossValidate(new Logistic({ lambda: 1e-3 }), rows, 'churned');
+import { configError } from '../../base/errors.ts';
+import type { Metrics } from '../../models/core/options.ts';
+import { setInAllParts } from './estimator-info.ts';
+import {
+  createFolds,
+  foldAliases,
+  foldKeys,
+  type Estimator,
+  type Evaluated,
+  type FoldOptions,
+  type Part,
+} from './folds.ts';
+import { indexLabels, type ClassLabel, type LabelList } from './labels.ts';
+import type { Numbers } from './matrix.ts';
+import { resolveOptions, warnOnce } from './resolve-options.ts';
+import { withRowList } from './row-list.ts';
+import type { AnyRow, ColumnOf, Table } from './rows.ts';
+import { scorePart, toMetricKey, type Scorer } from './scoring.ts';
+import { countRows, type Target } from './selection.ts';
+
+/** Options of `crossValidate`. */
+export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
+  /** A further metric: a name such as `'f1'`, or a function whose result is listed as `score`. */
+  readonly scoring?: string | Scorer<Fitted, Row>;
+};
+
+/** Options of `crossValPredict`. */
+export type CrossValPredictOptions<Method = 'predict'> = FoldOptions & {
+  /** The method of the fitted models to call: `'predict'` or `'predictProbabilities'`. Default: `'predict'`. */
+  readonly method?: Method;
+};
+
+/** Fits a model to each fold in turn, and passes it to `use` with the fold's test rows. */
+async function mapFolds<Params, Fitted extends Evaluated, T>(
+  {
+    model,
+    X,
+    y,
+  }: {
+    readonly model: Estimator<Params, Fitted>;
+    readonly X: unknown;
+    readonly y: Target | undefined;
+  },
+  options: FoldOptions,
+  use: (fitted: Fitted, test: Part) => Promise<T>,
+) {
+  const { signal } = options;
+  const folds = await withRowList(X, signal, (rows) => createFolds(model, { X: rows, y }, options));
+  const settings = setInAllParts(model, { signal });
+  const estimator = Object.keys(settings).length > 0 ? model.clone(settings as Params) : model;
+  const results: T[] = [];
+  for (const fold of folds.splits.keys()) {
+    const { train, test } = folds.select(fold);
+    results.push(await use(await folds.fit(estimator, fold, train), test));
+  }
+  return { folds, results };
+}
+
+/** The metrics that `score` of a fitted model returns. */
+type ScoresOf<Fitted extends Evaluated> = Awaited<ReturnType<Fitted['score']>>;
+
+/**
+ * Evaluates an estimator by k-fold cross-validation, and returns the metrics of each fold. `y` is the name of the label
+ * column, or a label for each row. Folds are stratified by class, and metrics are weighted if the fit is.
+ * @example const scores = await crossValidate(new Logistic(), customers, 'churned', { folds: 10 });
+ */
+export async function crossValidate<
+  Params,
+  Fitted extends Evaluated,
+  R extends AnyRow,
+  const T extends string,
+>(
+  model: Estimator<Params, Fitted>,
+  X: Numbers | Table<R> | readonly string[],
+  y?: ColumnOf<R, T> | LabelList,
+  options: CrossValidateOptions<NoInfer<Fitted>, R> = {},
+): Promise<ScoresOf<Fitted>[]> {
+  const resolved = resolveOptions(
+    'crossValidate',
+    options as CrossValidateOptions<Evaluated, unknown>,
+    { ...foldKeys, scoring: true },
+    foldAliases,
+  );
+  const { scoring } = resolved;
+  const { results } = await mapFolds({ model, X, y }, resolved, (fitted, test) =>
+    scorePart(fitted, test, scoring),
+  );
+  const isScored = (metrics: Metrics) => toMetricKey(String(scoring)) in metrics;
+  if (scoring !== undefined && typeof scoring !== 'function' && !results.some(isScored)) {
+    warnOnce(
+      `crossValidate has no metric ${scoring} here: it reports ${Object.keys(results[0]!).join(', ')}`,
+    );
+  }
+  return results as ScoresOf<Fitted>[];
+}
+
+/** What a method of a fitted model returns for one row. */
+type RowResult<Method> = Method extends (X: never) => Promise<readonly (infer P)[]> ? P : never;
+
+/**
+ * Out-of-fold predictions: each row is predicted by the model of the fold that did not train on it. Probabilities are in
+ * the order of the sorted classes. With `time`, rows that no fold tests, such as the earliest, get `undefined`.
+ * @example const predicted = await crossValPredict(new Logistic(), customers, 'churned');
+ */
+export async function crossValPredict<
+  Params,
+  Fitted extends Evaluated,
+  R extends AnyRow,
+  const T extends string,
+  Method extends 'predict' | 'predictProbabilities' = 'predict',
+>(
+  model: Estimator<Params, Fitted>,
+  X: Numbers | Table<R> | readonly string[],
+  y?: ColumnOf<R, T> | LabelList,
+  options: CrossValPredictOptions<Method> = {},
+): Promise<RowResult<Fitted[Method & keyof Fitted]>[]> {
+  const resolved = resolveOptions(
+    'crossValPredict',
+    options as CrossValPredictOptions<string>,
+    { ...foldKeys, method: true },
+    foldAliases,
+  );
+  const { method = 'predict' } = resolved;
+  const { folds, results } = await mapFolds({ model, X, y }, resolved, async (fitted, test) => {
+    const { [method]: predict, classes = [] } = fitted as Readonly<Record<string, unknown>>;
+    if (typeof predict !== 'function')
+      throw configError(
+        'method must be a method of the fitted model, such as predict or predictProbabilities',
+        method,
+      );
+    return {
+      rows: (await predict.call(fitted, test.X)) as unknown[],
+      classes: classes as readonly ClassLabel[],
+    };
+  });
+  // The training rows of a fold may lack a class.
+  const allClasses = indexLabels(results.flatMap(({ classes }) => classes)).classes.map(String);
+  const predictions = Array.from<unknown>({ length: countRows(folds.features) });
+  results.forEach(({ rows, classes }, fold) => {
+    const columns = allClasses.map((name) => classes.map(String).indexOf(name));
+    const hasColumns = method === 'predictProbabilities' && classes.length > 0;
+    folds.splits[fold]!.holdout.forEach((row, i) => {
+      predictions[row] = hasColumns ? columns.map((k) => (rows[i] as number[])[k] ?? 0) : rows[i];
+    });
+  });
+  return predictions as never;
+}

@@ -1,0 +1,64 @@
+// Decides where a fit gets its weights, groups and times from: columns that the loader reads, or lists beside the rows.
+import type { Model } from '../../models/core/model.ts';
+import type { ModelOptions } from '../../models/core/options.ts';
+import { selectRowColumns } from '../../models/core/row-columns.ts';
+import { warnOnce } from './resolve-options.ts';
+import {
+  findRowValues,
+  parseRowValues,
+  type DependenceOptions,
+  type WeightOptions,
+} from './row-values.ts';
+import { isMatrix } from './rows.ts';
+import { lacksColumn, readValues, type Data } from './selection.ts';
+
+/** The columns that a call names, as options of the model. */
+export const toColumnOptions = ({
+  sampleWeight,
+  group,
+}: WeightOptions & DependenceOptions = {}) => ({
+  ...(typeof sampleWeight === 'string' && { weights: sampleWeight }),
+  ...(typeof group === 'string' && { group }),
+});
+
+/** `call`: the options of `fit`. In the result, `time` is a feature that has the times. @throws ERR_CONFIG */
+export function resolveRoles(
+  model: Pick<Model<never>, 'name' | 'groupBy' | 'weightRules'>,
+  options: ModelOptions,
+  { X, ...call }: Parameters<typeof parseRowValues>[0] & { readonly X: unknown },
+) {
+  const readColumn = (name: string, option: string) => {
+    const isRead =
+      option === 'time' ? Array.isArray(X) || isMatrix(X) : option === 'group' && isMatrix(X);
+    return isRead ? readValues(X as Data, name, option) : undefined;
+  };
+  const { weights, ...dependence } = { ...findRowValues(X), ...parseRowValues(call, readColumn) };
+  const takesWeights = model.weightRules !== undefined;
+  if (!takesWeights && (weights ?? call.sampleWeight) !== undefined) {
+    warnOnce(`${model.name} is fitted without the sample weights, which it does not support`);
+  }
+  /** In a pipeline, the values of a column arrive without the column. */
+  const pickColumn = (given: unknown, own: unknown, list: unknown) =>
+    typeof given === 'string'
+      ? given
+      : list && lacksColumn(X, own)
+        ? undefined
+        : (own as string | undefined);
+  const query = model.groupBy?.(options);
+  const group = pickColumn(call.group, query ?? options['group'], dependence.groups ?? !query);
+  if (options['group'] !== undefined && (group ?? dependence.groups) === undefined) {
+    warnOnce(`${model.name} ignores the option group: the rows have no column ${options['group']}`);
+  }
+  return {
+    values: { ...dependence, ...(takesWeights && { weights }) },
+    time: typeof call.time === 'string' && !dependence.times ? call.time : undefined,
+    columns: {
+      ...selectRowColumns(model, {
+        ...options,
+        weights: pickColumn(call.sampleWeight, options['weights'], weights),
+      }),
+      group,
+      ...(query === undefined && { groupRole: 'split' as const }),
+    },
+  };
+}

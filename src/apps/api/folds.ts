@@ -1,0 +1,133 @@
+// The folds of cross-validations and searches. The rows of each fold carry their weights, groups and times (row-values.ts).
+import { SystemError } from '../../base/errors.ts';
+import { lookUpColumn } from '../../data/cells/records.ts';
+import type { Row } from '../../models/anywhere/cells.ts';
+import type { Metrics } from '../../models/core/options.ts';
+import { formatRowCount } from '../../models/metrics/format.ts';
+import type { Split } from '../../models/splits/attributes.ts';
+import { createCrossValidationSplits } from '../../models/splits/splitter.ts';
+import { estimatorInfos } from './estimator-info.ts';
+import type { FitOptions } from './estimator.ts';
+import { isMissing } from './labels.ts';
+import type { OptionKeys } from './resolve-options.ts';
+import { attachRowValues, takeRowValues, type WeightOptions } from './row-values.ts';
+import { isRows } from './rows.ts';
+import {
+  countRows,
+  omitColumns,
+  readRoleColumns,
+  readRowValues,
+  readValues,
+  selectRows,
+  type Data,
+  type Target,
+} from './selection.ts';
+import { splitAliases, splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
+
+/** An estimator that can be cross-validated and tuned: a class of the library except `Mf`, a pipeline, or your own object. */
+export type Estimator<Params, Fitted extends Evaluated> = {
+  /** The estimator's options. */
+  readonly params: Params;
+  /** Returns a new estimator with the same options, except for `changes`. */
+  clone(changes?: Params): Estimator<Params, Fitted>;
+  /** Fits a model, which must have a `score` method. */
+  fit(X: never, y: never): Promise<Fitted>;
+};
+
+/** A fitted model that can be evaluated. */
+export type Evaluated = { score(X: never, y: never): Promise<Metrics> };
+
+/** Options of a cross-validation. By default, weights and groups are those that the estimator's options name. */
+export type FoldOptions = SplitRules &
+  WeightOptions & {
+    /** Number of folds. Default: 5. */
+    readonly folds?: number;
+    /** Alias of `folds`. */
+    readonly cv?: number;
+    /** Cancels the fits, and the call then rejects with ERR_ABORTED. */
+    readonly signal?: AbortSignal;
+  };
+
+export const foldAliases = { ...splitAliases, cv: 'folds' } as const;
+
+export const foldKeys: OptionKeys<FoldOptions, keyof typeof foldAliases> = {
+  ...splitKeys,
+  sampleWeight: true,
+  folds: true,
+  signal: true,
+};
+
+/** The labels that stratify the folds. */
+function readLabels(X: Data, y: Target | undefined): readonly unknown[] | undefined {
+  if (typeof y === 'string' && isRows(X)) return X.map((row) => lookUpColumn(row as Row, y));
+  return typeof y === 'object' ? readValues(X, y, 'y') : undefined;
+}
+
+/** The error for a fold that leaves one class to train on, though the labels have more; undefined for other folds. */
+function explainSingleClass(labels: readonly unknown[], { train, holdout }: Split, fold: number) {
+  const listLabels = (rows: Int32Array) =>
+    Array.from(rows, (row) => labels[row]).flatMap((label) =>
+      isMissing(label) ? [] : [String(label)],
+    );
+  const [only, ...others] = new Set(listLabels(train));
+  const tested = listLabels(holdout);
+  const absent = tested.find((label) => label !== only);
+  if (only === undefined || others.length > 0 || absent === undefined) return undefined;
+  const rows = formatRowCount(tested.filter((label) => label === absent).length);
+  const rule = `fold ${fold} leaves only the class "${only}" to train on: it holds out the ${rows} of "${absent}"`;
+  const remedy = `add rows of "${absent}", so that each fold has some to train on`;
+  return new SystemError('ERR_DATA', `${rule}\n${remedy}`);
+}
+
+/** The rows and labels of one side of a split. */
+export type Part = ReturnType<typeof selectRows>;
+
+/** The folds of a cross-validation. `features`: all rows, without columns that only the options name. */
+export function createFolds(
+  estimator: { readonly params: unknown },
+  { X, y }: { readonly X: Data; readonly y: Target | undefined },
+  options: FoldOptions,
+) {
+  const { folds = 5, group, sampleWeight, signal } = options;
+  const labels = readLabels(X, y);
+  const params = (estimator.params ?? {}) as FitOptions & { readonly group?: unknown };
+  const { columns = { group: params.group } } = estimatorInfos.get(estimator) ?? {};
+  const given = readRowValues(X, { ...options, dayFirst: params.table?.dayFirst });
+  const values = { ...readRoleColumns(X, estimatorInfos.get(estimator)?.columns), ...given };
+  const attributes = { rows: countRows(X), labels, ...values };
+  const splits = createCrossValidationSplits(attributes, {
+    ...toSplitterOptions(options, values),
+    folds,
+  });
+  const features = omitColumns(
+    X,
+    [group, sampleWeight].filter((name) => !Object.values(columns).includes(name)),
+  );
+  const select = (rows: Int32Array, carried: typeof values): Part => {
+    const part = selectRows(features, y, rows);
+    return { ...part, X: attachRowValues(part.X, takeRowValues(carried, rows)) };
+  };
+  return {
+    splits,
+    features: attachRowValues(features, given),
+    /** Copies the rows of a fold. A fit reads the columns that its estimator names by itself. */
+    select: (fold: number) => ({
+      train: select(splits[fold]!.train, given),
+      test: select(splits[fold]!.holdout, values),
+    }),
+    /** Fits a model to the training rows of a fold. */
+    async fit<Fitted>(
+      model: { fit(X: never, y: never): Promise<Fitted> },
+      fold: number,
+      train: Part,
+    ) {
+      if (signal?.aborted) throw new SystemError('ERR_ABORTED', 'the cross-validation was aborted');
+      return model.fit(train.X as never, train.y as never).catch((error: unknown) => {
+        const isDataError = error instanceof SystemError && error.code === 'ERR_DATA';
+        throw (
+          (isDataError && labels && explainSingleClass(labels, splits[fold]!, fold + 1)) || error
+        );
+      });
+    },
+  };
+}

@@ -1,0 +1,85 @@
+// Scores the test rows of a fold, and resolves the option `scoring` of cross-validations and searches.
+import { configError } from '../../base/errors.ts';
+import { camelCase, type Metrics } from '../../models/core/options.ts';
+import type { Evaluated, Part } from './folds.ts';
+import type { AnyLabel } from './labels.ts';
+import {
+  f1Score,
+  meanSquaredError,
+  precisionScore,
+  recallScore,
+  type AverageOptions,
+  type MetricOptions,
+} from './metrics.ts';
+import { findRowValues } from './row-values.ts';
+import { readValues } from './selection.ts';
+
+/** A custom score; higher is better. It gets the fitted model, and the test rows of a fold with their labels and weights. */
+export type Scorer<Fitted, Row> = {
+  score(model: Fitted, X: Row[], y: AnyLabel[], options: MetricOptions): number | Promise<number>;
+}['score'];
+
+type Scoring = string | Scorer<Evaluated, unknown> | undefined;
+
+/** scikit-learn's names, in camel case and without `neg`, where `score` has another. */
+const metricKeys = new Map(
+  Object.entries({
+    rocAuc: 'auc',
+    rocAucOvr: 'auc',
+    f1Macro: 'macroF1',
+    brierScore: 'brier',
+    rootMeanSquaredError: 'rmse',
+    meanPoissonDeviance: 'deviance',
+    meanGammaDeviance: 'deviance',
+  }),
+);
+
+/** The key of a metric in results, from that key or from scikit-learn's name, such as `neg_log_loss`. */
+export function toMetricKey(name: string): string {
+  const plain = camelCase(
+    name
+      .replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
+      .replaceAll('_', '-')
+      .replace(/^neg-/, ''),
+  );
+  return metricKeys.get(plain) ?? plain;
+}
+
+type Predicting = { predict(X: unknown): Promise<number[]>; readonly classes: readonly AnyLabel[] };
+
+/** The scorer of a metric that `score` does not report, such as `f1` or `recallMacro`. */
+function findScorer(key: string): Scorer<Predicting, unknown> | undefined {
+  if (key === 'meanSquaredError') {
+    return async (model, X, y, options) =>
+      meanSquaredError(y as number[], await model.predict(X), options);
+  }
+  const [, name, average] = /^(f1|precision|recall)(Macro|Micro|Weighted)?$/.exec(key) ?? [];
+  const metric = { f1: f1Score, precision: precisionScore, recall: recallScore }[name as 'f1'];
+  return (
+    metric &&
+    (async (model, X, y, options) => {
+      const which =
+        average === undefined ? { classes: model.classes } : { average: average.toLowerCase() };
+      return metric(y, await model.predict(X), { ...options, ...which } as AverageOptions);
+    })
+  );
+}
+
+/** The metrics of `score`, and the one that `scoring` adds. A model knows the name of its label column. */
+export async function scorePart(
+  fitted: Evaluated,
+  { X, y }: Part,
+  scoring: Scoring,
+): Promise<Metrics> {
+  const metrics = await fitted.score(X as never, (typeof y === 'string' ? undefined : y) as never);
+  const key = typeof scoring === 'string' ? toMetricKey(scoring) : 'score';
+  const scorer = typeof scoring === 'function' ? scoring : !(key in metrics) && findScorer(key);
+  if (!scorer) return metrics;
+  const labels = (y === undefined ? [] : readValues(X, y, 'y')) as AnyLabel[];
+  const { weights } = findRowValues(X);
+  const score = await scorer(fitted as never, X as unknown[], labels, {
+    ...(weights && { sampleWeight: weights }),
+  });
+  if (typeof score !== 'number') throw configError('scoring must return a number', score);
+  return { ...metrics, [key]: score };
+}

@@ -1,0 +1,44 @@
+// What the splitter knows about rows, and what it returns.
+import { groupBy } from '../../base/lists.ts';
+
+/** Attributes of the rows besides their features. */
+export type RowAttributes = {
+  readonly rows: number;
+  /** If the labels are classes, splits are stratified by them. */
+  readonly labels?: ArrayLike<unknown> | undefined;
+  /** Group id of each row. The ids need not be consecutive. */
+  readonly groups?: Int32Array | undefined;
+  readonly times?: ArrayLike<number> | undefined;
+};
+
+/** Row indices, ascending. */
+export type Split = { readonly train: Int32Array; readonly holdout: Int32Array };
+
+export function selectAttributes(
+  { labels, groups, times }: RowAttributes,
+  indices: Int32Array,
+): RowAttributes {
+  return {
+    rows: indices.length,
+    labels: labels && Array.from(indices, (row) => labels[row]),
+    groups: groups && indices.map((row) => groups[row]!),
+    times: times && Float64Array.from(indices, (row) => times[row]!),
+  };
+}
+
+export function filterRows(rows: number, holds: (row: number) => boolean): Int32Array {
+  const matches = new Int32Array(rows);
+  let count = 0;
+  for (let row = 0; row < rows; row++) if (holds(row)) matches[count++] = row;
+  return matches.slice(0, count);
+}
+
+/** Divides `order` into the rows of each class. Labels that are mostly distinct are no classes, and give one stratum. */
+export function listStrata(
+  labels: RowAttributes['labels'],
+  order: Int32Array,
+): readonly (Int32Array | number[])[] {
+  if (labels === undefined || new Set(Array.from(labels)).size > labels.length / 2) return [order];
+  const members = groupBy(order, (row) => String(labels[row]));
+  return [...members.keys()].sort().map((label) => members.get(label)!);
+}

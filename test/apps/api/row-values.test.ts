@@ -1,0 +1,246 @@
+// Weights, groups and times travel with the rows: through folds, searches, pipelines and validation sets.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import * as library from '../../../src/index.ts';
+import { captureRefusal } from '../../helpers/refusal.ts';
+
+const {
+  Boosting,
+  BoostingRanker,
+  crossValidate,
+  crossValPredict,
+  gridSearch,
+  Logistic,
+  Neighbours,
+  Pca,
+  pipeline,
+} = library;
+test.after(library.close);
+
+const one = { threads: 1 };
+const prng = createPrng(5);
+const assertNear = (actual: number, expected: number, tolerance = 1e-9) =>
+  assert.ok(Math.abs(actual - expected) <= tolerance, `${actual}, not ${expected}`);
+
+/** Counts of both outcomes for each x. Only the weights have any signal. */
+const counted = upTo(60).flatMap(() => {
+  const [x, z] = [prng.uniform(), prng.uniform()];
+  const count = 1 + Math.floor(9 * x);
+  return [
+    { x, z, count, y: 1 },
+    { x, z, count: 10 - count, y: 0 },
+  ];
+});
+const counts = counted.map(({ count }) => count);
+const labels = counted.map(({ y }) => y);
+const uncounted = counted.map(({ count: _, ...row }) => row);
+const matrix = counted.map(({ x, z }) => [x, z]);
+
+/** Five nearly equal visits of each patient, whose label is mostly noise. */
+const visits = upTo(120).flatMap((patient) => {
+  const [a, b] = [prng.uniform(), prng.uniform()];
+  const y = Number(a + 3 * prng.uniform() > 2);
+  return upTo(5).map(() => ({ patient, a: a + 1e-4 * prng.uniform(), b, y }));
+});
+const patients = visits.map(({ patient }) => patient);
+const anonymous = visits.map(({ patient: _, ...row }) => row);
+
+test('score: a weight counts like repeated rows, for classes and for numbers', async () => {
+  const repeated = counted.flatMap((row) => upTo(row.count).map(() => row));
+  for (const estimator of [new Logistic(one), new library.ElasticNet({ ...one, loss: 'huber' })]) {
+    const model = await (estimator as InstanceType<typeof Logistic>).fit(counted, 'y', {
+      sampleWeight: 'count',
+    });
+    const expected = await model.score(repeated);
+    for (const sampleWeight of ['count', counts]) {
+      const scores = await model.score(counted, undefined, { sampleWeight });
+      for (const [name, value] of Object.entries(expected)) assertNear(scores[name]!, value);
+    }
+  }
+});
+
+test('fit: lists stay aligned with their rows when some are dropped', async () => {
+  const y = labels.map((label, row) => (row % 7 === 3 ? null : label));
+  const sampleWeight = counts.map((count, row) => (row % 11 === 0 ? 0 : count));
+  const isKept = (_: unknown, row: number) => y[row] !== null && sampleWeight[row]! > 0;
+  for (const X of [matrix, matrix.map(([x, z]) => ({ x, z }))] as number[][][]) {
+    const all = await new Logistic(one).fit(X, y, { sampleWeight });
+    const kept = await new Logistic(one).fit(X.filter(isKept), y.filter(isKept), {
+      sampleWeight: sampleWeight.filter(isKept),
+    });
+    assert.equal(all.weights, kept.weights);
+    assert.ok(all.weights[0]! > 2);
+  }
+  assert.match(
+    await captureRefusal(() => new Logistic(one).fit(uncounted, 'y', { sampleWeight: [1] })),
+    'ERR_CONFIG sampleWeight must have 120 values',
+  );
+});
+
+test('search: fits and scores are weighted, wherever the weights come from', async () => {
+  const [grid, scoring] = [{ lambda: [100, 1e-3] }, 'neg_log_loss'];
+  const weighted = new Logistic({ ...one, weights: 'count' });
+  const withColumn = counted.map(({ x, z, count }) => [x, z, count]);
+  const searches = [
+    await gridSearch(weighted, grid, counted, 'y', { scoring }),
+    await gridSearch(new Logistic(one), grid, counted, 'y', { scoring, sampleWeight: 'count' }),
+    await gridSearch(new Logistic(one), grid, matrix, labels, { scoring, sampleWeight: counts }),
+    await gridSearch(new Logistic({ ...one, weights: '2' }), grid, withColumn, labels, { scoring }),
+    await gridSearch(
+      pipeline(new Pca({ ...one, components: 2 }), weighted),
+      { 'model.lambda': grid.lambda },
+      counted,
+      'y',
+      { scoring },
+    ),
+  ];
+  for (const { params } of searches) assert.equal(Object.values(params), [1e-3]);
+});
+
+test('pipeline: the weights reach the final model, and are no input of the transformer', async () => {
+  const createPca = () => new Pca({ ...one, components: 2 });
+  const fitted = await pipeline(
+    createPca(),
+    pipeline(createPca(), new Logistic({ ...one, weights: 'count' })),
+  ).fit(counted, 'y');
+  const [low, high] = await fitted.predictProbabilities([
+    { x: 0, z: 0.5 },
+    { x: 1, z: 0.5 },
+  ]);
+  assert.ok(low![1]! < 0.2 && high![1]! > 0.8);
+});
+
+test('validation set: its loss is weighted if it has the weight column', async () => {
+  const estimator = new Boosting({ ...one, weights: 'count', trees: 10, depth: 2 });
+  for (const [validation, sampleWeight] of [
+    [counted, counts],
+    [uncounted, undefined],
+  ] as const) {
+    const model = await estimator.fit(counted, 'y', { validation });
+    const { logLoss } = await model.score(uncounted, undefined, { sampleWeight });
+    assertNear(model.history.validation[model.summary.passes]!, logLoss, 1e-6);
+  }
+});
+
+test('groups and times reach the inner splits of each fold and of the refit', async () => {
+  // Split by row, a patient's other visits make the fewest neighbours look perfect, and the log loss on new patients is huge.
+  const estimator = new Neighbours(one);
+  const wrapper = {
+    params: {},
+    clone: () => wrapper,
+    fit: (X: never, y: never) => estimator.fit(X, y),
+  };
+  const results = [
+    await crossValidate(estimator, visits, 'y', { groups: 'patient', cv: 2 }),
+    await crossValidate(estimator, anonymous, 'y', { time: patients, cv: 2 }),
+    await crossValidate(wrapper, anonymous, 'y', { group: patients, cv: 2 }),
+    await crossValidate(pipeline(new Pca({ ...one, components: 2 }), estimator), visits, 'y', {
+      group: 'patient',
+      cv: 2,
+    }),
+  ];
+  for (const { logLoss = NaN } of results.flat()) assert.ok(logLoss < 4, `log loss ${logLoss}`);
+  const { model } = await gridSearch(estimator, { votes: ['equal'] }, visits, 'y', {
+    group: 'patient',
+    cv: 2,
+  });
+  assert.ok(model.summary.objective > 0.2);
+  assert.is((await estimator.fit(anonymous, 'y')).summary.objective, 0);
+});
+
+test('fit: a group column gives the model of the same groups as a list', async () => {
+  const options = { ...one, heldOut: 0.3, trees: 30 };
+  const { history } = await new Boosting(options).fit(anonymous, 'y', { groups: patients });
+  assert.equal(
+    (await new Boosting(options).fit(visits.values(), 'y', { group: 'patient' })).history,
+    history,
+  );
+  assert.equal(
+    (await new Boosting({ ...options, group: 'patient' }).fit(visits, 'y')).history,
+    history,
+  );
+  assert.not.equal((await new Boosting(options).fit(anonymous, 'y')).history, history);
+});
+
+test('cross-validation: the queries of a ranker stay whole, also in a pipeline', async () => {
+  const rows = visits.map((row) => ({ ...row, y: prng.below(3) }));
+  const ranker = new BoostingRanker({ ...one, group: 'patient', trees: 3 });
+  const scoring = (_: unknown, X: typeof rows) =>
+    X.length / new Set(X.map(({ patient }) => patient)).size;
+  for (const estimator of [ranker, pipeline(new Pca({ ...one, components: 2 }), ranker)]) {
+    const folds = await crossValidate(estimator as typeof ranker, rows, 'y', { cv: 2, scoring });
+    assert.equal(
+      folds.map((fold) => fold['score']),
+      [5, 5],
+    );
+  }
+});
+
+test('out-of-fold predictions: give the scores of the folds, in the order of the rows', async () => {
+  const [estimator, y] = [new Logistic(one), visits.map((row) => row.y)];
+  const [first, second] = await crossValidate(estimator, anonymous, 'y', {
+    cv: 2,
+    scoring: 'f1_micro',
+  });
+  const predicted = await crossValPredict(estimator, anonymous, 'y', { cv: 2 });
+  const probabilities = await crossValPredict(estimator, anonymous, 'y', {
+    cv: 2,
+    method: 'predictProbabilities',
+  });
+  assertNear(library.accuracyScore(y, predicted), (first!['f1Micro']! + second!.accuracy) / 2);
+  assertNear(library.logLoss(y, probabilities), (first!.logLoss + second!.logLoss) / 2);
+  const forward = await crossValPredict(estimator, anonymous, 'y', { cv: 2, time: patients });
+  assert.is(forward.lastIndexOf(undefined as never), 199);
+});
+
+test('out-of-fold probabilities: a class that a fold lacks has probability 0', async () => {
+  const y = labels.map((label, row) => (row === 0 ? -1 : label));
+  const rows = await crossValPredict(new library.Mlr(one), matrix, y, {
+    cv: 2,
+    method: 'predictProbabilities',
+  });
+  assert.ok(rows.every((row) => row.length === 3));
+  assert.is(rows[0]![0], 0);
+});
+
+test('cross-validation: a stream may reuse its buffers, dates and nested objects', async () => {
+  const createRow = () => ({
+    vector: new Float32Array(2),
+    day: new Date(0),
+    nested: { list: [0, 0] },
+    y: 0,
+  });
+  function* read(next: typeof createRow) {
+    for (const { a, b, y } of visits) {
+      const row = Object.assign(next(), { y });
+      row.vector.set([a, b]);
+      row.day.setTime(Math.round(1e10 * a * b));
+      row.nested.list[0] = a * a;
+      yield row;
+    }
+  }
+  const shared = createRow();
+  const validate = (next: typeof createRow) =>
+    crossValidate(new Logistic(one), read(next), 'y', { cv: 2 });
+  assert.equal(await validate(() => shared), await validate(createRow));
+});
+
+test('cross-validation: a signal rejects with ERR_ABORTED, before a fit and within one', async () => {
+  const controller = new AbortController();
+  const estimator = new Boosting({
+    ...one,
+    trees: 10_000,
+    earlyStopping: 'no',
+    onProgress: () => controller.abort(),
+  });
+  for (const signal of [AbortSignal.abort(), controller.signal]) {
+    assert.match(
+      await captureRefusal(() => crossValidate(estimator, anonymous, 'y', { signal })),
+      /^ERR_ABORTED/,
+    );
+  }
+});
+
+test.run();

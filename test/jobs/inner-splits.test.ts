@@ -1,0 +1,205 @@
+// --group, --time and --weights reach every split and score of a training, on one host and on several.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
+import { upTo } from '../../src/base/lists.ts';
+import { createPrng } from '../../src/base/prng.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import type { JobEvent, TrainDone } from '../../src/jobs/job.ts';
+import { runJob } from '../../src/jobs/run-job.ts';
+import type { NumberReport } from '../../src/models/metrics/report.ts';
+import { trainWithCheckpoints } from '../helpers/large-states.ts';
+import { captureRefusal } from '../helpers/refusal.ts';
+import { trainable } from '../helpers/registry.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-inner-splits-'));
+test.after(() => rmSync(folder, { recursive: true }));
+const prng = createPrng(2);
+
+function write(name: string, rows: readonly object[]): string {
+  writeFileSync(
+    join(folder, name),
+    `${[Object.keys(rows[0]!), ...rows.map(Object.values)].join('\n')}\n`,
+  );
+  return join(folder, name);
+}
+
+async function runCommand(line: string, onEvent: (event: JobEvent) => void = () => undefined) {
+  const request = parseCommandLine([...line.split(' '), '--json'], trainable);
+  if (request.kind !== 'job') throw new Error('not a job');
+  const done = await runJob(request.job, {
+    onEvent,
+    signal: new AbortController().signal,
+    makeHost: createInlineHost,
+  });
+  return (done.command === 'train' ? done.result : done) as TrainDone;
+}
+
+/** Patients with six equal rows and a random label. A split by row rewards a model that memorizes them. */
+const drawPatients = (count: number, drawFeatures: () => object) =>
+  upTo(count).flatMap((patient) => {
+    const row = { patient: `p${patient}`, day: patient, ...drawFeatures(), y: prng.below(2) };
+    return upTo(6).map(() => row);
+  });
+const drawNoise = () =>
+  Object.fromEntries(upTo(60).map((j) => [`x${j}`, prng.uniform().toFixed(3)]));
+const drawDoctor = () => ({ doctor: `d${prng.below(500)}` });
+
+/** The test file has no group column. */
+const writePair = (name: string, count: number, drawFeatures: () => object) => {
+  const unseen = drawPatients(300, drawFeatures).map(({ patient: _, day, ...row }) => ({
+    ...row,
+    day: day % count,
+  }));
+  return `${write(`${name}.csv`, drawPatients(count, drawFeatures))} --label y --test ${write(`${name}-new.csv`, unseen)}`;
+};
+const [noise, doctors] = [writePair('noise', 60, drawNoise), writePair('doctors', 600, drawDoctor)];
+
+const logLoss = ({ metrics }: TrainDone) => metrics['logLoss']!;
+const squaredError = ({ metrics }: TrainDone) => metrics['rmse']! ** 2;
+function missRate({ unseen }: TrainDone) {
+  const { interval, rows } = unseen!.report as NumberReport;
+  return 1 - interval!.inside / rows;
+}
+
+for (const [what, line, measure, isDistributed] of [
+  ['early stopping of boosting', `boosting ${noise} --trees 60 --patience 5`, logLoss, true],
+  [
+    '--stop-by',
+    `boosting ${noise} --trees 60 --learning-rate 0.3 --held-out 0.3 --stop-by brier`,
+    logLoss,
+    true,
+  ],
+  ['early stopping of a network', `dnn ${noise} --held-out 0.3 --passes 20`, logLoss, false],
+  [
+    'early stopping on shuffled rows',
+    `dnn ${noise} --held-out 0.3 --passes 20 --partitions 2 --consistency bsp`,
+    logLoss,
+    false,
+  ],
+  [
+    'target encoding',
+    `boosting ${doctors} --trees 20 --depth 2 --early-stopping no`,
+    logLoss,
+    true,
+  ],
+  ['calibration', `svm ${noise} --calibration-folds 4`, logLoss, true],
+  ['the choice of λ', `lasso ${noise} --folds 4 --path 10`, squaredError, true],
+  [
+    'the choice of λ for the Huber loss',
+    `elastic-net ${noise} --loss huber --folds 4 --path 4`,
+    squaredError,
+    false,
+  ],
+  ['the choice of k', `neighbours ${noise}`, logLoss, false],
+  ['a linear prediction interval', `lasso ${noise} --lambda 0.003 --interval 80`, missRate, false],
+] as const) {
+  test(`inner splits: ${what} holds on new groups and times`, async () => {
+    const leaking = measure(await runCommand(`train ${line} --drop patient`));
+    for (const rule of ['--group patient', '--time day --drop patient']) {
+      const loss = measure(await runCommand(`train ${line} ${rule}`));
+      assert.ok(loss < 0.8 * leaking, `${rule}: ${loss}, and ${leaking} with splits by row`);
+      if (!isDistributed) continue;
+      const train = (threads: number[]) =>
+        trainWithCheckpoints(join(folder, 'state'), `${line} ${rule} --partitions 4`, threads);
+      assert.is((await train([1, 1])).modelHash, (await train([1])).modelHash, rule);
+    }
+  });
+}
+
+test('inner splits: few groups, and rows without one, do not stop a training', async () => {
+  for (const groups of [['a'], ['a', 'b'], ['a', '']]) {
+    const file = write(
+      'few.csv',
+      upTo(60).map((i) => ({ x: i, site: groups[i % groups.length], y: i + prng.uniform() })),
+    );
+    const warnings: string[] = [];
+    const { metrics } = await runCommand(
+      `train lasso ${file} --folds 5 --group site --test ${file}`,
+      (event) => void (event.kind === 'warning' && warnings.push(event.text)),
+    );
+    assert.ok(metrics['r2']! > 0.99);
+    assert.is(
+      warnings.some((text) => text.includes('site is empty in 30 of 60 rows')),
+      groups.includes(''),
+    );
+  }
+});
+
+test('ranking: holdouts keep queries whole', async () => {
+  // No feature has a signal, so one relevant result among ten has an expected NDCG of 0.45. Parts of queries score more.
+  const rows = upTo(3000).map((i) => ({
+    query: i % 300,
+    day: i % 300,
+    x: prng.uniform(),
+    y: Number(i < 300),
+  }));
+  for (const split of [
+    '--test 30%',
+    '--cross-validate 3',
+    '--test 30% --time day --time-gap 50 --held-out 0.2',
+  ]) {
+    const { unseen } = await runCommand(
+      `train boosting ${write('queries.csv', rows)} --task ranking --group query --trees 3 ${split}`,
+    );
+    assert.ok(
+      Math.abs(unseen!.metrics['ndcg']! - 0.454) < 0.08,
+      `${split}: ${unseen!.metrics['ndcg']}`,
+    );
+  }
+});
+
+test('weights: holdouts, test files and evaluate --weights score like repeated rows', async () => {
+  const rows = upTo(100).flatMap(() => {
+    const x = prng.uniform();
+    return [
+      { w: x > 0.5 ? 9 : 1, x, y: 1 },
+      { w: x > 0.5 ? 1 : 9, x, y: 0 },
+    ];
+  });
+  const [file, out] = [write('counts.csv', rows), join(folder, 'model')];
+  const repeated = write(
+    'repeated.csv',
+    rows.flatMap(({ w, ...row }) => upTo(w).map(() => row)),
+  );
+  for (const model of [
+    'logistic',
+    'boosting --depth 1 --trees 30 --held-out 0.3 --stop-by balanced-accuracy',
+  ]) {
+    const line = `${model} ${file} --weights w`;
+    const expected = await runCommand(`train ${line} --test ${repeated} --out ${out}`);
+    for (const { metrics } of [
+      await runCommand(`train ${line} --test ${file}`),
+      await trainWithCheckpoints(
+        join(folder, 'state'),
+        `${line} --test ${file} --partitions 4`,
+        [1, 1],
+      ),
+      await runCommand(`evaluate ${out} ${file} --weights w`),
+    ]) {
+      for (const name of ['accuracy', 'auc'])
+        assert.ok(Math.abs(metrics[name]! - expected.metrics[name]!) < 1e-9, `${model} ${name}`);
+    }
+    assert.is((await runCommand(`evaluate ${out} ${file}`)).metrics['accuracy'], 0.5);
+    assert.ok(
+      (await runCommand(`train ${line} --cross-validate 3`)).unseen!.metrics['accuracy']! > 0.8,
+    );
+  }
+  assert.match(
+    await captureRefusal(() => runCommand(`evaluate ${out} ${repeated} --weights w`)),
+    'ERR_CONFIG --weights must name a column',
+  );
+  const unusable = write(
+    'unusable.csv',
+    rows.map((row) => ({ ...row, w: '' })),
+  );
+  assert.is(
+    (await runCommand(`train logistic ${file} --weights w --test ${unusable}`)).metrics['accuracy'],
+    0.5,
+  );
+});
+
+test.run();
