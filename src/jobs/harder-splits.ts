@@ -21,8 +21,7 @@ import type { HarderSplitResult } from './holdout-types.ts';
 import { readTrueLabels } from '../models/core/read-labels.ts';
 
 type HarderSplit = {
-  /** The rows, with the times or groups to split by. */
-  readonly data: Samples;
+  readonly attributes: Pick<Samples, 'groups' | 'times'>;
   readonly grouping?: Grouping;
   describe(report: Report): HarderSplitResult;
 };
@@ -41,7 +40,7 @@ function findTimeSplit(arena: Arena, data: Samples): HarderSplit | undefined {
   }
   if (best === undefined) return undefined;
   const { column, times } = best;
-  return { data: { ...data, times }, describe: (report) => ({ by: 'time', column, report }) };
+  return { attributes: { times }, describe: (report) => ({ by: 'time', column, report }) };
 }
 
 /** Finds the first column whose categories predict the label. For an id column, a weak prediction is enough. */
@@ -53,7 +52,7 @@ function findGroupSplit(arena: Arena, data: Samples): HarderSplit | undefined {
     const { name: column } = feature;
     if (!hasGroupLeakage(groups, labels, isIdName(column) ? 'identifier' : 'category')) continue;
     const describe = (report: Report): HarderSplitResult => ({ by: 'group', column, report });
-    return { data: { ...data, groups }, grouping: feature, describe };
+    return { attributes: { groups }, grouping: feature, describe };
   }
   return undefined;
 }
@@ -75,7 +74,7 @@ function findDuplicateSplit(arena: Arena, data: Samples): HarderSplit | undefine
   const describe = (report: Report): HarderSplitResult => {
     return { by: 'copies', copies: copies.same, rows, report };
   };
-  return { data: { ...data, groups }, describe };
+  return { attributes: { groups }, describe };
 }
 
 /** Number of test rows that are also in the training set; undefined if they are few, or equal by chance. */
@@ -103,10 +102,10 @@ type Trial = {
 async function evaluateSplit(
   session: Session,
   { model, request, randomSplit }: Trial,
-  { data, grouping, describe }: HarderSplit,
+  { attributes, grouping, describe }: HarderSplit,
 ): Promise<HarderSplitResult | undefined> {
   const split = { asked: false };
-  const trial = { model, request: { ...request, data }, grouping, how: split, wish: undefined };
+  const trial = { model, request, attributes, grouping, how: split, wish: undefined };
   try {
     const report = (await evaluateHoldout(session, trial))?.report;
     return report && isWorseThanRandomSplit(report, randomSplit) ? describe(report) : undefined;

@@ -13,6 +13,8 @@ export type HoldoutSpec = {
   readonly gap?: number;
   /** True if the user asked for the evaluation. It then has no time limit, and its errors are reported. */
   readonly asked: boolean;
+  /** The scores only choose a setting, so the split adapts to few groups or times. */
+  readonly isTuning?: true;
 };
 
 /** The evaluation of a model on unseen rows, and where these came from. */

@@ -35,7 +35,11 @@ import { maskCategories, type Grouping } from './row-groups.ts';
 import type { OperatingPoint } from '../models/metrics/positive-class.ts';
 import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
 import { readTrueLabels, type TrueLabels } from '../models/core/read-labels.ts';
-import { createCrossValidationSplits, createHoldoutSplit } from '../models/splits/splitter.ts';
+import {
+  createCrossValidationSplits,
+  createHoldoutSplit,
+  createFeasibleSplits,
+} from '../models/splits/splitter.ts';
 import type { RowAttributes, Split } from '../models/splits/attributes.ts';
 
 type HoldoutResult = Omit<HoldoutEvaluation, 'from' | 'files' | 'learntFrom'> & {
@@ -53,6 +57,8 @@ type FoldPredictions = {
 type HoldoutTrial = {
   readonly model: Model<Samples>;
   readonly request: TrainRequest<Samples>;
+  /** Groups or times to split by, of which the training does not know. */
+  readonly attributes?: Pick<RowAttributes, 'groups' | 'times'>;
   /** The group column, if it is also a feature. Its held-out categories are unknown to the model. */
   readonly grouping?: Grouping | undefined;
   readonly how: HoldoutSpec;
@@ -62,20 +68,27 @@ type HoldoutTrial = {
 /** Default fraction of rows to hold out. It is enough unless the data set is small. */
 const defaultShare = 0.2;
 
+function chooseSplitSize(
+  { rows, groups, times }: RowAttributes,
+  { share, folds }: HoldoutSpec,
+): { folds: number } | { share: number } {
+  if (folds !== undefined) return { folds };
+  const foldCount = Math.min(5, groups ? new Set(groups).size : 5);
+  // A fifth of a small data set is too little, so cross-validation tests every row.
+  const isSmall = rows < limits.crossValidationRows && times === undefined && foldCount > 1;
+  return share === undefined && isSmall ? { folds: foldCount } : { share: share ?? defaultShare };
+}
+
 function createSplits(
-  rowInfo: RowAttributes,
-  { share, folds, gap }: HoldoutSpec,
+  attributes: RowAttributes,
+  spec: HoldoutSpec,
   seed: number,
 ): readonly Split[] {
-  if (folds !== undefined) return createCrossValidationSplits(rowInfo, { folds, gap, seed });
-  const groups = rowInfo.groups && new Set(rowInfo.groups).size;
-  const foldCount = Math.min(5, groups ?? 5);
-  // A fifth of a small data set is too little, so cross-validation tests every row.
-  const isSmall =
-    rowInfo.rows < limits.crossValidationRows && rowInfo.times === undefined && foldCount > 1;
-  if (share === undefined && isSmall)
-    return createCrossValidationSplits(rowInfo, { folds: foldCount, seed });
-  return [createHoldoutSplit(rowInfo, { share: share ?? defaultShare, gap, seed })];
+  const options = { ...chooseSplitSize(attributes, spec), gap: spec.gap, seed };
+  if (spec.isTuning) return createFeasibleSplits(attributes, options);
+  return 'folds' in options
+    ? createCrossValidationSplits(attributes, options)
+    : [createHoldoutSplit(attributes, options)];
 }
 
 /** Baseline RMSE for ratings: always predicts the mean training rating. */
@@ -166,7 +179,7 @@ export async function evaluateHoldout(
   // Spilled data gets a single split by default. It is split by pieces, so it looks small, but it has many rows.
   const isSpilled = request.data.spill !== undefined;
   const splitSpec = isSpilled ? { share: defaultShare, ...how } : how;
-  const splits = createSplits(division.facts, splitSpec, request.seed);
+  const splits = createSplits({ ...division.facts, ...trial.attributes }, splitSpec, request.seed);
   const folds: (readonly FoldPredictions[])[] = [];
   for (const split of splits) {
     const parts = await withFoldModel(

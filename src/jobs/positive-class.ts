@@ -77,7 +77,7 @@ export function prepareThreshold(
 ): () => Promise<OperatingPoint> {
   const { data } = trial.request;
   const wish = { ...spec, ...(data.wanted !== undefined && { label: data.wanted }) };
-  const how = spec.costs && { asked: true };
+  const how = spec.costs && ({ asked: true, isTuning: true } as const);
   const request = trial.request as unknown as TrainRequest<never>;
   checkEvaluationPossible(session, { model: trial.model, request, heldBack: how }, wish);
   return async () => {

@@ -72,6 +72,7 @@ export async function chooseWordWeighting<Read extends WithData>(
   const rows = pickSampleRows(arena, data, count);
   const split = {
     asked: false,
+    isTuning: true as const,
     ...(count < limits.crossValidationRows ? { folds: 3 } : { share: 0.2 }),
   };
   const evaluate = async ({ options, read }: TrainingSetup<Read>) => {

@@ -110,6 +110,22 @@ for (const [what, line, measure, isDistributed] of [
   });
 }
 
+test('random forest: out-of-bag scores are those of new groups, with weights too', async () => {
+  const rows = drawPatients(100, () => ({ x: prng.uniform(), w: 1 + prng.below(3) }));
+  for (const weights of ['', ' --weights w']) {
+    const line = `random-forest ${write('bags.csv', rows)} --trees 20 --partitions 4${weights}`;
+    assert.ok((await runCommand(`train ${line} --drop patient`)).objective < 0.05);
+    const { objective, modelHash } = await runCommand(`train ${line} --group patient`);
+    assert.ok(objective > 0.3, `error rate ${objective} on random labels`);
+    const distributed = await trainWithCheckpoints(
+      join(folder, 'state'),
+      `${line} --group patient`,
+      [1, 1],
+    );
+    assert.equal([distributed.modelHash, distributed.objective], [modelHash, objective]);
+  }
+});
+
 test('inner splits: few groups, and rows without one, do not stop a training', async () => {
   for (const groups of [['a'], ['a', 'b'], ['a', '']]) {
     const file = write(

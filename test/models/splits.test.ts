@@ -7,6 +7,7 @@ import {
   createHoldoutSplit,
   assignFolds,
   markHoldout,
+  createFeasibleSplits,
 } from '../../src/models/splits/splitter.ts';
 import type { RowAttributes, Split } from '../../src/models/splits/attributes.ts';
 import { upTo } from '../../src/base/lists.ts';
@@ -211,6 +212,20 @@ test('splits: without a shuffle, a fold is consecutive rows of each class', () =
     [...assignFolds(attributes, { folds: 3, seed: 1, shuffle: false })],
     [0, 0, 0, 1, 1, 1, 2, 2, 2],
   );
+});
+
+test('splits: a comparison of models adapts to few groups and times', () => {
+  const [single, three] = [new Int32Array(30), repeatIds([10, 10, 10])];
+  const countFolds = (rules: object) =>
+    createFeasibleSplits({ rows: 30, ...rules }, { folds: 5, seed: 1 }).length;
+  const rules = [
+    { groups: three },
+    { times: three },
+    { groups: three, times: single },
+    { groups: single, times: three },
+    { groups: single },
+  ];
+  assert.equal(rules.map(countFolds), [3, 2, 3, 2, 5]);
 });
 
 test.run();

@@ -35,11 +35,7 @@ import { runTrial } from '../search/trial.ts';
 import { readRowAttributes, takeSamples } from '../core/subset.ts';
 import { listCandidates, formatCandidate, capFolds, type Candidate } from './candidates.ts';
 import { orderCandidates, extrapolateSeconds } from './trials.ts';
-import {
-  createCrossValidationSplits,
-  assignFolds,
-  createHoldoutSplit,
-} from '../splits/splitter.ts';
+import { assignFolds, createFeasibleSplits } from '../splits/splitter.ts';
 import { selectAttributes, type RowAttributes, type Split } from '../splits/attributes.ts';
 
 const table = {
@@ -136,10 +132,10 @@ async function runTrials(
   const folds = Math.floor(rows / sampleRows);
   const fold = folds > 1 ? assignFolds({ rows }, { folds, seed }) : new Int32Array(rows);
   const sample = Int32Array.from(fold.keys()).filter((row) => fold[row] === 0);
-  const { train, holdout: test } = createHoldoutSplit(selectAttributes(facts, sample), {
+  const { train, holdout: test } = createFeasibleSplits(selectAttributes(facts, sample), {
     share: 0.2,
     seed,
-  });
+  })[0]!;
   const [largeSample, holdout] = [train, test].map((indices) => indices.map((i) => sample[i]!)) as [
     Int32Array,
     Int32Array,
@@ -286,8 +282,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
   const facts = readRowAttributes(session.host.arena, data);
   const isLarge = data.rows >= 2 * sampleRows || data.rows * data.columns >= largeDataCells;
   if (isLarge) await runTrials(search, entries, facts, seed);
-  if (folds > 1)
-    await compare(search, entries, createCrossValidationSplits(facts, { folds, seed }));
+  if (folds > 1) await compare(search, entries, createFeasibleSplits(facts, { folds, seed }));
   const best = pickBest(entries, search);
   const { model } = best.candidate;
   search.log(`selected: ${best.name}`);

@@ -7,6 +7,7 @@ import { createPrng, type Prng } from '../../base/prng.ts';
 import { filterRows, listStrata, type RowAttributes, type Split } from './attributes.ts';
 import { balanceGroups, drawGroups, listGroups } from './groups.ts';
 import { countDistinctTimes, cutPeriods, splitByTime } from './times.ts';
+import { attempt } from '../../base/attempt.ts';
 
 type SplitOptions = {
   readonly seed: number;
@@ -164,4 +165,26 @@ export function createHoldoutSplit(attributes: RowAttributes, options: HoldoutOp
   return attributes.times === undefined
     ? splitAt(markHoldout(attributes, options), 1)
     : splitForward(attributes, [1 - options.share], options)[0]!;
+}
+
+/**
+ * Splits for a comparison of models that the user has not asked for, and that must not fail. With few groups or times
+ * there are fewer folds, and the rows are split without what cannot divide them.
+ */
+export function createFeasibleSplits(
+  attributes: RowAttributes,
+  options: FoldOptions | HoldoutOptions,
+): readonly Split[] {
+  const split = (rules: RowAttributes) => {
+    if ('share' in options) return [createHoldoutSplit(rules, options)];
+    const max = rules.times ? countDistinctTimes(rules.times) - 1 : countUnits(rules);
+    return createCrossValidationSplits(rules, { ...options, folds: Math.min(options.folds, max) });
+  };
+  const { rows, labels, groups, times } = attributes;
+  return (
+    attempt(() => split(attributes)) ??
+    attempt(() => groups && split({ rows, labels, groups })) ??
+    attempt(() => split({ rows, labels, times })) ??
+    split({ rows, labels })
+  );
 }

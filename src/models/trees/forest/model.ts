@@ -48,6 +48,7 @@ import { drawSamples } from './samples.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
 import { mergeTargets } from '../../core/targets.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
+import { planGroupBags } from './group-bags.ts';
 
 const options = {
   trees: integer('number of trees: more are slower, but do not overfit', {
@@ -232,7 +233,7 @@ async function buildTargetModels(
   return models;
 }
 
-/** Bins this host's rows, and gathers those of all hosts. `bootstrap`: how rows are drawn, if they have weights. */
+/** Bins this host's rows, and gathers those of all hosts. `draws`: how rows with weights or groups are drawn. */
 async function buildForestTable(
   session: Session,
   {
@@ -244,18 +245,19 @@ async function buildForestTable(
 ) {
   const { arena } = session.host;
   const counts = countWeights(arena, data);
-  const bootstrap =
-    counts && planBootstrap(arena, await concatHosts(session.world, Float32Array.from(counts)));
+  const weights = counts && (await concatHosts(session.world, Float32Array.from(counts)));
+  const bootstrap = weights && planBootstrap(arena, weights);
+  const draws = { bootstrap, groupBags: await planGroupBags(session, data, { weights, seed }) };
   const { binned, columns } = await buildBinnedTable(session, data, {
     balanced,
     classWeight,
     width: 1,
     sparse: usesSparseRows(data),
-    weigh: (weights) => weights.map((weight) => (weight > 0 ? bootstrap!.worth : 0)),
+    weigh: (local) => local.map((weight) => (weight > 0 ? bootstrap!.worth : 0)),
   });
   const encoder = await createTargetEncoder(session, data, { binned, width: 1, seed, from });
   const encoded = await encoder?.encode({ held: 0, heldFrom: undefined });
-  return { binned: await replicateBins(session, data, binned), columns, bootstrap, encoded };
+  return { binned: await replicateBins(session, data, binned), columns, draws, encoded };
 }
 
 export const randomForest = defineModel({
@@ -304,7 +306,7 @@ export const randomForest = defineModel({
     if (targets) checkSingleTarget(userOptions);
     checkInterval({ ...userOptions, task });
     const isNumber = task === 'regression';
-    const { binned, columns, bootstrap, encoded } = await buildForestTable(session, request);
+    const { binned, columns, draws, encoded } = await buildForestTable(session, request);
     const share = isNumber ? columns.length / 3 : Math.floor(Math.sqrt(columns.length));
     const first = locateWarmStartTrees(from);
     const before = first?.trees ?? 0;
@@ -320,7 +322,7 @@ export const randomForest = defineModel({
       ...binned,
       columns,
       depth: userOptions.depth,
-      bootstrap,
+      ...draws,
       first,
       hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
       minLeaf: chooseMinLeaf(data, userOptions.minLeaf, isNumber),

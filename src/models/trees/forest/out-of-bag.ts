@@ -12,6 +12,7 @@ import {
 } from '../../resample.ts';
 import { bagBytes } from '../score.ts';
 import { takeTrainingBins, type TrainingBins } from '../target-encoding/rows.ts';
+import { hasGroupBags } from './group-bags.ts';
 
 /** Rows, and the address of a bitmap for each tree: the rows of all hosts that it was grown on. */
 export type Bagged = {
@@ -40,9 +41,11 @@ export async function resampleBags(
   if (weights === undefined) return { data, bags, trainingBins };
   const limit = Math.min(maxRows, limitResample(data));
   const { rows, first, count } = await resampleShards(world, weights, () => limit);
+  // The copies of a row are in one group, so they share their bags.
+  const copies = hasGroupBags(data) ? weights.map(() => 1) : weights;
   const [leftOutShares, countedShares] = [
-    weights.map(computeLeftOutShare),
-    weights.map(computeCountedShare),
+    copies.map(computeLeftOutShare),
+    copies.map(computeCountedShare),
   ];
   const [fromBytes, toBytes] = [bagBytes(data.rows), bagBytes(count)];
   const resampled = allocateCleared(arena, trees * toBytes + 16);

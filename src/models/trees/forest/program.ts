@@ -33,6 +33,7 @@ import {
   type TreeSize,
   type TreeBuffer,
 } from './memory.ts';
+import { fillGroupBag, type GroupBags } from './group-bags.ts';
 
 export type GrowOptions = BinnedRows & {
   /** Number of trees of the finished forest. */
@@ -48,6 +49,7 @@ export type GrowOptions = BinnedRows & {
   readonly room: ForestBudget;
   /** How rows are drawn, if they have weights. */
   readonly bootstrap: BootstrapPlan | undefined;
+  readonly groupBags?: GroupBags | undefined;
   /** Set if the forest predicts several targets instead of one label. */
   readonly several: MultiTarget | undefined;
 };
@@ -223,8 +225,9 @@ function growTree(ctx: PushContext<GrowOptions, State>, grower: Grower, tree: nu
   i32.set([prng.uint32(), prng.uint32()], job / 4 + 28);
   // Restores the order of the columns, which the previous tree has shuffled: a tree must depend on its number alone.
   i32.set(options.columns, readAddress(arena, job + 64) / 4);
-  const { ends, count } = options.bootstrap ?? { ends: 0, count: 0 };
-  kernels.forest_begin(job, counts, bag, ends, count);
+  const { bootstrap, groupBags } = options;
+  const ends = groupBags ? fillGroupBag(arena, groupBags, { tree, bag }) : (bootstrap?.ends ?? 0);
+  kernels.forest_begin(job, counts, bag, ends, bootstrap?.count ?? groupBags?.rows ?? 0);
   for (;;) {
     const open = kernels.forest_grow(job, cellBudget);
     grown = { nodes: i32[job / 4 + 25]!, words: i32[job / 4 + 26]! };
