@@ -2,6 +2,7 @@
 export * from './apps/api/estimators.ts';
 export { ClassModel as MlrModel } from './apps/api/class-model.ts';
 export type { AnyLabel, Label } from './apps/api/labels.ts';
+export type { PredictOptions } from './apps/api/predict-options.ts';
 export type { RowChecks } from './apps/api/strict.ts';
 export { jsonSchemaOf, unusualCells, type JsonSchema } from './apps/api/row-schema.ts';
 export type { Ranged } from './models/anywhere/row-model.ts';

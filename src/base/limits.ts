@@ -55,7 +55,7 @@ export const limits = {
   batchCells: 128 * KiB,
   /** Bytes of a stream's batches that stay in memory until they are loaded. The rest go to a temporary file. */
   streamMemoryBytes: 64 * MiB,
-  /** A call copies this many cells of a table, or numbers of a matrix, before it returns; the rest in time slices. */
+  /** A call converts this many cells of a table, or numbers of a matrix, without a pause; the rest in time slices. */
   capturedCells: 32 * KiB,
   capturedNumbers: 2 * MiB,
   /** A stream must have the column to predict within this many rows. */

@@ -15,6 +15,7 @@ import type { DnnFitOptions } from './predicting.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyRow, Data } from './rows.ts';
 import type { RowChecks } from './strict.ts';
+import { declareNoOptions } from './resolve-options.ts';
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): number[][] {
@@ -75,6 +76,8 @@ export class AutoencoderModel {
     return this.#predictor.save(directory);
   }
 }
+
+declareNoOptions(AutoencoderModel, ['transform', 'inverseTransform', 'score', 'save']);
 
 /**
  * A neural network that encodes each row as a latent vector, from which it reconstructs the row.

@@ -1,5 +1,4 @@
-// A caller may reuse its arrays as soon as a call has returned, so small ones are copied at once. Large ones are read in
-// time slices, and only watched for changes.
+// Copies a caller's arrays, or with `copy: false` watches them for changes while they are read.
 import { SystemError } from '../../base/errors.ts';
 
 const sampledValues = 256;
@@ -21,8 +20,8 @@ export function watchArrays(arrays: readonly ArrayLike<unknown>[]): () => void {
   return () => {
     if (sampleArrays(arrays).every((value, i) => Object.is(value, before[i]))) return;
     const rule =
-      'the data must not change while it is read: large arrays are copied after the call has returned';
-    throw new SystemError('ERR_CONFIG', `${rule}; await the call first, or pass a copy`);
+      'the data must not change while it is read: with copy: false that is after the call has returned';
+    throw new SystemError('ERR_CONFIG', `${rule}; await the call first, or leave the option out`);
   };
 }
 

@@ -1,5 +1,4 @@
 // A fitted classifier: predicts many rows on threads, and one in the caller's thread.
-import { declareAsFloat32 } from './matrix-offsets.ts';
 import { assert } from '../../base/assert.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
@@ -23,6 +22,8 @@ import { toLibraryWording } from './option-names.ts';
 import type { RowChecks } from './strict.ts';
 import type { ClassificationScores } from './scores.ts';
 import type { WeightOptions } from './row-values.ts';
+import { declareNoOptions } from './resolve-options.ts';
+import type { PredictOptions } from './predict-options.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 async function copyRows<T>(
@@ -73,14 +74,16 @@ export class ClassModel<L extends ClassLabel = Label> {
     return this.#predictor.weights;
   }
 
-  /** Intercepts: one for each class for mlr, a single one for logistic, none for a model without intercepts. Float64 if a column is far from zero. */
+  /** Intercepts: one for each class for mlr, a single one for logistic, none for a model without intercepts. */
   get intercept(): Float32Array {
+    return Float32Array.from(this.interceptFloat64);
+  }
+
+  /** `intercept` without rounding. A column that is far from zero makes it large, and a score then needs all its digits. */
+  get interceptFloat64(): Float64Array {
     const stored = this.#predictor.findFloatTensor('intercept');
-    if (this.#predictor.offsets.length === 0) return stored;
-    return declareAsFloat32(
-      Float64Array.from(stored, (value, k) =>
-        this.#predictor.restoreIntercept(value, k, stored.length),
-      ),
+    return Float64Array.from(stored, (value, k) =>
+      this.#predictor.restoreIntercept(value, k, stored.length),
     );
   }
 
@@ -113,14 +116,14 @@ export class ClassModel<L extends ClassLabel = Label> {
   }
 
   /** The most likely label of every row. @throws ERR_CONFIG when X lacks columns. */
-  predict<R extends AnyRow>(X: Data<R>, checks: RowChecks = {}): Promise<L[]> {
+  predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<L[]> {
     return this.#predictor.predict(X, checks);
   }
 
   /** Class probabilities of every row, in the order of `classes`. */
   async predictProbabilities<R extends AnyRow>(
     X: Data<R>,
-    checks: RowChecks = {},
+    checks: PredictOptions = {},
   ): Promise<number[][]> {
     checkCalibrated(this.#predictor.fitted);
     const { length } = this.classes;
@@ -208,3 +211,5 @@ export class ClassModel<L extends ClassLabel = Label> {
     return this.#predictor.save(directory);
   }
 }
+
+declareNoOptions(ClassModel, ['save']);

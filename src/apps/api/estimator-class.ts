@@ -6,13 +6,13 @@ import { estimatorInfos, type RoleColumns } from './estimator-info.ts';
 import { registerEstimator } from './fitted-params.ts';
 import type { Fitted } from './fitted.ts';
 import { fitOptionKeys } from './estimator.ts';
-import { resolveOptions, toKeyTree } from './resolve-options.ts';
+import { resolveOptions, toKeyTree, checkExtraArguments, type KeyTree } from './resolve-options.ts';
 
 type EstimatorSpec = {
   readonly name: string;
   readonly table: OptionTable;
   /** Valid options that are not in the table. */
-  readonly more?: readonly string[];
+  readonly more?: KeyTree;
 };
 
 /** The members that all estimators have. */
@@ -65,6 +65,7 @@ function readSavedParams({ table }: EstimatorSpec, { options, training, facts }:
   };
 }
 
+/** Its `length` must count all its parameters, so none may have a default value. */
 type FitMethod = (...data: never[]) => Promise<object>;
 
 /** Builds an estimator class. `createMembers` makes its methods, such as `fit`, from the options that `spec` lists. */
@@ -79,7 +80,8 @@ export function createEstimatorClass<
   const table: OptionTable = { ...runTable, ...spec.table };
   const info = { prefixes: [''], findOption: (name: string) => table[name] };
   const keys = {
-    ...toKeyTree([...Object.keys(spec.table), ...(spec.more ?? [])]),
+    ...toKeyTree(Object.keys(spec.table)),
+    ...spec.more,
     ...fitOptionKeys,
   };
   class Estimator {
@@ -102,8 +104,10 @@ export function createEstimatorClass<
       };
       estimatorInfos.set(this, { ...info, columns });
       for (const [name, fit] of Object.entries(createMembers(options))) {
-        const method: FitMethod = async (...data) =>
-          registerEstimator(await fit(...data), new Estimator(omitTransient(options)));
+        const method: FitMethod = async (...data) => {
+          checkExtraArguments(name, data.slice(fit.length));
+          return registerEstimator(await fit(...data), new Estimator(omitTransient(options)));
+        };
         Object.assign(this, { [name]: method });
       }
     }

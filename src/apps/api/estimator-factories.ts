@@ -11,7 +11,7 @@ import type { InputData } from './input-data.ts';
 import { NumberModel } from './number-model.ts';
 import { checkTarget, type AnyData } from './rows.ts';
 import type { TargetModel } from './targets-model.ts';
-import { thresholdOptionNames } from './threshold.ts';
+import { thresholdOptionKeys } from './threshold.ts';
 import { readValidationRows, type FitCallOptions, resolveFitOptions } from './validation-rows.ts';
 
 /** The class of fitted models. */
@@ -33,7 +33,7 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
     const options = { ...params, ...fixed };
     const open = (fitted: Fitted) => new Model(fitted, options);
     return {
-      async fit(X: InputData['X'], y: InputData['y'], given: FitCallOptions = {}) {
+      async fit(X: InputData['X'], y: InputData['y'], given?: FitCallOptions) {
         checkTarget(y);
         const call = resolveFitOptions(given);
         const validation = readValidationRows(call, y);
@@ -45,7 +45,7 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
   };
   const open = (fitted: Fitted) => new Model(fitted, {});
   const loading = { task: fixed?.task, predicts: true, open };
-  const more = labels === 'class' ? thresholdOptionNames : [];
+  const more = labels === 'class' ? thresholdOptionKeys : {};
   return createEstimatorClass<Instance>({ ...model, more }, createMembers, loading);
 }
 

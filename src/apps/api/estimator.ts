@@ -43,12 +43,33 @@ export type FitOptions = {
   readonly table?: TableOptions;
   /** Memory limit in bytes for a table and the training on it. Rows that do not fit are read from disk. Default: 80% of the machine's. */
   readonly memory?: number;
+  /**
+   * Copies input arrays before a call returns, so that you can reuse them at once. With `false`, `fit` and the model's
+   * methods save that memory, and the arrays must not change until the call has settled. Default: true.
+   */
+  readonly copy?: boolean;
   /** Cancels the fit, which then rejects with ERR_ABORTED. */
   readonly signal?: AbortSignal;
   /** Called after each epoch or boosting round with its metrics, such as `{ pass, objective }`. */
   onProgress?(values: Metrics): void;
   /** Called with log messages, such as notes about the data. */
   onMessage?(text: string): void;
+};
+
+export const tableOptionKeys: OptionKeys<TableOptions> = {
+  columns: true,
+  drop: true,
+  categorical: true,
+  numeric: true,
+  text: true,
+  tfIdf: true,
+  phrases: true,
+  missing: true,
+  missingValues: true,
+  decimal: true,
+  dayFirst: true,
+  timeZone: true,
+  joinCase: true,
 };
 
 export const fitOptionKeys: OptionKeys<FitOptions> = {
@@ -59,7 +80,8 @@ export const fitOptionKeys: OptionKeys<FitOptions> = {
   consistency: true,
   staleness: true,
   warmStart: true,
-  table: true,
+  table: tableOptionKeys,
+  copy: true,
   memory: true,
   signal: true,
   onProgress: true,
@@ -67,8 +89,9 @@ export const fitOptionKeys: OptionKeys<FitOptions> = {
 };
 
 /** The options of a fit that also apply to its model's predictions. */
-export function predictionOptions({ threads, consistency, memory }: FitOptions): FitOptions {
+export function predictionOptions({ threads, consistency, memory, copy }: FitOptions): FitOptions {
   return {
+    ...(copy !== undefined && { copy }),
     ...(memory !== undefined && { memory }),
     ...(threads !== undefined && { threads }),
     ...(consistency !== undefined && { consistency }),

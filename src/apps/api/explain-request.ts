@@ -2,6 +2,7 @@
 import { configError } from '../../base/errors.ts';
 import type { explainModel } from '../../models/explain/explain.ts';
 import type { Fitted } from './fitted.ts';
+import type { NestedKeys, OptionKeys } from './resolve-options.ts';
 
 /** Options of `explain`. */
 export type ExplainOptions = {
@@ -15,6 +16,14 @@ export type ExplainOptions = {
   readonly page?: { readonly file: string; readonly title?: string };
   /** For trees and linear models: path of a CSV file for the SHAP values of every row. */
   readonly rows?: string;
+};
+
+export const explainOptionKeys: OptionKeys<ExplainOptions> = {
+  row: true,
+  label: true,
+  show: true,
+  rows: true,
+  page: { file: true, title: true } satisfies NestedKeys<ExplainOptions, 'page'>,
 };
 
 function checkCount(name: string, value: number): void {

@@ -2,7 +2,6 @@
 //
 //     const model = await new Pca({ components: 2 }).fit(rows);     // objects, arrays, typed arrays
 //     const scores = await model.transform(rows);                   // two numbers a row
-import { declareAsFloat32 } from './matrix-offsets.ts';
 import { assert } from '../../base/assert.ts';
 import type { Metrics, Settings } from '../../models/core/options.ts';
 import type { Predictions } from '../../models/core/predictions.ts';
@@ -19,9 +18,10 @@ import { defineUnsupervised } from './estimator-factories.ts';
 import type { SupervisedTransformer } from './estimator-types.ts';
 import type { InputData } from './input-data.ts';
 import type { LabelList } from './labels.ts';
-import type { Numbers } from './matrix.ts';
+import { splitRows, toFloat32, type Numbers } from './matrix.ts';
 import { Predictor } from './predictor.ts';
 import { checkTarget, type AnyRow, type Data } from './rows.ts';
+import { declareNoOptions, resolveOptions } from './resolve-options.ts';
 
 /** Options of `Dml`. */
 export type DmlFitOptions = FitOptions & Settings<typeof dml>;
@@ -31,14 +31,6 @@ export type NmfFitOptions = FitOptions & Settings<typeof nmf>;
 export type SparseCodingFitOptions = FitOptions & Settings<typeof sparseCoding>;
 /** Options of `Pca`. */
 export type PcaFitOptions = FitOptions & Settings<typeof pca>;
-
-/** Splits a flat array into rows of `columns` numbers, without copying. */
-function splitRows<Row extends Float32Array | Float64Array>(values: Row, columns: number): Row[] {
-  return Array.from(
-    { length: values.length / columns },
-    (_, i) => values.subarray(i * columns, (i + 1) * columns) as Row,
-  );
-}
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): Float32Array[] {
@@ -80,11 +72,21 @@ export class FactorModel {
   }
 
   /**
-   * Approximately reconstructs rows from their codes, with a number for each of `columns`. Float64 if a column is far from zero.
+   * Approximately reconstructs rows from their codes, with a number for each of `columns`.
    * @throws ERR_CONFIG for a learned distance, which cannot be inverted
    */
-  async inverseTransform(codes: Numbers): Promise<Float32Array[]> {
-    return (await this.#predictor.restore(codes)).map(declareAsFloat32);
+  inverseTransform(codes: Numbers, options: { readonly dtype: 'float64' }): Promise<Float64Array[]>;
+  /** The default, float32, rounds a column that is far from zero. */
+  inverseTransform(
+    codes: Numbers,
+    options?: { readonly dtype?: 'float32' },
+  ): Promise<Float32Array[]>;
+  async inverseTransform(codes: Numbers, options?: { readonly dtype?: string }) {
+    const dtype = resolveOptions('inverseTransform', options, { dtype: true })?.dtype;
+    const rows = await this.#predictor.restore(codes);
+    return dtype === 'float64'
+      ? rows.map((row): Float64Array => Float64Array.from(row))
+      : rows.map(toFloat32);
   }
 
   /** Evaluates the reconstruction error, like `perpetuum evaluate`. A learned distance needs the labels y. */
@@ -107,6 +109,8 @@ export class FactorModel {
     return this.#predictor.save(directory);
   }
 }
+
+declareNoOptions(FactorModel, ['transform', 'score', 'save']);
 
 /**
  * Principal component analysis.

@@ -33,6 +33,8 @@ import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
 import { explainOrigin } from '../../models/core/origin.ts';
 import { resolveRoles, toColumnOptions } from './fit-roles.ts';
 import type { DependenceOptions, WeightOptions } from './row-values.ts';
+import { hasWrapperColumn } from '../../data/cells/extended-json.ts';
+import { captureInput } from './capture-input.ts';
 
 export type Learner = Defined<Samples, OptionTable>;
 
@@ -176,10 +178,11 @@ type FitInput = InputData & {
 export async function fitRows(
   model: Learner | Chooser,
   fit: FitOptions,
-  { validation, roles, ...input }: FitInput,
+  { validation: given, roles, ...input }: FitInput,
   labels: Labelling,
 ): Promise<Fitted> {
-  if (validation !== undefined) checkTakesValidation(model, fit);
+  const validation =
+    given && checkTakesValidation(model, fit) ? captureInput(given, fit) : undefined;
   const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;
   const options = resolveModelOptions(model, {
     ...inheritScaling(saved),
@@ -195,6 +198,7 @@ export async function fitRows(
     ...(saved && { like: extractPreprocessing('samples', saved), extend: true, compared: true }),
     labels,
     table: fit.table,
+    namesWrappers: hasWrapperColumn([...Object.values(options), columns.group, time].map(String)),
     coded: model.coded,
     manyCategories: model.takesManyCategories?.(options),
     ...columns,

@@ -62,5 +62,5 @@ export async function fitTargets<Model extends TargetModel>(
 ): Promise<TargetsModel<string, Model>> {
   checkTargets(X, targets);
   const fitted = await fitRows(model, options, { X, targets }, labels);
-  return new TargetsModel(fitted, open);
+  return new TargetsModel(fitted, open, options);
 }

@@ -13,6 +13,7 @@ import {
   type Reload,
 } from './input-data.ts';
 import { findRowValues, hasRowValues } from './row-values.ts';
+import { markCaptured } from './capture-input.ts';
 
 type Snapshot = {
   readonly range: ArenaRange;
@@ -34,8 +35,10 @@ const cachesByRows = new WeakMap<object, Cache>();
 /** Returns a function that registers rows that nobody changes. Their snapshots live as long as they do. */
 export function createInputCache() {
   const room = { bytes: limits.searchCopyBytes };
-  return ({ X, y }: { readonly X: object; readonly y: unknown }): void =>
-    void cachesByRows.set(X, { y, snapshots: new Map(), room });
+  return ({ X, y }: { readonly X: object; readonly y: unknown }): void => {
+    markCaptured(X);
+    cachesByRows.set(X, { y, snapshots: new Map(), room });
+  };
 }
 
 /** A model's preprocessing also carries its other metadata, which differ between candidates and do not affect loading. */

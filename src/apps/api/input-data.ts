@@ -7,12 +7,13 @@ import { importSpillRules } from '../../jobs/input.ts';
 import type { Session } from '../../models/core/model.ts';
 import { runOnSharedHost } from './estimator.ts';
 import type { InputData, InputOptions, LoadedInput, Reload } from './input-types.ts';
-import { copyInput, isSmall, loadMatrix, prepareMatrix, watchInput } from './matrix-input.ts';
+import { loadMatrix, prepareMatrix, watchInput, type MatrixInput } from './matrix-input.ts';
 import { countMatrixRows } from './matrix.ts';
 import { isMatrix } from './rows.ts';
 import { checkRowLimit, collectInput, loadCollected, type Call } from './table-input.ts';
 import type { CollectedTable } from './tables/collect.ts';
 import { finishMatrix } from './apply-row-values.ts';
+import { captureInput } from './capture-input.ts';
 
 export type { InputData, InputOptions, LoadedInput, Reload };
 
@@ -39,21 +40,19 @@ function withMatrixOnHost<T>(
   inputOptions: InputOptions,
   body: Body<T>,
 ) {
-  let matrix = prepareMatrix(input, inputOptions);
+  let matrix: MatrixInput | undefined = prepareMatrix(captureInput(input, options), inputOptions);
   if (job === 'fit') checkRowLimit(countMatrixRows(matrix.X));
-  const checkUnchanged = isSmall(matrix) ? undefined : watchInput(matrix);
-  let hasStarted = false;
-  const result = runOnSharedHost(job, options, undefined, async (_, session) => {
-    hasStarted = true;
-    const loaded = await loadMatrix(session, matrix, inputOptions);
+  const checkUnchanged = options.copy === false ? watchInput(matrix) : undefined;
+  return runOnSharedHost(job, options, undefined, async (_, session) => {
+    const loaded = await loadMatrix(session, matrix!, inputOptions);
+    // Training may take hours, and needs the memory of the copy.
+    matrix = undefined;
     checkUnchanged?.();
     return body(
       session,
       await finishMatrix(session, loaded, { ...inputOptions, values: input.values }),
     );
   });
-  if (!hasStarted && checkUnchanged === undefined) matrix = copyInput(matrix);
-  return result;
 }
 
 /** Queues a job on a table that is being collected. */
@@ -79,8 +78,8 @@ function withTableOnHost<T>(
 }
 
 /**
- * Queues a job on the program's threads, and passes the data to `body` in the job's host. Small data is captured at the
- * time of the call, and large data is read in later turns of the event loop. With `ifEmpty`, a table without rows gives
+ * Queues a job on the program's threads, and passes the data to `body` in the job's host. Arrays are captured at the
+ * time of the call, and many row objects are read in later turns of the event loop. With `ifEmpty`, a table without rows gives
  * that result, and no error.
  */
 export async function withInputOnHost<T>(
@@ -95,7 +94,7 @@ export async function withInputOnHost<T>(
     if (ifEmpty !== undefined && countMatrixRows(X) === 0) return ifEmpty;
     return withMatrixOnHost(call, input, inputOptions, body);
   }
-  const collecting = collectInput(call, input, inputOptions);
+  const collecting = collectInput(call, captureInput(input, call.options), inputOptions);
   const closable = collecting.catch(() => undefined);
   try {
     // A list takes its place in the queue at once. A stream must not hold threads while it waits: it may need them.

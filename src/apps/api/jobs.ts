@@ -12,6 +12,8 @@ import { sharedHostPool } from './shared-hosts.ts';
 import { toLibraryWording } from './option-names.ts';
 import { createTrainJob } from './train-job.ts';
 import type { TrainFilesOptions } from './train-options.ts';
+import { checkExtraArguments } from './resolve-options.ts';
+import { resolveTrainOptions } from './train-option-keys.ts';
 
 /** Converts messages of a job from names of the command line to names of the library. */
 function translateEvent(event: JobEvent): JobEvent {
@@ -87,9 +89,10 @@ async function launchTraining(request: TrainFilesOptions, run: Run): Promise<Tra
  * @example const done = await train({ model: 'boosting', data: 'churn.csv', label: 'churned', out: 'model' });
  * @throws SystemError; match its `code`.
  */
-export function train(request: TrainFilesOptions): Promise<TrainDone> {
+export function train(options: TrainFilesOptions): Promise<TrainDone> {
+  const request = resolveTrainOptions(options);
   return withCallbacks(request.signal, async (signal, call) => {
-    const onEvent = (event: JobEvent) => call(() => request.onEvent?.(translateEvent(event)));
+    const onEvent = (event: JobEvent) => call(() => options.onEvent?.(translateEvent(event)));
     const run = { job: await createTrainJob(request), hooks: { signal, onEvent } };
     return request.hosts === undefined ? trainHere(request, run) : launchTraining(request, run);
   });
@@ -104,7 +107,9 @@ export function train(request: TrainFilesOptions): Promise<TrainDone> {
  *
  * @throws ERR_CONFIG, or ERR_DATA for a file that is not a supported model
  */
-export async function convert(from: string, to: string): Promise<void> {
+export function convert(from: string, to: string): Promise<void>;
+export async function convert(from: string, to: string, ...extra: unknown[]): Promise<void> {
+  checkExtraArguments('convert', extra);
   const { convertJob } = await import('../../jobs/convert.ts');
   await runOnSharedHost('predict', { threads: 1 }, undefined, (host, { signal }) => {
     const hooks = { signal, onEvent: () => undefined, makeHost: () => host };

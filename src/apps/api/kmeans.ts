@@ -2,7 +2,6 @@
 //
 //     const model = await new Kmeans({ clusters: 4 }).fit(rows);    // objects, arrays, typed arrays
 //     const numbers = await model.predict(rows);                    // 0 to 3
-import { declareAsFloat32 } from './matrix-offsets.ts';
 import type { Settings } from '../../models/core/options.ts';
 import { kmeans } from '../../models/clusters/kmeans.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
@@ -15,6 +14,8 @@ import { Predictor } from './predictor.ts';
 import type { AnyRow, Data } from './rows.ts';
 import type { ClusteringScores } from './scores.ts';
 import { addOffsets } from '../../data/offsets/saved.ts';
+import { declareNoOptions } from './resolve-options.ts';
+import { splitRows, toFloat32 } from './matrix.ts';
 
 /** Options of `Kmeans`. */
 export type KmeansFitOptions = FitOptions & Settings<typeof kmeans>;
@@ -33,15 +34,27 @@ export class KmeansModel {
     });
   }
 
-  /** The cluster centres: clusters × columns, row-major. Float64 if a column is far from zero. */
+  /** The center of each cluster, with a number for each column. */
+  get clusterCenters(): Float64Array[] {
+    const [centers, columns] = [
+      this.#restoreCenters(),
+      this.#predictor.fitted.facts['features'] as number,
+    ];
+    return splitRows(Float64Array.from(centers), columns);
+  }
+
+  /** `clusterCenters` in one row-major array. Float32 rounds a column that is far from zero. */
   get centres(): Float32Array {
+    return toFloat32(this.#restoreCenters());
+  }
+
+  #restoreCenters(): Float32Array | Float64Array {
     const { fitted, offsets } = this.#predictor;
-    const centres = addOffsets(
+    return addOffsets(
       this.#predictor.findFloatTensor('centres'),
       fitted.facts['features'] as number,
       offsets,
     );
-    return declareAsFloat32(centres);
   }
 
   /** Names of the features of `centres`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
@@ -82,6 +95,8 @@ export class KmeansModel {
     return this.#predictor.save(directory);
   }
 }
+
+declareNoOptions(KmeansModel, ['predict', 'score', 'save']);
 
 /**
  * k-means clustering.

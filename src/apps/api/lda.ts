@@ -26,10 +26,11 @@ import {
   type Fitted,
   type FitSummary,
 } from './fitted.ts';
-import { loadTexts, withTextList, type Texts } from './texts.ts';
+import { loadTexts, textOptionKeys, withTextList, type Texts } from './texts.ts';
 import type { TopicScores } from './scores.ts';
 import type { TextOptions } from '../../data/corpus/options.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
+import { declareNoOptions } from './resolve-options.ts';
 
 /** Options of `Lda`. */
 export type LdaFitOptions = Omit<FitOptions, 'table' | 'tolerance'> &
@@ -127,6 +128,8 @@ export class LdaModel {
   }
 }
 
+declareNoOptions(LdaModel, ['transform', 'score', 'save']);
+
 /** @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words */
 async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<LdaModel> {
   const { stopWords, minDocuments, maxShare, minLength, phrases } = fit;
@@ -157,7 +160,7 @@ export interface LdaEstimator extends BaseEstimator<LdaFitOptions> {
  * @example const model = await new Lda({ topics: 20 }).fit(texts);
  */
 export const Lda = createEstimatorClass<LdaEstimator>(
-  { ...lda, more: ['stopWords', 'minDocuments', 'maxShare', 'minLength', 'phrases'] },
+  { ...lda, more: textOptionKeys },
   (params: LdaFitOptions) => ({
     fit: (texts: Texts) => withTextList(texts, params.signal, (list) => fitLda(params, list)),
   }),

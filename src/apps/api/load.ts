@@ -23,9 +23,13 @@ import { PipelineModel, readPipelineCard } from './pipeline-model.ts';
 import { getEstimator, registerEstimator } from './fitted-params.ts';
 import type { RowChecks } from './strict.ts';
 import { TargetsModel, type TargetModel } from './targets-model.ts';
+import type { PredictOptions } from './predict-options.ts';
+import { checkExtraArguments } from './resolve-options.ts';
 
 const isProgram = (type: unknown): type is ProgramOrModule =>
-  typeof type === 'string' || (typeof type === 'object' && type !== null);
+  typeof type === 'string' ||
+  type instanceof URL ||
+  (typeof type === 'object' && type !== null && 'push' in type);
 
 /**
  * A classifier or a regressor, whichever the folder holds. The type has the members of both, so a caller who knows
@@ -33,7 +37,7 @@ const isProgram = (type: unknown): type is ProgramOrModule =>
  */
 type SupervisedModel = (ClassModel<AnyLabel> | NumberModel) &
   Pick<ClassModel<AnyLabel>, 'classes' | 'predictProbabilities' | 'probabilitiesOf'> & {
-    predict<R extends AnyRow>(X: Data<R>, checks?: RowChecks): Promise<AnyLabel[]>;
+    predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<AnyLabel[]>;
     predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<Ranged[]>;
     predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, AnyLabel>;
     predictOne<R extends OneRow>(row: R, checks: WithInterval): Ranged;
@@ -112,7 +116,10 @@ export function load(directory: string, type: typeof TargetsModel): Promise<Targ
 export function load(directory: string, type: typeof PipelineModel): Promise<PipelineModel>;
 /** Reads a model trained by a custom algorithm. Pass the program, or its module. */
 export function load(directory: string, program: ProgramOrModule): Promise<ProgramModel>;
-export async function load(directory: string, type?: unknown): Promise<object> {
+export async function load(directory: string, ...rest: unknown[]): Promise<object> {
+  const hasType = typeof rest[0] !== 'object' || isProgram(rest[0]);
+  const type = hasType ? rest.shift() : undefined;
+  checkExtraArguments('load', rest);
   if (isProgram(type)) return loadProgramModel(directory, type);
   // Checked first, so that missing package files are not reported as an error in the options.
   await findPackageFiles();

@@ -2,7 +2,6 @@
 import type { Steps } from '../../base/steps.ts';
 import { configError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { toCell } from '../../data/cells/values.ts';
 import type { Target } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Session } from '../../models/core/model.ts';
@@ -14,7 +13,6 @@ import { chooseOffsets } from './matrix-offsets.ts';
 import {
   checkColumns,
   checkShape,
-  copyMatrix,
   countMatrixRows,
   countStoredNumbers,
   isFlat,
@@ -23,7 +21,6 @@ import {
 } from './matrix.ts';
 import { watchArrays } from './caller-arrays.ts';
 import { runSteps } from './slices.ts';
-import { openList } from './tables/sources.ts';
 import { checkRowCount } from './row-values.ts';
 
 export type MatrixInput = {
@@ -60,21 +57,11 @@ export function prepareMatrix(
 }
 
 /** True if an input can be copied without a noticeable pause. */
-export const isSmall = ({ X, lists }: MatrixInput): boolean =>
+const isSmall = ({ X, lists }: MatrixInput): boolean =>
   countStoredNumbers(X) + countMatrixRows(X) * labelCost * (1 + lists.length) <=
   limits.capturedNumbers;
 
-/** A copy of a small input, for a call that has to wait. */
-export function copyInput(input: MatrixInput): MatrixInput {
-  const copyList = (list: Labels) => {
-    const { read } = openList(list);
-    return Array.from({ length: list.length }, (_, row) => toCell(read(row))) as Labels;
-  };
-  const lists = input.lists.map(([name, list]) => [name, copyList(list)] as const);
-  return { ...input, X: copyMatrix(input.X), lists };
-}
-
-/** For a large input: a check that the caller has not changed it since. */
+/** For an input that was not captured: a check that the caller has not changed it since. */
 export const watchInput = ({ X, lists }: MatrixInput): (() => void) =>
   watchArrays([isFlat(X) ? X.data : isSparse(X) ? X.value : X, ...lists.map(([, list]) => list)]);
 

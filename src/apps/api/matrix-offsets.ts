@@ -57,10 +57,3 @@ export function* chooseOffsets(
   }
   return { offsets, warnings };
 }
-
-/**
- * Results in the units of a column with an offset need float64. Their declared type stays that of the releases, so
- * that programs still compile; both kinds of array have the same methods.
- */
-export const declareAsFloat32 = (values: Float32Array | Float64Array): Float32Array =>
-  values as Float32Array;

@@ -133,3 +133,17 @@ export function copyMatrix(X: Numbers): Numbers {
   const [rowStart, index, value] = [X.rowStart, X.index, X.value].map(copyArray);
   return { columns: X.columns, rowStart: rowStart!, index: index!, value: value! };
 }
+
+/** Splits a flat array into rows of `columns` numbers, without copying. */
+export function splitRows<Row extends Float32Array | Float64Array>(
+  values: Row,
+  columns: number,
+): Row[] {
+  return Array.from(
+    { length: values.length / columns },
+    (_, i) => values.subarray(i * columns, (i + 1) * columns) as Row,
+  );
+}
+
+export const toFloat32 = (values: Float32Array | Float64Array): Float32Array =>
+  values instanceof Float32Array ? values : Float32Array.from(values);

@@ -61,6 +61,7 @@ import {
   type Recommendation,
   type UserRecommendations,
 } from './recommend-all.ts';
+import { declareNoOptions, resolveOptions } from './resolve-options.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
@@ -123,7 +124,7 @@ export class MfModel<Item extends Id | bigint = Id> {
 
   /** Predicted ratings, clipped to the range of the training ratings. Unknown ids get the mean. */
   async predict(pairs: AnyPairs): Promise<number[]> {
-    const arrays = await readRatings(pairs, { withRatings: false });
+    const arrays = await readRatings(pairs, { ...this.#options, withRatings: false });
     if (arrays.users.length === 0 && arrays.items.length === 0) return [];
     return this.#withModel(async (session, trained) => {
       const { data } = await loadRatings(session, arrays, this.#sides);
@@ -135,11 +136,14 @@ export class MfModel<Item extends Id | bigint = Id> {
    * Measures the errors of the predicted ratings. Pass the training ratings as `exclude` to get ranking metrics too:
    * precision, recall and NDCG of each user's `top` recommendations, with the most popular items as a baseline.
    */
-  async score(ratings: Ratable, { exclude, top = 10 }: ScoreOptions = {}): Promise<RatingScores> {
+  async score(ratings: Ratable, options: ScoreOptions = {}): Promise<RatingScores> {
+    const { exclude, top = 10 } = resolveOptions('score', options, { exclude: true, top: true });
     checkCounts({ top });
     const [arrays, known] = await awaitAllSettled([
-      readRatings(ratings, { withRatings: true }),
-      ...(exclude === undefined ? [] : [readRatings(exclude, { withRatings: false })]),
+      readRatings(ratings, { ...this.#options, withRatings: true }),
+      ...(exclude === undefined
+        ? []
+        : [readRatings(exclude, { ...this.#options, withRatings: false })]),
     ]);
     const scores = await this.#withModel(async (session, trained) => {
       const { data } = await loadRatings(session, arrays!, this.#sides);
@@ -175,6 +179,7 @@ export class MfModel<Item extends Id | bigint = Id> {
     user: AnyId | readonly ItemRating<AnyId, AnyNumber>[],
     options: RecommendOptions = {},
   ): Promise<Recommendation<Item>[]> {
+    resolveOptions('recommend', options, { top: true, exclude: true, minRatings: true });
     const { top = 10, exclude = [], minRatings = 1 } = options;
     checkCounts({ top, minRatings });
     const { users, items } = this.#sides;
@@ -203,6 +208,13 @@ export class MfModel<Item extends Id | bigint = Id> {
     if (typeof options !== 'object' || options === null || Symbol.iterator in options) {
       throw configError('recommendAll takes an object of options, such as { users }', options);
     }
+    resolveOptions('recommendAll', options, {
+      users: true,
+      top: true,
+      exclude: true,
+      minRatings: true,
+      signal: true,
+    });
     const { top = 10, minRatings = 1 } = options;
     checkCounts({ top, minRatings });
     const model = { fitted: this.#fitted, sides: this.#sides, options: this.#options };
@@ -212,8 +224,10 @@ export class MfModel<Item extends Id | bigint = Id> {
   /** The most similar items, nearest first; the score is the cosine between their factors. */
   async similarItems(
     item: AnyId,
-    { top = 10, minRatings = 1 }: Omit<RecommendOptions, 'exclude'> = {},
+    options: Omit<RecommendOptions, 'exclude'> = {},
   ): Promise<Recommendation<Item>[]> {
+    resolveOptions('similarItems', options, { top: true, minRatings: true });
+    const { top = 10, minRatings = 1 } = options;
     checkCounts({ top, minRatings });
     const { items } = this.#sides;
     const [row = -1] = mapIdsToRows([item], items, 'item');
@@ -238,6 +252,8 @@ export class MfModel<Item extends Id | bigint = Id> {
     return withModelOnHost({ fitted: this.#fitted, options: this.#options }, body);
   }
 }
+
+declareNoOptions(MfModel, ['predict', 'save']);
 
 function checkCounts(counts: Readonly<Record<string, number>>): void {
   for (const [name, value] of Object.entries(counts)) {
@@ -279,7 +295,7 @@ function restoreIdTypes(all: IdMaps, saved: IdMaps, batch: IdMaps): IdMaps {
 /** @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges */
 async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
   const options = resolveModelOptions(mf, params);
-  const arrays = await readRatings(ratings, { signal: params.signal, withRatings: true });
+  const arrays = await readRatings(ratings, { ...params, withRatings: true });
   checkLengths(arrays);
   const events = arrays.ratings === undefined;
   return runOnSharedHost('fit', params, undefined, async (host, session) => {

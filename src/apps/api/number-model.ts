@@ -18,9 +18,13 @@ import type { RowChecks } from './strict.ts';
 import type { RegressionScores } from './scores.ts';
 import { getLabelOffset } from '../../models/core/label-offset.ts';
 import type { WeightOptions } from './row-values.ts';
+import { declareNoOptions, type OptionKeys } from './resolve-options.ts';
+import { predictOptionKeys, type PredictOptions } from './predict-options.ts';
 
 /** Options of a prediction that also returns its interval. */
-export type WithInterval = RowChecks & { readonly interval: true };
+export type WithInterval = PredictOptions & { readonly interval: true };
+
+const optionKeys: OptionKeys<WithInterval> = { ...predictOptionKeys, interval: true };
 
 function copyIntervals(predictions: Predictions): Ranged[] {
   const { ends } = predictions.kind === 'numbers' ? predictions : {};
@@ -38,7 +42,7 @@ export class NumberModel {
 
   constructor(fitted: Fitted, options: FitOptions) {
     this.summary = fitted.summary;
-    const kind = { labels: 'number', read: copyNumbers } as const;
+    const kind = { labels: 'number', read: copyNumbers, optionKeys } as const;
     this.#predictor = new Predictor(this, fitted, options, kind);
   }
 
@@ -92,10 +96,10 @@ export class NumberModel {
    */
   predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<Ranged[]>;
   /** Without `interval`, returns one point prediction per row. */
-  predict<R extends AnyRow>(X: Data<R>, checks?: RowChecks): Promise<number[]>;
+  predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<number[]>;
   predict<R extends AnyRow>(
     X: Data<R>,
-    checks: RowChecks & { readonly interval?: boolean } = {},
+    checks: PredictOptions & { readonly interval?: boolean } = {},
   ): Promise<number[] | Ranged[]> {
     if (checks.interval !== true) return this.#predictor.predict(X, checks);
     return this.#predictor.predictWith(X, { probabilities: false, checks }, copyIntervals);
@@ -117,7 +121,7 @@ export class NumberModel {
   }
 
   /** The predicted numbers with the bounds of their prediction intervals. @throws ERR_CONFIG for a model without `interval` */
-  predictIntervals<R extends AnyRow>(X: Data<R>, checks: RowChecks = {}): Promise<Ranged[]> {
+  predictIntervals<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<Ranged[]> {
     return this.predict(X, { ...checks, interval: true });
   }
 
@@ -183,3 +187,5 @@ export class NumberModel {
     return this.#predictor.save(directory);
   }
 }
+
+declareNoOptions(NumberModel, ['save']);

@@ -22,6 +22,7 @@ import { withRowList, withScoringValues } from './row-list.ts';
 import { readValues, type Data, carryRowValues, hasColumn, readRoleColumns } from './selection.ts';
 import type { WeightOptions } from './row-values.ts';
 import type { RoleColumns } from './estimator-info.ts';
+import { checkExtraArguments, declareNoOptions } from './resolve-options.ts';
 
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
@@ -58,8 +59,10 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** The prediction of the final model for every row. */
-  readonly predict = async (X: Input): Promise<P[]> =>
-    this.model.predict(await this.step.transform(X));
+  readonly predict: (X: Input) => Promise<P[]> = async (X, ...extra: unknown[]) => {
+    checkExtraArguments('predict', extra);
+    return this.model.predict(await this.step.transform(X));
+  };
 
   /** Evaluates the pipeline. Without `y`, the labels are in the column that was named to `fit`. */
   readonly score = async (X: Input, y?: Y, options: WeightOptions = {}): Promise<Metrics> => {
@@ -129,6 +132,8 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     }
   }
 }
+
+declareNoOptions(PipelineModel, ['predictProbabilities', 'save']);
 
 /** Creates the directory, and returns the path to write the parts to. @throws ERR_CONFIG if it holds something else */
 function prepareDirectory(directory: string): string {

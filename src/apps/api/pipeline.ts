@@ -19,11 +19,13 @@ import {
   type Data,
 } from './selection.ts';
 import { attachRowValues, findRowValues, parseRowValues } from './row-values.ts';
+import { checkExtraArguments, warnOnce } from './resolve-options.ts';
+import { captureData, captureInput, captureLabels } from './capture-input.ts';
 
 /** A transformer: an estimator whose fitted model has `transform`, such as `Pca` or `Lda`. */
 export type Step<Input, Output> = {
-  /** Fits the transformer. It also gets the labels, which most transformers ignore. */
-  fit(X: Input, y: never): Promise<{ transform(X: Input): Promise<Output> }>;
+  /** Fits the transformer. It also gets the labels if it declares a second parameter without a default value. */
+  fit(X: Input, ...labels: never[]): Promise<{ transform(X: Input): Promise<Output> }>;
 };
 
 type Prefixed<Prefix extends string, Params> = {
@@ -71,7 +73,7 @@ function cloneParts(parts: Parts, changes: object): Parts {
   return { step: clone('step'), model: clone('model') };
 }
 
-type Fittable<Model> = { fit(X: unknown, y: unknown, options?: FitCallOptions): Promise<Model> };
+type Fittable<Model> = { fit(X: unknown, y?: unknown, options?: FitCallOptions): Promise<Model> };
 
 /** The transformer reads the rows twice. A transformer of the user's may take any input, which is passed on as it is. */
 const withRows = <T>(parts: Parts, X: unknown, use: (rows: unknown) => Promise<T>) =>
@@ -109,13 +111,17 @@ function separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
   return { features: omitColumns(X, names), given, selectValues };
 }
 
+/** The second parameter of a user's transformer may be a setting with a default value, which labels must not replace. */
+const fitStep = <Model>(step: Fittable<Model>, X: unknown, labels: unknown) =>
+  estimatorInfos.has(step) || step.fit.length >= 2 ? step.fit(X, labels) : step.fit(X);
+
 async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOptions) {
   // The library's transformers would learn from the label column, and their output has no columns by name.
   const target = typeof y === 'string' && estimatorInfos.has(parts.step) ? y : undefined;
   const labels = target === undefined ? y : readLabelColumn(X, target);
   const { given, selectValues, ...separated } = separateRowValues(parts, X, options);
   const features = attachRowValues(omitColumns(separated.features, [target]), given);
-  const step = await (parts.step as Fittable<PipelineModel['step']>).fit(features, labels);
+  const step = await fitStep(parts.step as Fittable<PipelineModel['step']>, features, labels);
   const rows = readValidationRows(options, y);
   const validation =
     rows &&
@@ -132,7 +138,7 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
   const model = await final.fit(
     carryRowValues(output, selectValues(output)),
     labels,
-    validation && { validation },
+    ...(validation ? [{ validation }] : []),
   );
   return new PipelineModel(step, model, target);
 }
@@ -149,11 +155,15 @@ export function createPipeline(parts: Parts): Pipeline<unknown, unknown, unknown
   const created: Pipeline<unknown, unknown, unknown> = {
     params,
     clone: (changes = {}) => createPipeline(cloneParts(parts, changes)),
-    fit: async (X, y, options = {}) =>
-      registerEstimator(
-        await withRows(parts, X, (rows) => fitParts(parts, rows, y, resolveFitOptions(options))),
-        created,
-      ),
+    async fit(X, y, options) {
+      // A user's own transformer gets its input as it is.
+      const copying = estimatorInfos.has(parts.step) ? parts.step.params : { copy: false };
+      const call = resolveFitOptions(options);
+      const [labels, given] = [captureLabels(y, copying), readValidationRows(call, y)];
+      const validation = given && captureInput(given, copying);
+      const fit = (rows: unknown) => fitParts(parts, rows, labels, { ...call, validation });
+      return registerEstimator(await withRows(parts, captureData(X, copying), fit), created);
+    },
   };
   const infos = { step: estimatorInfos.get(parts.step), model: estimatorInfos.get(parts.model) };
   estimatorInfos.set(created, {
@@ -180,6 +190,9 @@ export function pipeline<Input, Output, Y, P, StepParams = object, ModelParams =
     readonly params?: ModelParams;
     fit(X: Output, y: Y): Promise<FinalModel<Output, Y, P>>;
   },
-): Pipeline<Input, Y, P, PipelineParams<StepParams, ModelParams>> {
-  return createPipeline({ step, model } as Parts) as never;
+): Pipeline<Input, Y, P, PipelineParams<StepParams, ModelParams>>;
+export function pipeline(step: Part, model: Part, ...extra: (Part | undefined)[]): object {
+  if (extra[0]?.fit === undefined) checkExtraArguments('pipeline', extra);
+  else warnOnce('pipeline ignores a third part: nest them, as in pipeline(a, pipeline(b, model))');
+  return createPipeline({ step, model });
 }

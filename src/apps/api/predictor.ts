@@ -15,7 +15,7 @@ import { restoreUnits, type Predictions } from '../../models/core/predictions.ts
 import { explainModel } from '../../models/explain/explain.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
 import { predictionOptions, type FitOptions } from './estimator.ts';
-import { createExplainRequest, type ExplainOptions } from './explain-request.ts';
+import { createExplainRequest, explainOptionKeys, type ExplainOptions } from './explain-request.ts';
 import {
   readFloatTensor,
   registerFitted,
@@ -41,6 +41,8 @@ import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { listOffsets, restoreIntercept } from '../../data/offsets/saved.ts';
 import type { WeightOptions } from './row-values.ts';
 import { withScoringValues } from './row-list.ts';
+import { resolveOptions } from './resolve-options.ts';
+import { predictOptionKeys, type PredictOptions } from './predict-options.ts';
 
 /** Copies predictions of all rows out of the host's memory. */
 type PredictionReader<T> = (predictions: Predictions) => T[] | Promise<T[]>;
@@ -50,6 +52,8 @@ type Command = 'predict' | 'evaluate';
 type PredictorSpec<P> = {
   readonly labels: Labelling;
   readonly read: PredictionReader<P>;
+  /** The options of a prediction, if the model has more than the common ones. */
+  readonly optionKeys?: typeof predictOptionKeys;
 };
 
 /** Remedy in the error of a model that was trained without `interval`. */
@@ -87,7 +91,9 @@ export class Predictor<P> {
 
   /** Index of a name in `columns`. @throws ERR_CONFIG for an unknown column */
   findColumn(column: string): number {
-    const index = this.columns.indexOf(column);
+    // Columns of Extended JSON were once named after their wrappers: `size.$numberInt`.
+    const name = this.columns.includes(column) ? column : String(column).replaceAll(/\.\$\w+/g, '');
+    const index = this.columns.indexOf(name);
     if (index >= 0) return index;
     throw configError(`column must be one of ${formatTruncatedList(this.columns, 20)}`, column);
   }
@@ -120,16 +126,18 @@ export class Predictor<P> {
   }
 
   /** @throws ERR_CONFIG when X lacks columns. */
-  predict(X: InputData['X'], checks: RowChecks = {}): Promise<P[]> {
+  predict(X: InputData['X'], checks: PredictOptions = {}): Promise<P[]> {
     return this.predictWith(X, { probabilities: false, checks }, this.#spec.read);
   }
 
   async predictWith<T>(
     X: InputData['X'],
-    { probabilities, checks }: { readonly probabilities: boolean; readonly checks: RowChecks },
+    { probabilities, checks }: { readonly probabilities: boolean; readonly checks: PredictOptions },
     read: PredictionReader<T>,
   ): Promise<T[]> {
+    this.#checkOptions(checks);
     const inputOptions = {
+      copy: checks.copy,
       check: createRowCheck(this.fitted, checks),
       ifEmpty: [],
       command: 'predict' as const,
@@ -167,6 +175,7 @@ export class Predictor<P> {
 
   /** Applies `checks` to the row, and returns the model that predicts single rows in the caller's thread. */
   prepareRowModel(row: object, checks: RowChecks): RowModel {
+    this.#checkOptions(checks);
     this.#rowModel ??= openModel(dropDateLabel(this.fitted), allModels);
     if (checks.strict === true && typeof row === 'object' && row !== null && !isNumberArray(row)) {
       (this.#check ??= createRowCheck(this.fitted, checks))?.(row as Row, 'row');
@@ -244,8 +253,9 @@ export class Predictor<P> {
   /** Explains the model by its predictions on `X`. Without `X`, uses the model's weights or trees. */
   async explain(
     X: InputData['X'] | undefined,
-    { y, ...options }: ExplainOptions & Pick<InputData, 'y'>,
+    given: ExplainOptions & Pick<InputData, 'y'>,
   ): Promise<Explanation> {
+    const { y, ...options } = resolveOptions('explain', given, { ...explainOptionKeys, y: true });
     const request = createExplainRequest(this.fitted, options, X !== undefined);
     const explain = (session: Session, trained: TrainedModel, data?: Samples) =>
       explainModel(session, { model: this.#model, trained }, { ...request, data });
@@ -259,6 +269,10 @@ export class Predictor<P> {
 
   save(directory: string): Promise<void> {
     return saveFitted(directory, this.fitted);
+  }
+
+  #checkOptions(options: PredictOptions): void {
+    resolveOptions('predict', options, this.#spec.optionKeys ?? predictOptionKeys);
   }
 
   /** Column with the groups of a ranking. */
@@ -283,10 +297,12 @@ export class Predictor<P> {
     {
       ifEmpty,
       command,
+      copy,
       ...inputOptions
     }: Pick<InputOptions, 'compared' | 'keepsLabels' | 'check' | 'group'> & {
       readonly ifEmpty?: T;
       readonly command?: Command;
+      readonly copy?: boolean | undefined;
     },
     body: (session: Session, trained: TrainedModel, data: Samples) => Promise<T>,
   ): Promise<T> {
@@ -294,7 +310,8 @@ export class Predictor<P> {
     // A learned distance does not need labels for predictions, but is evaluated with them.
     const hasExtraLabels = this.#spec.labels === 'none' && input.y !== undefined;
     const labels = hasExtraLabels ? 'class' : this.#spec.labels;
-    const call = { job: 'predict', options: this.#options, ...(ifEmpty && { ifEmpty }) } as const;
+    const options = { ...this.#options, ...(copy !== undefined && { copy }) };
+    const call = { job: 'predict', options, ...(ifEmpty && { ifEmpty }) } as const;
     // Only predictions and evaluations go through the rows part by part.
     const spilling = command && {
       createSpillPolicy: (session: Session) => this.#createSpillPolicy(session, command),

@@ -18,6 +18,8 @@ import { readRatings, type Ratable } from './rating-rows.ts';
 import type { LoadedSamples } from '../../data/load/sample-options.ts';
 import { extendRatings } from '../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
+import { captureData, captureLabels } from './capture-input.ts';
+import type { FitOptions } from './estimator.ts';
 
 /** A file, or rows as objects, rows of numbers, ratings, or texts. */
 export type ProgramData = string | Numbers | readonly Row[] | Ratable | readonly string[];
@@ -32,10 +34,18 @@ export type ProgramInput = {
   readonly compared?: boolean;
 };
 
+/** The arrays of an input as they are at the call. */
+export const captureProgramInput = (input: ProgramInput, options: FitOptions): ProgramInput => ({
+  ...input,
+  data: captureData(input.data, options),
+  target: captureLabels(input.target, options),
+});
+
 /** `known`: the model that predicts the data; absent in training. `from`: the model of a warm start. */
 type LoadRequest = ProgramInput & {
   readonly known?: { fitted: Fitted; trained: TrainedModel };
   readonly from?: TrainedModel | undefined;
+  readonly table?: FitOptions['table'];
 };
 
 type LoadedProgramData = {
@@ -54,7 +64,7 @@ type Destination = {
 function readFile(
   { session, model }: Destination,
   path: string,
-  { target, known, from }: LoadRequest,
+  { target, known, from, table }: LoadRequest,
 ) {
   const { host, signal } = session;
   if (target !== undefined && typeof target !== 'string') {
@@ -62,7 +72,7 @@ function readFile(
   }
   const common = {
     host,
-    input: { label: target ?? 'last' },
+    input: { label: target ?? 'last', table },
     labels: model.labels,
     needsOrigin: model.needsOrigin,
   };
@@ -83,7 +93,7 @@ function readFile(
 async function loadTable(
   { session, model }: Destination,
   X: Numbers | readonly Row[],
-  { target: y, known, compared, from }: LoadRequest,
+  { target: y, known, compared, from, table }: LoadRequest,
 ): Promise<LoadedProgramData> {
   const like = known && extractPreprocessing('samples', known.fitted);
   const { labels = 'class', needsOrigin } = model;
@@ -95,7 +105,7 @@ async function loadTable(
   const loaded = await loadInput(
     session,
     { X, y },
-    { labels, like, compared, needsOrigin, ...batch },
+    { labels, like, compared, needsOrigin, table, ...batch },
   );
   const { data, read, classes } = loaded;
   const isClass = like === undefined && labels === 'class' && y !== undefined;
@@ -107,7 +117,11 @@ async function loadPairs(
   ratings: Ratable,
   { known, from }: LoadRequest,
 ): Promise<LoadedProgramData> {
-  const arrays = await readRatings(ratings, { signal: session.signal, withRatings: true });
+  const arrays = await readRatings(ratings, {
+    signal: session.signal,
+    withRatings: true,
+    copy: false,
+  });
   const { data } = await loadRatings(session, arrays, known && readIdMaps(known.fitted));
   const { arena } = session.host;
   return { data: from ? extendRatings(arena, data, extractPreprocessing('ratings', from)) : data };

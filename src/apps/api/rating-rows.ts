@@ -7,7 +7,7 @@ import { toCell, toNumber, type DriverValue } from '../../data/cells/values.ts';
 import { findRoleCandidates, isOpinionName } from '../../data/load-ratings.ts';
 import type { Id } from '../../models/factors/mf/ids.ts';
 import { concatArrays } from '../../base/concat.ts';
-import { limits } from '../../base/limits.ts';
+import { captureData } from './capture-input.ts';
 import { copyArray, watchArrays } from './caller-arrays.ts';
 import type { AnyRow, Columns, Table } from './rows.ts';
 import { createPacer, forEachInTurn } from './slices.ts';
@@ -60,7 +60,7 @@ export type RatingArrays = {
   /** Undefined for pairs without ratings, such as purchases: each counts as 1. */
   readonly ratings: ArrayLike<unknown> | undefined;
   readonly warning?: string | undefined;
-  /** For arrays that were too large to copy: throws if the caller has changed them. */
+  /** For arrays that were not copied: throws if the caller has changed them. */
   readonly checkUnchanged?: () => void;
 };
 
@@ -120,7 +120,11 @@ function createValueList() {
   };
 }
 
-type ReadOptions = { readonly signal?: AbortSignal | undefined; readonly withRatings: boolean };
+type ReadOptions = {
+  readonly signal?: AbortSignal | undefined;
+  readonly withRatings: boolean;
+  readonly copy?: boolean;
+};
 
 /** Reads the two or three columns of a table that ratings need, and no other. */
 function createRatingReader({ signal, withRatings }: ReadOptions) {
@@ -174,12 +178,11 @@ function createRatingReader({ signal, withRatings }: ReadOptions) {
   };
 }
 
-function captureArrays({
-  users,
-  items,
-  ratings,
-}: Omit<RatingArrays, 'ratings'> & Partial<RatingArrays>): RatingArrays {
-  if (3 * users.length <= limits.capturedNumbers) {
+function captureArrays(
+  { users, items, ratings }: Omit<RatingArrays, 'ratings'> & Partial<RatingArrays>,
+  { copy = true }: ReadOptions,
+): RatingArrays {
+  if (copy) {
     return {
       users: copyArray(users),
       items: copyArray(items),
@@ -189,14 +192,17 @@ function captureArrays({
   return { users, items, ratings, checkUnchanged: watchArrays([users, items, ratings ?? []]) };
 }
 
-/** Converts ratings in any form. Small ones are captured before it returns. @throws ERR_CONFIG, ERR_ABORTED */
+/** Converts ratings in any form. Arrays are captured before it returns. @throws ERR_CONFIG, ERR_ABORTED */
 export async function readRatings(input: Ratable, options: ReadOptions): Promise<RatingArrays> {
   if (typeof input !== 'object' || input === null) throw unknownFormError(input);
   if ('users' in input && 'items' in input) {
     const { users, items, ratings } = input as Triples<unknown, unknown>;
-    return captureArrays({ users, items, ...(options.withRatings && { ratings }) });
+    return captureArrays({ users, items, ...(options.withRatings && { ratings }) }, options);
   }
   const reader = createRatingReader(options);
-  await visitTable(input, reader, { signal: options.signal, isRead: () => false });
+  await visitTable(captureData(input, options), reader, {
+    signal: options.signal,
+    isRead: () => false,
+  });
   return reader.finish();
 }

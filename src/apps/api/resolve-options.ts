@@ -10,6 +10,17 @@ export type OptionKeys<Options, Alias extends string = never> = {
   readonly [Name in Exclude<keyof Options, Alias>]: true | KeyTree;
 };
 
+/** Exactly the keys of the nested options object `Name`. */
+export type NestedKeys<Options, Name extends keyof Options> = OptionKeys<
+  Extract<Options[Name], object>
+>;
+
+/**
+ * The key that an alias stands for, with an optional test of its value. Releases ignored the alias, so a value that
+ * only another library takes must stay a warning.
+ */
+type AliasTarget<Key> = Key | readonly [key: Key, accepts: (value: unknown) => boolean];
+
 const warned = new Set<string>();
 
 /** Emits a process warning, the first time that it occurs. */
@@ -50,12 +61,13 @@ export function resolveOptions<Options extends object | undefined, Alias extends
   caller: string,
   options: Options,
   keys: NoInfer<OptionKeys<NonNullable<Options>, Alias>>,
-  aliases?: Readonly<Record<Alias, NoInfer<keyof NonNullable<Options> & string>>>,
+  aliases?: Readonly<Record<Alias, NoInfer<AliasTarget<keyof NonNullable<Options> & string>>>>,
 ): Options {
   if (!isOptionsObject(options)) return options;
   let resolved: Readonly<Record<string, unknown>> = options;
-  for (const [alias, name] of Object.entries<string>(aliases ?? {})) {
-    if (resolved[alias] === undefined) continue;
+  for (const [alias, target] of Object.entries<AliasTarget<string>>(aliases ?? {})) {
+    const [name, accepts] = typeof target === 'string' ? [target] : target;
+    if ((resolved[alias] ?? null) === null || accepts?.(resolved[alias]) === false) continue;
     const { [alias]: value, ...others } = resolved;
     const winner = resolved[name] ?? value;
     if (winner !== value) warnOnce(`${caller} got both ${name} and ${alias}: ${alias} is ignored`);
@@ -70,3 +82,24 @@ export function resolveOptions<Options extends object | undefined, Alias extends
 /** The keys of options that are declared at run time, such as a model's hyperparameters. */
 export const toKeyTree = (names: readonly string[]): KeyTree =>
   Object.fromEntries(names.map((name) => [name, true]));
+
+/** For a function without options: warns about the keys of the objects that it got beyond its parameters. */
+export function checkExtraArguments(caller: string, extra: readonly unknown[]): void {
+  for (const options of extra) checkKeys(caller, options, {});
+}
+
+/** Applies `checkExtraArguments` to methods of a class. Their declared signatures stay as they are. */
+export function declareNoOptions<Instance extends object>(
+  { prototype }: { readonly prototype: Instance },
+  names: readonly (keyof Instance & string)[],
+): void {
+  for (const name of names) {
+    const method = prototype[name] as (...args: unknown[]) => unknown;
+    Object.assign(prototype, {
+      [name](...args: unknown[]) {
+        checkExtraArguments(name, args.slice(method.length));
+        return method.apply(this, args);
+      },
+    });
+  }
+}

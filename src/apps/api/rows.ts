@@ -95,6 +95,7 @@ export type RowsOptions = Pick<
   | 'manyCategories'
   | 'group'
   | 'groupRole'
+  | 'namesWrappers'
   | 'rowColumns'
   | 'weightRules'
   | 'needsOrigin'

@@ -18,7 +18,7 @@ import { runSingleHost } from '../../engine/simulator/job-hosts.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { readClassLabels } from '../../models/anywhere/labels.ts';
 import { createLabelMetadata, type AnyLabel } from './labels.ts';
-import { runOnSharedHost, predictionOptions, type FitOptions } from './estimator.ts';
+import { runOnSharedHost, fitOptionKeys, predictionOptions, type FitOptions } from './estimator.ts';
 import {
   loadFitted,
   registerFitted,
@@ -30,11 +30,13 @@ import {
   type FitSummary,
 } from './fitted.ts';
 import {
+  captureProgramInput,
   loadProgramData,
   type ProgramInput,
   type ProgramData,
   type Target,
 } from './program-data.ts';
+import { declareNoOptions, resolveOptions } from './resolve-options.ts';
 
 /** Options of `run`. */
 export type RunOptions = FitOptions & {
@@ -81,15 +83,17 @@ function createInlineHost(host: JobHost): JobHost {
 }
 
 /** Runs `body` with a host for the program. */
-function withProgramHost<D, T>(
+function withProgramHost<T>(
   job: 'fit' | 'predict',
   { here }: Runnable,
-  { options, data }: { readonly options: FitOptions; readonly data: D },
-  body: (session: Session, data: D) => Promise<T>,
+  { options, input }: { readonly options: FitOptions; readonly input: ProgramInput },
+  body: (session: Session, input: ProgramInput) => Promise<T>,
 ): Promise<T> {
   const hostOptions = { ...options, isCustomProgram: !here, ...(here && { threads: 1 }) };
-  return runOnSharedHost(job, hostOptions, data, (host, session, snapshot) =>
-    body(here ? { ...session, host: createInlineHost(host) } : session, snapshot),
+  // Arrays are captured already. Row objects are read only when the job starts.
+  const rows = Array.isArray(input.data) && options.copy !== false ? input : undefined;
+  return runOnSharedHost(job, hostOptions, rows, (host, session, snapshot) =>
+    body(here ? { ...session, host: createInlineHost(host) } : session, snapshot ?? input),
   );
 }
 
@@ -145,7 +149,7 @@ export class ProgramModel {
     body: (session: Session, trained: TrainedModel, data: never) => Promise<T>,
   ): Promise<T> {
     const { model } = this.#runnable;
-    const call = { options: this.#options, data: input };
+    const call = { options: this.#options, input: captureProgramInput(input, this.#options) };
     return withProgramHost('predict', this.#runnable, call, async (session, snapshot) => {
       const trained = copyModelToHost(session.host, this.#fitted);
       checkPredicts(model, trained);
@@ -155,6 +159,8 @@ export class ProgramModel {
     });
   }
 }
+
+declareNoOptions(ProgramModel, ['predict', 'score', 'save']);
 
 function extractTables({ tensors }: Fitted): TrainedTables {
   const tables = tensors.flatMap(({ values, ...tensor }) => {
@@ -174,15 +180,30 @@ function extractTables({ tensors }: Fitted): TrainedTables {
  * the module. The result is the same. @throws ERR_CONFIG for invalid data or options; errors of the program
  */
 export async function run(program: ProgramOrModule, runOptions: RunOptions): Promise<ProgramModel> {
-  const { data, target, options = {}, from, ...others } = runOptions;
+  const {
+    data,
+    target,
+    options = {},
+    from,
+    ...others
+  } = resolveOptions('run', runOptions, {
+    ...fitOptionKeys,
+    data: true,
+    target: true,
+    options: true,
+    from: true,
+  });
   const fit = { ...others, ...(from !== undefined && { warmStart: from }) };
+  const call = { options: fit, input: captureProgramInput({ data, target }, fit) };
   const runnable = await createRunnable(program);
   const { model } = runnable;
-  const call = { options: fit, data: { data, target } };
-  return withProgramHost('fit', runnable, call, async (session, snapshot) => {
+  return withProgramHost('fit', runnable, call, async (session, input) => {
     const { host } = session;
     const common = createTrainRequest(host, fit);
-    const loaded = await loadProgramData({ session, model }, { ...snapshot, from: common.from });
+    const loaded = await loadProgramData(
+      { session, model },
+      { ...input, table: fit.table, from: common.from },
+    );
     const request = { ...common, data: loaded.data as never, options };
     const outcome = await model.train(session, request);
     const fitted = extractFitted(session, outcome, { fit, options, read: loaded.read });

@@ -34,6 +34,11 @@ function listRowColumns(
   return Object.entries(toRecord(row)).flatMap(([key, value]) => {
     const [cell, path] = [toCell(value), [...parents, key]];
     const name = path.join('.');
+    // A model may have columns that are named after wrappers of Extended JSON: `size.$numberInt`.
+    if (isRecord(value) && !isRecord(cell) && !known.has(name)) {
+      const wrapped = [...known].filter((column) => column.startsWith(`${name}.$`));
+      if (wrapped.length > 0) return wrapped;
+    }
     const vector = known.has(`${name}.0`) ? (isList(cell) ? cell : expandVector(cell)) : undefined;
     if (vector !== undefined) return Array.from(vector, (_, i) => `${name}.${i}`);
     return path.length < limits.nestingMax && isRecord(cell)

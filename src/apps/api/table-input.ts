@@ -17,6 +17,7 @@ import type { ColumnTable } from '../../data/load-samples.ts';
 import { checkRowCount, hasRowValues, takeRowValues } from './row-values.ts';
 import { applyRowValues } from './apply-row-values.ts';
 import { addTimes } from '../../jobs/row-times.ts';
+import { markCaptured } from './capture-input.ts';
 
 export type Call = { readonly job: 'fit' | 'predict'; readonly options: FitOptions };
 
@@ -64,7 +65,7 @@ export async function collectInput(
   if (job === 'fit' && Array.isArray(X)) checkRowLimit(X.length);
   return collectTable(X, {
     selection: selectFields(options, targets),
-    rules: createFieldRules(options),
+    rules: createFieldRules(options, targets),
     targets,
     beside,
     values,
@@ -85,6 +86,7 @@ export async function withSharedTable<T>(
 ): Promise<T> {
   const table = await collectInput(call, input, options);
   const standIn = {};
+  markCaptured(standIn);
   sharedTables.set(standIn, table);
   return use(standIn).finally(() => table.close());
 }

@@ -22,6 +22,10 @@ import type { InputData, InputOptions } from './input-types.ts';
 import { forEachCooperatively } from './slices.ts';
 import { withSharedTable } from './table-input.ts';
 import { isStream } from './tables/sources.ts';
+import { declareNoOptions } from './resolve-options.ts';
+import type { PredictOptions } from './predict-options.ts';
+import { captureData } from './capture-input.ts';
+import { predictionOptions, type FitOptions } from './estimator.ts';
 
 /** A model of one target, such as `ClassModel` and `NumberModel`. */
 export type TargetModel = {
@@ -48,9 +52,11 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #fitted: Fitted;
+  readonly #options: FitOptions;
   readonly #models: ReadonlyMap<Name, Model>;
 
-  constructor(fitted: Fitted, open: ModelFactory<Model>) {
+  constructor(fitted: Fitted, open: ModelFactory<Model>, options: FitOptions = {}) {
+    this.#options = predictionOptions(options);
     const models = splitTargets(fitted).map(({ name, trained }) => {
       return [name as Name, open({ ...fitted, ...trained })] as const;
     });
@@ -70,12 +76,14 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   /** The predictions for every row. @throws ERR_CONFIG when X lacks columns */
   async predict<R extends AnyRow>(
     X: Data<R>,
-    checks: RowChecks = {},
+    checks: PredictOptions = {},
   ): Promise<TargetsSaid<Name, Model>[]> {
     const predict = (data: unknown) =>
       this.#mapTargets((model) => model.predict(data as never, checks));
     const check = createRowCheck(splitTargets(this.#fitted)[0]!.trained, checks);
-    const predictions = await (isStream(X) ? this.#share({ X }, { check }, predict) : predict(X));
+    const predictions = await (isStream(X)
+      ? this.#share({ X }, { check }, predict)
+      : predict(captureData(X, { ...this.#options, ...checks })));
     const rows: unknown[] = [];
     await forEachCooperatively(predictions[0]![1].length, 1, (row) => {
       rows.push(Object.fromEntries(predictions.map(([name, all]) => [name, all[row]])));
@@ -105,7 +113,7 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     const input = { X, ...(y && { targets: y }) };
     const scores = await (isStream(X)
       ? this.#share(input, { compared: true }, score)
-      : score(X, y));
+      : score(captureData(X, this.#options), y));
     return Object.fromEntries(scores) as Record<Name, Metrics>;
   }
 
@@ -152,3 +160,5 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     return saveFitted(directory, this.#fitted);
   }
 }
+
+declareNoOptions(TargetsModel, ['score', 'save']);

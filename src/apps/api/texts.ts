@@ -6,9 +6,19 @@ import type { JobHost } from '../../engine/supervisor/host.ts';
 import { createPacer, forEachInTurn } from './slices.ts';
 import { readOnHost, tableName } from './tables/load-table.ts';
 import { forEachRow, isStream } from './tables/sources.ts';
+import type { TextOptions } from '../../data/corpus/options.ts';
+import type { OptionKeys } from './resolve-options.ts';
 
 /** Texts in a list, or in an iterable or async iterable, which is read once. */
 export type Texts = readonly string[] | (object & (Iterable<string> | AsyncIterable<string>));
+
+export const textOptionKeys: OptionKeys<TextOptions> = {
+  stopWords: true,
+  minDocuments: true,
+  maxShare: true,
+  minLength: true,
+  phrases: true,
+};
 
 /** Length of text that is encoded at a time. */
 const CHUNK_CHARACTERS = 1 << 16;
@@ -19,7 +29,7 @@ function checkTexts(texts: readonly string[]): void {
   if (invalid >= 0) throw configError(`texts[${invalid}] must be a string`, texts[invalid]);
 }
 
-/** Calls `use` with the texts as a list: at once, unless they are a stream. @throws ERR_CONFIG */
+/** Calls `use` with a copy of the texts as a list: at once, unless they are a stream. @throws ERR_CONFIG */
 export async function withTextList<T>(
   texts: Texts,
   signal: AbortSignal | undefined,
@@ -34,7 +44,7 @@ export async function withTextList<T>(
     });
   }
   checkTexts(list);
-  return use(list);
+  return use([...list]);
 }
 
 async function formatTexts(texts: readonly string[], signal: AbortSignal | undefined) {

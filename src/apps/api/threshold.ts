@@ -2,6 +2,7 @@
 import { configError } from '../../base/errors.ts';
 import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
 import type { ClassLabel } from './labels.ts';
+import type { NestedKeys, OptionKeys } from './resolve-options.ts';
 
 /** Options that set the decision threshold of a binary classifier. It is saved with the model. */
 export type ThresholdOptions = {
@@ -18,7 +19,14 @@ export type ThresholdOptions = {
   };
 };
 
-export const thresholdOptionNames = ['positive', 'threshold', 'costs'];
+export const thresholdOptionKeys: OptionKeys<ThresholdOptions> = {
+  positive: true,
+  threshold: true,
+  costs: { falseNegative: true, falsePositive: true } satisfies NestedKeys<
+    ThresholdOptions,
+    'costs'
+  >,
+};
 
 /** Only the fields that were given. @throws ERR_CONFIG */
 export function toThresholdSpec({ positive, threshold, costs }: ThresholdOptions): ThresholdSpec {

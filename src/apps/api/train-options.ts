@@ -54,6 +54,12 @@ export type TrainSearchOptions = {
   readonly by?: string;
   /** Time after which no further trial starts: seconds, or a string such as `'10m'`. */
   readonly budget?: number | string;
+  /** Alias of `by`. */
+  readonly scoring?: string;
+  /** Alias of `folds`. */
+  readonly cv?: number;
+  /** Alias of `trials`. */
+  readonly nIter?: number;
 };
 
 /** Options of distributed training. All others need `hosts`. */
@@ -97,6 +103,18 @@ export type TrainFilesOptions = ReadOptions &
     readonly data: string | readonly string[];
     /** The model's hyperparameters, as `learningRate` or as `'learning-rate'`. */
     readonly options?: ModelOptions;
+    /** Alias of `label`. */
+    readonly target?: ReadOptions['label'];
+    /** Alias of `group`. */
+    readonly groups?: string;
+    /** Alias of `crossValidate`. */
+    readonly cv?: number;
+    /** Alias of `positive`. */
+    readonly posLabel?: ThresholdOptions['positive'];
+    /** Alias of `seed`. */
+    readonly randomState?: number;
+    /** Column with the sample weights: an alias of `options.weights`. */
+    readonly sampleWeight?: string;
     /** Tunes hyperparameters before the training. The result's `search` lists the candidates. */
     readonly search?: TrainSearchOptions;
     /** Paths or URLs of a test set. */

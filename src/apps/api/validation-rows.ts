@@ -1,5 +1,5 @@
 // The validation set of a fit: rows that are passed to `fit`, like XGBoost's `eval_set`, or a file.
-import { configError, SystemError } from '../../base/errors.ts';
+import { configError } from '../../base/errors.ts';
 import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
 import type { Model, Session } from '../../models/core/model.ts';
 import type { ModelOptions, OptionTable } from '../../models/core/options.ts';
@@ -7,10 +7,11 @@ import type { FitOptions } from './estimator.ts';
 import { loadInput, type InputData } from './input-data.ts';
 import { rewordError } from './option-names.ts';
 import type { LabelList } from './labels.ts';
-import { resolveOptions } from './resolve-options.ts';
+import { resolveOptions, warnOnce } from './resolve-options.ts';
 import { findRowValues, type DependenceOptions, type WeightOptions } from './row-values.ts';
 import { isMatrix } from './rows.ts';
 import { readRoleColumns } from './selection.ts';
+import { isList } from '../../data/cells/values.ts';
 
 /** Rows with their labels, or with the name of their label column. */
 export type LabelledData = {
@@ -31,14 +32,20 @@ export type FitCallOptions = WeightOptions &
     readonly validation?: LabelledData | object | undefined;
   };
 
-export const resolveFitOptions = (options: FitCallOptions): FitCallOptions => ({
-  ...resolveOptions(
-    'fit',
-    options,
-    { validation: true, sampleWeight: true, group: true, time: true },
-    { groups: 'group' },
-  ),
-});
+export function resolveFitOptions(options: FitCallOptions | undefined): FitCallOptions {
+  if (isList(options)) {
+    warnOnce('fit ignores a list as its third argument: did you mean { sampleWeight }?');
+    return {};
+  }
+  return {
+    ...resolveOptions(
+      'fit',
+      options,
+      { validation: true, sampleWeight: true, group: true, time: true },
+      { groups: 'group' },
+    ),
+  };
+}
 
 /** The validation rows of a call, if it has any. `trainY`: the second argument of `fit`. @throws ERR_CONFIG */
 export function readValidationRows(
@@ -46,9 +53,10 @@ export function readValidationRows(
   trainY: unknown,
 ): InputData | undefined {
   const { validation } = options;
-  if (validation === undefined) return undefined;
-  if (typeof validation !== 'object' || validation === null) {
-    throw configError('validation must be rows, or { X, y }', validation);
+  if (validation === undefined || validation === null) return undefined;
+  if (typeof validation !== 'object') {
+    warnOnce(`fit ignores validation: it must be rows, or { X, y }, got a ${typeof validation}`);
+    return undefined;
   }
   // An object of arrays may have a column named X.
   const isLabelled =
@@ -59,17 +67,19 @@ export function readValidationRows(
   return { X, y };
 }
 
-/** @throws ERR_CONFIG for a model without early stopping, or if `validation` names a file, too */
+/** False, with a warning, for a model without early stopping. @throws ERR_CONFIG if `validation` names a file, too */
 export function checkTakesValidation(
   { name, table }: { readonly name: string; readonly table: OptionTable },
   params: FitOptions & { readonly validation?: unknown; readonly patience?: unknown },
-): void {
+): boolean {
   if (!('validation' in table)) {
-    const rule = `validation is for early stopping of boosting and neural networks, got ${name}`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nevaluate the fitted model with score`);
+    warnOnce(
+      `${name} ignores validation, which is for early stopping: evaluate the fitted model with score`,
+    );
+    return false;
   }
   if (params.patience === 0) throw configError('validation needs a patience above 0', 0);
-  if (params.validation === undefined) return;
+  if (params.validation === undefined) return true;
   throw configError('validation must be either a file in the constructor or rows in fit', 'both');
 }
 

@@ -14,9 +14,11 @@ const foreignAliases: Readonly<Record<string, readonly string[]>> = {
   earlystoppingrounds: ['patience'],
   epochs: ['passes'],
   eta: ['learningRate'],
+  evalset: ['validation'],
   fitintercept: ['intercept'],
   hiddenlayersizes: ['layers'],
-  k: ['clusters', 'neighbours', 'topics', 'rank', 'components'],
+  k: ['clusters', 'neighbours', 'topics', 'rank', 'components', 'top'],
+  label: ['target'],
   lr: ['learningRate'],
   maxdepth: ['depth'],
   maxfeatures: ['tries'],
@@ -38,6 +40,9 @@ const foreignAliases: Readonly<Record<string, readonly string[]>> = {
   subsample: ['sample'],
   target: ['label'],
   tol: ['tolerance'],
+  topk: ['top'],
+  validationdata: ['validation'],
+  y: ['label', 'target'],
 };
 
 const normalize = (name: string) => name.replace(/[_-]/g, '').toLowerCase();

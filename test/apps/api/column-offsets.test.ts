@@ -135,22 +135,22 @@ test('intercepts, explanations, centres and restored rows are in the units of th
 
   const classes = await new Mlr(oneThread).fit(X, y);
   const score = (k: number, level: number) =>
-    classes.intercept[k]! + classes.weights[2 + k]! * level;
+    classes.interceptFloat64[k]! + classes.weights[2 + k]! * level;
   assert.equal(
     [BASE - 5, BASE + 5].map((level) => score(1, level) > score(0, level)),
     [false, true],
   );
 
-  const { centres } = await new Kmeans({ ...oneThread, clusters: 2 }).fit(
+  const { clusterCenters } = await new Kmeans({ ...oneThread, clusters: 2 }).fit(
     y.map((is) => [BASE + (is ? 7 : -2)]),
   );
   assert.equal(
-    [...centres].sort((a, b) => a - b),
+    clusterCenters.flatMap((center) => [...center]).sort((a, b) => a - b),
     [BASE - 2, BASE + 7],
   );
 
   const pca = await new Pca({ ...oneThread, components: 2 }).fit(X);
-  const restored = await pca.inverseTransform(await pca.transform(X));
+  const restored = await pca.inverseTransform(await pca.transform(X), { dtype: 'float64' });
   restored.forEach((row, i) => assertNear(row[1]!, X[i]![1]!, 1e-3));
 });
 

@@ -33,18 +33,18 @@ test('a large matrix is read between turns of the event loop, and an abort stops
   setImmediate(() => stop.abort());
   const X = { data: new Uint8Array(y.length), shape: [y.length, 1] as const };
   assert.match(
-    await captureRefusal(() => lasso.clone({ signal: stop.signal }).fit(X, y)),
+    await captureRefusal(() => lasso.clone({ signal: stop.signal, copy: false }).fit(X, y)),
     /^ERR_ABORTED/,
   );
   assert.ok(reads < y.length / 2, `${reads} labels were read`);
 });
 
-test('large arrays that change before they are read are refused', async () => {
+test('with copy: false, arrays that change before they are read are refused', async () => {
   const X = createMatrix();
   const ids = Int32Array.from({ length: limits.capturedNumbers }, (_, i) => i % 50);
   const fits = [
-    lasso.fit(X, X.data.slice(0, rows)),
-    new Mf({ threads: 1 }).fit({ users: ids, items: ids }),
+    lasso.clone({ copy: false }).fit(X, X.data.slice(0, rows)),
+    new Mf({ threads: 1, copy: false }).fit({ users: ids, items: ids }),
   ].map((fit) => captureRefusal(() => fit));
   X.data.fill(0);
   ids.fill(0);

@@ -13,19 +13,7 @@ import {
 } from '../../../src/index.ts';
 import { toLibraryWording } from '../../../src/apps/api/option-names.ts';
 import { trainable } from '../../helpers/registry.ts';
-
-async function captureWarnings(body: () => unknown): Promise<string[]> {
-  const warnings: string[] = [];
-  const listen = (warning: Error) => void warnings.push(warning.message);
-  process.on('warning', listen);
-  try {
-    await body();
-    await new Promise((resolve) => setImmediate(resolve));
-  } finally {
-    process.off('warning', listen);
-  }
-  return warnings;
-}
+import { captureWarnings } from '../../helpers/warnings.ts';
 
 const X = Array.from({ length: 30 }, (_, i) => [i % 7, i % 4]);
 const y = X.map(([a = 0]) => (a > 3 ? 'high' : 'low'));

@@ -332,7 +332,7 @@ test('cells of one column may have any mix of types', async () => {
 test('sources: a collected table lets go of its batches when it is closed', async () => {
   const collected = await collectTable(customers, {
     selection: allFields,
-    rules: createFieldRules({}),
+    rules: createFieldRules({}, []),
     targets: [],
     beside: [],
     hasClasses: false,

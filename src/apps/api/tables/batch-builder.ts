@@ -23,6 +23,7 @@ import type { Cell } from '../../../data/convert/tables/cells.ts';
 import type { Column, ColumnBatch } from '../../../data/load-samples.ts';
 import { ColumnBuilder, type BatchUsage } from './column-builder.ts';
 import { listParentNames, type FieldRules, type FieldSelection } from './field-selection.ts';
+import { unwrapValue } from '../../../data/cells/extended-json.ts';
 
 /** A key of the rows, or of an object in them. */
 export type Field = {
@@ -30,6 +31,7 @@ export type Field = {
   /** The dotted name of its column. */
   readonly name: string;
   readonly isRead: boolean;
+  readonly keepsWrappers: boolean;
   /** Undefined until it has held a cell. */
   column: ColumnBuilder | undefined;
   members: Members | undefined;
@@ -45,6 +47,8 @@ type Members = {
 };
 
 const createMembers = (prefix: string): Members => ({ prefix, order: [], byKey: new Map() });
+
+const isWrapper = (value: unknown) => isRecord(value) && unwrapValue(value) !== undefined;
 
 /** The numbers of a string in a field of vectors; else the string. */
 function expandText(field: Field, text: string): unknown {
@@ -101,6 +105,7 @@ export class BatchBuilder {
         key,
         name,
         isRead: this.#selection.isRead(name),
+        keepsWrappers: this.#rules.keepsWrappers(name),
         column: undefined,
         members: undefined,
         isVector: this.#rules.isVector(name),
@@ -120,6 +125,7 @@ export class BatchBuilder {
 
   /** Sets a field of the current row. @throws ERR_CONFIG */
   putValue(field: Field, value: unknown): void {
+    if (field.keepsWrappers && isWrapper(value)) return this.#putCompound(field, value);
     let cell = toCell(value);
     if (typeof cell === 'string' && field.isVector !== false) cell = expandText(field, cell);
     if (isCell(cell)) (field.column ?? this.#openColumn(field)).put(this.rows, cell);
@@ -140,7 +146,7 @@ export class BatchBuilder {
     parents.push(value);
     field.members ??= createMembers(`${field.name}.`);
     if (isList(value)) this.#putList(field, value);
-    else if (isSparkVector(value) && this.#rules.isVector(`${field.name}.values`) !== true)
+    else if (isSparkVector(value) && !field.keepsWrappers)
       this.#putList(field, Array.from(requireSparkVector(this.#formatPath(field), value)));
     else this.#putRecord(field.members, toRecord(value));
     parents.pop();

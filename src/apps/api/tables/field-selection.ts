@@ -5,6 +5,7 @@ import { foldName } from '../../../data/table/names.ts';
 import { sourceColumnName, type Schema } from '../../../engine/dataset/schema.ts';
 import { takesLists } from '../../../models/anywhere/cells.ts';
 import type { DateRule } from './column-builder.ts';
+import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
 
 export type FieldSelection = {
   /** `name` is dotted for a nested field. A nested object is read if any of its fields is. */
@@ -15,7 +16,7 @@ export type FieldSelection = {
 
 type SelectionOptions = Pick<
   SamplesOptions,
-  'like' | 'extend' | 'compared' | 'table' | 'group' | 'rowColumns'
+  'like' | 'extend' | 'compared' | 'table' | 'group' | 'rowColumns' | 'namesWrappers'
 > & { readonly keepsLabels?: boolean };
 
 export const allFields: FieldSelection = { isRead: () => true };
@@ -66,9 +67,11 @@ export type FieldRules = {
   /** Whether the field has a column for each number of a vector; undefined if its values decide. */
   readonly isVector: (name: string) => boolean | undefined;
   readonly refusesLists: (name: string) => boolean;
+  /** True if Extended JSON and Spark's vectors are nested objects, because columns are named so: `size.$numberInt`. */
+  readonly keepsWrappers: (name: string) => boolean;
 };
 
-function createModelRules({ features, label, named }: Schema): FieldRules {
+function createModelRules({ features, label, targets = [], named }: Schema): FieldRules {
   const dates = [...features.filter(({ kind }) => kind === 'date'), label?.form?.date && label];
   const dateRules = new Map(
     dates.flatMap((column) => {
@@ -79,17 +82,30 @@ function createModelRules({ features, label, named }: Schema): FieldRules {
   const names = new Set(features.map((feature) => foldName(sourceColumnName(feature))));
   const vectors = new Set(features.flatMap(({ name }) => /^(.+)\.\d+$/.exec(name)?.[1] ?? []));
   const scalars = new Set(features.flatMap((feature) => (takesLists(feature) ? [] : feature.name)));
+  const wrapped = [
+    ...features.map(sourceColumnName),
+    ...[label ?? [], targets].flat().map(({ name }) => name),
+  ].filter((name) => hasWrapperColumn([name]));
+  const wrappers = new Set(wrapped.flatMap(listParentNames));
   return {
+    keepsWrappers: (name) => wrappers.has(name),
     refusesLists: (name) => scalars.has(name),
     findDateRule: (name) => dateRules.get(foldName(name)) ?? (named ? 'categories' : 'instants'),
     isVector: (name) => vectors.has(name) || (names.has(foldName(name)) ? false : undefined),
   };
 }
 
-export function createFieldRules({ like, table = {} }: SelectionOptions): FieldRules {
+export function createFieldRules(
+  { like, table = {}, namesWrappers }: SelectionOptions,
+  targets: readonly string[],
+): FieldRules {
   if (like?.schema !== undefined) return createModelRules(like.schema);
   const { categorical = [] } = table;
+  const keepsWrappers =
+    namesWrappers === true ||
+    hasWrapperColumn([...targets, ...Object.values(table).flat().map(String)]);
   return {
+    keepsWrappers: () => keepsWrappers,
     findDateRule: (name) => (categorical.includes(name) ? 'categories' : 'detect'),
     isVector: () => undefined,
     refusesLists: () => false,

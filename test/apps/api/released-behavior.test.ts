@@ -1,0 +1,163 @@
+// Behavior that programs of earlier releases rely on, and that the compiler cannot check.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import {
+  Boosting,
+  BoostingRegressor,
+  close,
+  defineSamples,
+  Kmeans,
+  Lasso,
+  Logistic,
+  Mf,
+  Pca,
+  pipeline,
+  run,
+  type Step,
+} from '../../../src/index.ts';
+
+const one = { threads: 1 };
+const lasso = new Lasso({ ...one, lambda: 1e-6 });
+const createValues = (length: number) => Float64Array.from({ length }, (_, i) => (i * 7919) % 101);
+const small = createValues(200);
+const asMatrix = (data: Float64Array) => ({ data, shape: [data.length, 1] as const });
+/** Too many rows to convert without a pause. */
+const many = 300_000;
+
+/** Each makes a call on `values`, which are overwritten as soon as it returns. */
+async function createCalls(): Promise<
+  Record<string, readonly [number, (values: Float64Array) => Promise<unknown>]>
+> {
+  const [line, named] = [
+    await lasso.fit(asMatrix(small), small),
+    await lasso.fit({ a: small }, small),
+  ];
+  const program = defineSamples({
+    labels: 'number',
+    passes: 1,
+    tables: () => [{ name: 'w', rows: 1, columns: 1 }],
+    push(ctx) {
+      for (const row of ctx.rows()) ctx.sum({ total: row.y });
+    },
+    predict: (_, row) => row.dot(Float32Array.of(1)),
+  });
+  const custom = await run(program, { data: asMatrix(small), target: small });
+  const factors = await new Mf({ ...one, rank: 2 }).fit({
+    users: small,
+    items: small,
+    ratings: small,
+  });
+  const last = async (predictions: Promise<unknown[]>) => (await predictions).slice(-3);
+  const rowStart = Int32Array.from({ length: many + 1 }, (_, i) => i);
+  const trees = new BoostingRegressor({ ...one, trees: 3 });
+  return {
+    flat: [many, (values) => last(line.predict(asMatrix(values)))],
+    rows: [
+      many,
+      (values) => last(line.predict(Array.from(values, (_, i) => values.subarray(i, i + 1)))),
+    ],
+    sparse: [
+      many,
+      (value) => last(line.predict({ columns: 1, rowStart, index: new Int32Array(many), value })),
+    ],
+    columns: [many, (a) => last(named.predict({ a }))],
+    labels: [
+      many,
+      (y) =>
+        named.score(
+          Array.from(y, (a) => ({ a })),
+          y,
+        ),
+    ],
+    ratings: [3 * many, (ids) => last(factors.predict({ users: ids, items: ids }))],
+    'custom predict': [many, (values) => last(custom.predict(asMatrix(values)))],
+    run: [200, async (target) => (await run(program, { data: asMatrix(small), target })).sums],
+    validation: [
+      200,
+      async (y) =>
+        (await trees.fit(asMatrix(small), small, { validation: { X: asMatrix(y), y } })).history,
+    ],
+    pipeline: [
+      200,
+      async (y) => (await pipeline(new Pca(one), lasso).fit(asMatrix(y), y)).predict([[50]]),
+    ],
+  };
+}
+
+test('arrays are read as they were at the call', async () => {
+  for (const [name, [length, call]] of Object.entries(await createCalls())) {
+    const values = createValues(length);
+    const expected = await call(values);
+    const pending = call(values);
+    values[length - 2] = 100;
+    assert.equal(await pending, expected, name);
+  }
+});
+
+test('predict with copy: false reads the array itself', async () => {
+  const [model, values] = [await lasso.fit(asMatrix(small), small), createValues(10 * many)];
+  const pending = model.predict(asMatrix(values), { copy: false });
+  values.fill(0);
+  assert.match(await pending.then(() => '', String), 'the data must not change');
+});
+
+test('results have their declared array type, also for a column far from zero', async () => {
+  const X = Array.from(small, (value) => [1e9 + value]);
+  const { centres, clusterCenters } = await new Kmeans({ ...one, clusters: 2 }).fit(X);
+  assert.equal(
+    centres,
+    Float32Array.from(clusterCenters, ([center]) => center!),
+  );
+  const { intercept, interceptFloat64 } = await new Logistic(one).fit(
+    X,
+    small.map((value) => Number(value > 50)),
+  );
+  assert.equal(intercept, Float32Array.from(interceptFloat64));
+  const pca = await new Pca(one).fit(X);
+  const codes = await pca.transform(X);
+  for (const [row] of [codes, pca.factors, await pca.inverseTransform(codes)])
+    assert.instance(row, Float32Array);
+});
+
+test('a custom step gets the labels only if it declares a parameter for them', async () => {
+  const [X, y] = [Array.from(small, (value) => [value]), [...small]];
+  const received: unknown[] = [];
+  const record = (second: unknown) => {
+    received.push(second);
+    return Promise.resolve({ transform: (rows: number[][]) => Promise.resolve(rows) });
+  };
+  const steps: Step<number[][], number[][]>[] = [
+    { fit: (_: number[][], scale: number = 2) => record(scale) },
+    { fit: (_: number[][], labels: number[]) => record(labels) },
+  ];
+  for (const step of steps) await pipeline(step, lasso).fit(X, y);
+  await steps[0]!.fit(X);
+  assert.equal(received, [2, y, 2]);
+});
+
+test('columns of Extended JSON can be named after their wrappers', async () => {
+  const wrap = (value: number) => ({ $numberInt: String(value) });
+  const rows = Array.from(small, (a, i) => ({
+    a,
+    size: wrap(1 + (i % 5)),
+    y: wrap(a + 3 * (i % 5)),
+    sold: a > 50,
+  }));
+  const [size, y] = ['size.$numberInt', 'y.$numberInt'] as const;
+  const fit = (options: object) => new Boosting({ ...one, trees: 2, ...options }).fit(rows, 'sold');
+  assert.equal((await fit({})).columns, ['a', 'size', 'y']);
+  assert.equal((await fit({ table: { drop: [size, y] } })).columns, ['a']);
+  assert.equal((await fit({ table: { columns: [size] } })).columns, [size]);
+  assert.ok((await fit({ weights: size })).columns.includes(y));
+  for (const target of [y, 'y'] as const) {
+    const model = await lasso.fit(rows, target);
+    assert.ok(Math.abs(model.weightOf(size) - 3) < 0.01);
+    assert.ok((await model.score(rows)).rmse < 0.1);
+    const row = { a: 1, size: { $numberInt: 2 }, sold: false };
+    const [first] = await model.predict([row], { strict: true });
+    assert.ok(Math.abs(first! - model.predictOne(row, { strict: true })) < 1e-3);
+  }
+});
+
+test.after(close);
+test.run();

@@ -1,0 +1,204 @@
+// Every public function and method warns about an option that it does not know, and still does its work.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { findLoadSpec } from '../../../src/apps/api/estimator-class.ts';
+import * as library from '../../../src/index.ts';
+import { withFolder } from '../../helpers/command.ts';
+import { captureWarnings } from '../../helpers/warnings.ts';
+
+const { Autoencoder, Boosting, Dml, Kmeans, Lasso, Lda, Logistic, Mf, Pca, train } = library;
+const one = { threads: 1 };
+const X = Array.from({ length: 60 }, (_, i) => [i % 7, i % 4]);
+const y = X.map(([a = 0]) => Number(a > 3));
+const texts = ['rivers boats water', 'money banks trade', 'rivers water', 'money trade'];
+const ratings = X.map(([user = 0, item = 0]) => ({ user, item, rating: user + item }));
+const program = library.defineSamples({
+  labels: 'number',
+  passes: 1,
+  tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],
+  push: () => undefined,
+  predict: () => 1,
+});
+
+let count = 0;
+/** Each warning is given once, so each call gets a key of its own. */
+async function assertWarns(name: string, call: (options: never) => unknown, prefix = '') {
+  const key = `unheardOf${count++}`;
+  const warnings = await captureWarnings(() => call({ [key]: 1 } as never));
+  assert.is(warnings.length, 1, `${name}: ${warnings.join('\n')}`);
+  assert.match(warnings[0]!, `has no option ${prefix}${key},`, name);
+}
+
+const withFile = (use: (data: string, folder: string) => Promise<void>) =>
+  withFolder((folder) => {
+    const lines = X.map(([a, b], i) => `${y[i]},${a},${1 + (i % 3)},g${i % 10},${b}`);
+    writeFileSync(join(folder, 'data.csv'), ['y,a,w,shop,b', ...lines].join('\n'));
+    return use(join(folder, 'data.csv'), folder);
+  });
+
+test.before(() => void process.removeAllListeners('warning'));
+test.after(library.close);
+
+test('unknown options: the constructor of every estimator, and its nested options', async () => {
+  const classes = Object.entries(library).filter(([, value]) => findLoadSpec(value));
+  assert.ok(classes.length > 20);
+  for (const [name, Estimator] of classes as [string, typeof Pca][]) {
+    await assertWarns(name, (options) => new Estimator(options));
+    await assertWarns(name, (table) => new Estimator({ table }), 'table.');
+  }
+  await assertWarns('costs', (costs) => new Logistic({ costs }), 'costs.');
+});
+
+/** The names of an object's methods, its own and those of its class. */
+const listMethods = (model: object) =>
+  [model, Object.getPrototypeOf(model) as object]
+    .flatMap((owner) => Object.entries(Object.getOwnPropertyDescriptors(owner)))
+    .flatMap(([name, { value }]) => (typeof value === 'function' ? [name] : []));
+
+/** Methods that only look something up. */
+const lookups = ['constructor', 'weightOf', 'rowOf', 'tensor', 'of'];
+
+test('unknown options: fit, and every method of every kind of fitted model', () =>
+  withFolder(async (folder) => {
+    const lasso = new Lasso({ ...one, lambda: 0.01 });
+    const fits: readonly (readonly [owner: object, method: string, ...data: unknown[]])[] = [
+      [new Logistic(one), 'fit', X, y],
+      [lasso.clone({ interval: 80 }), 'fit', X, y],
+      [lasso, 'fitTargets', X, { y, z: y }],
+      [new Kmeans({ ...one, clusters: 2 }), 'fit', X],
+      [new Pca(one), 'fit', X, undefined],
+      [new Autoencoder({ ...one, layers: '2', passes: 1 }), 'fit', X],
+      [new Lda({ ...one, topics: 2, passes: 2 }), 'fit', texts],
+      [new Mf({ ...one, rank: 2, passes: 2 }), 'fit', ratings],
+      [library.pipeline(new Dml({ ...one, passes: 2 }), new Logistic(one)), 'fit', X, y],
+      [
+        {
+          run: (data: never, target: never, options: object) =>
+            library.run(program, { data, target, ...options }),
+        },
+        'run',
+        X,
+        y,
+      ],
+    ];
+    const invoke = (owner: object, name: string, args: readonly unknown[]) =>
+      (owner as Record<string, (...args: unknown[]) => Promise<object>>)[name]!(...args);
+    for (const [index, [owner, fit, ...data]] of fits.entries()) {
+      let model = {};
+      await assertWarns(`${index} ${fit}`, async (options) => {
+        model = await invoke(owner, fit, [...data, options]);
+      });
+      const argumentsByMethod: Readonly<Record<string, readonly unknown[]>> = {
+        score: data,
+        report: data,
+        save: [join(folder, `${index}`)],
+        clone: [],
+        recommend: [1],
+        recommendAll: [],
+        similarItems: [1],
+      };
+      for (const name of listMethods(model).filter((method) => !lookups.includes(method))) {
+        // The options of a pipeline must have the prefix of a part.
+        if (name === 'clone' && model instanceof library.PipelineModel) continue;
+        const args = argumentsByMethod[name] ?? [/(One|Of)$/.test(name) ? X[0] : data[0]];
+        await assertWarns(`${index} ${name}`, (options) => invoke(model, name, [...args, options]));
+      }
+    }
+  }));
+
+test('unknown options: train with its nested options, load, convert, explain and pipeline', () =>
+  withFile(async (data, folder) => {
+    const out = join(folder, 'model');
+    const request = { ...one, model: 'logistic', data, label: 'y', out };
+    await assertWarns('train', (options: object) => train({ ...request, ...options }));
+    await assertWarns('options', (options) => train({ ...request, options }));
+    const nested = {
+      table: {},
+      texts: {},
+      ratings: {},
+      imageSize: { width: 2, height: 2 },
+      checkpoint: { directory: join(folder, 'state') },
+      costs: { falseNegative: 2, falsePositive: 1 },
+      search: { space: { lambda: [1, 2] }, folds: 2 },
+    };
+    for (const [name, valid] of Object.entries(nested)) {
+      const call = (options: object) => train({ ...request, [name]: { ...valid, ...options } });
+      await assertWarns(name, call, name === 'search' ? '' : `${name}.`);
+    }
+    const calls = [
+      [library.load, out],
+      [library.load, out, Logistic],
+      [library.convert, out, `${out}.onnx`],
+      [library.pipeline, new Pca(), new Logistic()],
+    ] as const;
+    for (const [call, ...args] of calls) {
+      await assertWarns(call.name, (options) => Reflect.apply(call, undefined, [...args, options]));
+    }
+    const model = await library.load(out);
+    const explain = (options: object) =>
+      model.explain(undefined, { page: { file: `${out}.html`, ...options } });
+    await assertWarns('page', explain, 'page.');
+  }));
+
+test("train: scikit-learn's names give the results of ours", () =>
+  withFile(async (data) => {
+    const request = { ...one, model: 'random-forest', data };
+    const summarize = async (options: Partial<library.TrainFilesOptions>) => {
+      const { modelHash, unseen } = await train({ ...request, ...options });
+      return { modelHash, unseen };
+    };
+    const warnings = await captureWarnings(async () => {
+      assert.equal(
+        await summarize({
+          target: 'y',
+          groups: 'shop',
+          cv: 3,
+          posLabel: 0,
+          randomState: 5,
+          sampleWeight: 'w',
+          options: { trees: 3 },
+        }),
+        await summarize({
+          label: 'y',
+          group: 'shop',
+          crossValidate: 3,
+          positive: 0,
+          seed: 5,
+          options: { trees: 3, weights: 'w' },
+        }),
+      );
+    });
+    assert.equal(warnings, []);
+    const unusable = {
+      label: 'y',
+      target: 'b',
+      groups: y,
+      cv: {},
+      sampleWeight: y,
+      options: { trees: 3 },
+    };
+    assert.is((await captureWarnings(() => summarize(unusable as never))).length, 4);
+  }));
+
+test('fit: a third argument that cannot be used is ignored', async () => {
+  const fit = async (third: unknown) => (await new Logistic(one).fit(X, y, third as never)).weights;
+  const expected = await fit(undefined);
+  for (const third of [null, 5, 'fast']) assert.equal(await fit(third), expected);
+  for (const third of [y, { threads: 1 }, { validation: { X, y } }]) {
+    const warnings = await captureWarnings(async () => assert.equal(await fit(third), expected));
+    assert.is(warnings.length, 1);
+  }
+  const trees = new Boosting({ ...one, trees: 2 });
+  const [warning = ''] = await captureWarnings(() => trees.fit(X, y, { validation: 0.2 as never }));
+  assert.match(warning, 'fit ignores validation');
+});
+
+test('run: table selects the columns', async () => {
+  const data = X.map(([a, b], i) => ({ a, b, y: y[i] }));
+  const { tables } = await library.run(program, { data, target: 'y', table: { drop: ['b'] } });
+  assert.is(tables['w']![0]!.length, 1);
+});
+
+test.run();
