@@ -48,6 +48,39 @@ export function initializeFactors(
 const sumRange = (values: Float32Array, first: number, count: number) =>
   values.subarray(first, first + count).reduce((a, b) => a + b, 0);
 
+/**
+ * For a warm start under the divergence: returns a function to call after an update of H. It restores the columns that
+ * the batch lacks, and their share of each part. The saved model will have them, so the codes must pay for them during
+ * training, too. Rescaling the other columns gives the best update among those that keep the part's sum.
+ */
+function holdAbsentColumns(
+  ctx: Scheduler,
+  { d, k, width }: FactorizeShape,
+  products: number,
+): () => void {
+  const { f32, f64 } = ctx.arena;
+  const H = f32.subarray(ctx.buffer('V') / 4, ctx.buffer('V') / 4 + d * width);
+  const before = H.slice();
+  const isPresent = new Uint8Array(d);
+  for (let j = 0; j < d; j++) {
+    for (let t = 0; t < k && !isPresent[j]; t++)
+      isPresent[j] = Number(f64[products / 8 + j * width + t] !== 0);
+  }
+  return () => {
+    for (let t = 0; t < k; t++) {
+      let [absent, present, updated] = [0, 0, 0];
+      for (let j = 0, at = t; j < d; j++, at += width) {
+        if (isPresent[j]) present += before[at]!;
+        else absent += before[at]!;
+        updated += H[at]!;
+      }
+      for (let j = 0, at = t; j < d && absent > 0; j++, at += width) {
+        H[at] = isPresent[j] && updated > 0 ? (H[at]! * present) / updated : before[at]!;
+      }
+    }
+  };
+}
+
 /** `hasMissing`: true if the data has missing values. */
 type UpdaterInput = Broadcaster & { readonly hasMissing: boolean };
 
@@ -90,7 +123,9 @@ export function createColumnUpdater(ctx: Scheduler, shape: FactorizeShape, input
     update(sums: number): void {
       const { sizes, moments, products } = locateSums(sums, width);
       if (isDivergence) {
+        const restore = options.fresh ? undefined : holdAbsentColumns(ctx, shape, products);
         kernels.divergence_columns(d, width, l1, l2, products, sizes, V);
+        restore?.();
         return;
       }
       const A = ctx.buffer('products');

@@ -27,6 +27,7 @@ import {
   type FactorizeOptions,
 } from './layout.ts';
 import { sumWeightedSquares, updateCodes, solveDivergence } from './encode.ts';
+import { addSparseLossSums, computeSparseLoss } from './sparse-loss.ts';
 import { call } from '../../core/parallel/call.ts';
 
 type PassArgs = {
@@ -95,12 +96,11 @@ function* computeFinalCodes(
   ctx: Ctx,
   rows: AllRows<Maps>,
   shape: ReturnType<typeof computeFactorizeShape>,
-  args: Readonly<Record<'pass' | 'cost' | 'constant' | 'squares', number>> &
-    Pick<PassArgs, 'begin' | 'gaps'>,
+  args: Readonly<Record<'pass' | 'cost' | 'squares', number>> & Pick<PassArgs, 'begin' | 'gaps'>,
 ): ScheduleSteps<MapCall, void, number> {
   const { f64 } = ctx.arena;
   const { k, isDivergence, data } = shape;
-  const { cost, gaps: hasMissing, constant, squares } = args;
+  const { cost, gaps: hasMissing, squares } = args;
   let { begin } = args;
   const maxIterations = isDivergence || hasMissing ? encodingLimits.passes : 1;
   let [previousObjective, objective] = [Infinity, 0];
@@ -112,9 +112,13 @@ function* computeFinalCodes(
     });
     begin = undefined;
     const [value = 0, penalty = 0, ...weights] = f64.slice(sums / 8, sums / 8 + 2 + k);
-    // With dense rows and the squared loss, `value` is the loss. Otherwise it includes `penalty` and lacks `constant`.
-    const isPlainLoss = !isDivergence && data.storage !== 'csr';
-    const loss = isPlainLoss ? value : value + constant - penalty;
+    // For the divergence, `value` includes `penalty`. For the squared loss of sparse rows it is 0.
+    const isSparse = data.storage === 'csr';
+    const loss = isDivergence
+      ? value - penalty
+      : isSparse
+        ? computeSparseLoss(ctx, shape, { sums, squares })
+        : value;
     objective = loss + penalty + cost;
     f64.set([loss, squares, ...weights], ctx.buffer('results') / 8 + 3);
     if (
@@ -294,15 +298,15 @@ export const factorizeRows = mapRows({
           }
           block.multiply({ V, panels });
           const value = updateCodes(ctx, { count, weights, z, w, work }, isFinal);
-          if (!isFinal || data.storage === 'csr') add(value);
           if (!isFinal) {
+            add(value);
             kernels.codes_gram(count, k, width, weights, w, moments);
             block.addTransposedProduct(weights === 0 ? w : applyWeights(count, weights, w, z));
             return;
           }
           applyWeights(count, weights, w, z);
           penalize(count, weights, w);
-          if (data.storage === 'csr') return;
+          if (data.storage === 'csr') return addSparseLossSums(ctx, block, { w, weights, moments });
           // Computes the residuals directly, which avoids cancellation when they are small.
           arena.copy(z, w, count * width * 4);
           kernels.f32_scale(count * width, -1, z);
@@ -371,7 +375,6 @@ export const factorizeRows = mapRows({
       cost,
       begin: initialCodeForPass(end.pass),
       gaps: hasMissing,
-      constant,
       squares,
     };
     return writeResults(yield* computeFinalCodes(ctx, rows, shape, args), end);

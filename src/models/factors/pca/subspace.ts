@@ -48,7 +48,8 @@ export type SubspaceOptions = {
 const oversampling = 4;
 
 const computeShape = ({ data, options }: Setup<SubspaceOptions>) => {
-  const { columns: d, rows: n, storage } = data as Samples;
+  const { columns: d, rows, weights, storage } = data as Samples;
+  const n = weights?.total ?? rows;
   const { components: k } = options;
   const W = paddedWidth(k + oversampling);
   return { d, n, k, W, M: 4 * W, data: { storage, columns: d } };
