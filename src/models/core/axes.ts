@@ -2,7 +2,7 @@
 // extend-model.ts makes room for new columns and classes, and keep-absent.ts keeps the parameters of absent ones.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import type { Tensor, TrainedModel } from './model.ts';
+import type { Session, Tensor, TrainedModel } from './model.ts';
 
 /** The axes of an f32 tensor, counted from 0. */
 export type TensorAxes = {
@@ -31,6 +31,10 @@ export type Axes = {
   readonly fixedClasses?: boolean;
   /** The model gains from a batch that has a single class. */
   readonly learnsFromOneClass?: boolean;
+  /** The parameters that serve all categories, such as "hidden layers". Training them also affects absent ones. */
+  readonly sharedParameters?: string;
+  /** Required with `masksAbsent`: the weighted sum of the log losses of all hosts' rows, divided by their number. */
+  measureLoss?(session: Session, model: TrainedModel, data: Samples): Promise<number>;
   /** For tensors whose values are column indices or category codes: returns the rewritten tensors. */
   remap?(arena: Arena, from: TrainedModel, batch: Remapping): readonly Tensor[];
 };

@@ -4,14 +4,7 @@ import { minBy, sumBy } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { computeMoments } from './parallel/moments.ts';
-import {
-  findTensor,
-  splitShape,
-  viewFloats,
-  type Axes,
-  type TensorAxes,
-  hasSharedLayers,
-} from './axes.ts';
+import { findTensor, splitShape, viewFloats, type Axes, type TensorAxes } from './axes.ts';
 import type { Session, Tensor, TrainedModel } from './model.ts';
 import { storeFloats } from './row-columns.ts';
 
@@ -113,8 +106,7 @@ function measureDistance(tensors: readonly ClassTensor[], a: number, b: number):
 
 /**
  * Restores the classes without rows. The batch determines only the differences among its own classes, so each absent
- * class moves with the present class that was nearest to it: the boundary between the two stays where it was. In a
- * network the boundaries move with the hidden layers anyway, and it follows the mean of the present classes.
+ * class moves with the present class that was nearest to it: the boundary between the two stays where it was.
  * `rows`: by class. `savedClassCount`: number of saved classes.
  */
 export function keepAbsentClasses(
@@ -127,7 +119,7 @@ export function keepAbsentClasses(
   for (const absent of [...rows.keys()].filter((k) => rows[k] === 0)) {
     const distances = present.map((k) => measureDistance(tensors, absent, k));
     const least = minBy(distances, Number);
-    const anchors = present.filter((_, i) => hasSharedLayers(axes) || distances[i] === least);
+    const anchors = present.filter((_, i) => distances[i] === least);
     for (const tensor of tensors) {
       const { before, after, inner } = tensor;
       visitLines(tensor, (first) => {

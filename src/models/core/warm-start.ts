@@ -5,11 +5,13 @@ import { findLostDigits } from '../../data/load/rounded-formats.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { FeatureStats } from '../explain/fields.ts';
+import { findAbsentCategories } from './absent-categories.ts';
 import { hasSharedLayers, type Axes } from './axes.ts';
 import { extendModel, findColumnMapping } from './extend-model.ts';
 import { keepAbsentClasses, keepAbsentColumns, maskAbsentClasses } from './keep-absent.ts';
 import { countClassRows } from './label-values.ts';
 import type { Session, TrainedModel, TrainOutcome, TrainRequest } from './model.ts';
+import { averageWithSaved, calibrateAbsentClasses } from './shared-layers.ts';
 
 type SavedMetadata = Pick<Samples, 'schema' | 'columnNames' | 'classes' | 'wanted'> & {
   readonly features: number;
@@ -82,6 +84,17 @@ function warnOfAbsentClasses({ warn }: Session, axes: Axes, absent: readonly str
   warn(`${rule}, so the network may forget them; add some earlier rows of every class`);
 }
 
+async function warnOfAbsentCategories(session: Session, axes: Axes, data: Samples): Promise<void> {
+  if (axes.sharedParameters === undefined) return;
+  const absent = await findAbsentCategories(session, data);
+  if (absent.length === 0) return;
+  session.warn(
+    `warm start: the batch has no row with ${formatTruncatedList(absent)}, but the ` +
+      `${axes.sharedParameters} apply to such rows too, so their predictions may get worse; ` +
+      'add some earlier rows of every category',
+  );
+}
+
 /** Options that change what the rows mean, or what the model predicts. A warm start does not inherit them. */
 const significantOptions = ['weights', 'exposure', 'interval'];
 
@@ -125,7 +138,10 @@ export async function createWarmStart(
   const hasNothingToLearn =
     present.length === 1 && data.classes.length === classes.length && !axes.learnsFromOneClass;
   const absent = data.classes.filter((_, k) => rows[k] === 0);
-  if (!hasNothingToLearn) warnOfAbsentClasses(session, axes, absent);
+  if (!hasNothingToLearn) {
+    warnOfAbsentClasses(session, axes, absent);
+    await warnOfAbsentCategories(session, axes, data);
+  }
   const { seen: _, ...withoutStats } = from.facts;
   const same = data.columns === features ? from : { ...from, facts: withoutStats };
   return {
@@ -139,6 +155,12 @@ export async function createWarmStart(
       const update = { from, tensors: trained.tensors };
       await keepAbsentColumns(session, update, { data, axes });
       keepAbsentClasses(arena, update, { rows, savedClassCount: classes.length, axes });
+      if (absent.length > 0 && hasSharedLayers(axes)) {
+        // The batch speaks only for its share of the classes. A new class has no saved weights to average with.
+        if (data.classes.length === classes.length)
+          averageWithSaved(arena, { from, trained }, absent.length / classes.length);
+        await calibrateAbsentClasses(session, { from, trained }, { data, rows, axes });
+      }
       const batch = trained.facts['seen'] as FeatureStats | undefined;
       const ranges = seen && batch && { seen: mergeRanges(seen, batch, mapping) };
       return { ...trained, facts: { ...carried, ...trained.facts, ...ranges } };

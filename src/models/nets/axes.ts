@@ -1,6 +1,7 @@
 // The axes of a network's tensors, for warm starts: columns index the first layer, and classes the last.
 import type { Axes, TensorAxes } from '../core/axes.ts';
 import type { TrainedModel } from '../core/model.ts';
+import { evaluateNet } from './predict.ts';
 import { netFromFacts, listTensorNumbers, type NetFacts } from './stored.ts';
 
 export function netAxes(from: TrainedModel): Axes {
@@ -21,5 +22,12 @@ export function netAxes(from: TrainedModel): Axes {
     tensors[`bias${last}`] = { class: 0, masksAbsent: true };
   }
   const fixedClasses = facts.loss !== 'softmax';
-  return { tensors, centre: 'means', fixedColumns: !isDense, fixedClasses };
+  return {
+    tensors,
+    centre: 'means',
+    fixedColumns: !isDense,
+    fixedClasses,
+    sharedParameters: 'updated hidden layers',
+    measureLoss: async (...args) => (await evaluateNet(...args)).loss,
+  };
 }

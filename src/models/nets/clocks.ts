@@ -80,7 +80,7 @@ function shuffleRows(worker: WorkerContext, pass: number): void {
 function trackBestPass({ ctx, workerGroup, partition }: WorkerContext, pass: number): void {
   const { options, arena, state } = ctx;
   const read = (row: number) => ctx.table(lossTable).get(row);
-  const best = findBestPass(read, pass);
+  const best = findBestPass(read, pass, options);
   state.idle = findPlateauPass(read, pass, options.patience);
   if (partition === 0) {
     const { seen } = state;

@@ -28,13 +28,20 @@ export function meanLoss(read: ReadRow, pass: number): number {
   return (whole + units / unit) / rows;
 }
 
-/** The pass with the smallest loss among the first `passes`; the earliest if several are equal. */
-export function findBestPass(read: ReadRow, passes: number): number {
+/**
+ * The pass with the smallest loss among the first `passes`; the earliest if several are equal. With `stopBy` it is the
+ * latest: a metric such as accuracy often stays the same while the probabilities still improve.
+ */
+export function findBestPass(
+  read: ReadRow,
+  passes: number,
+  { stopBy }: { readonly stopBy?: string | undefined },
+): number {
   let [best, minLoss] = [0, Infinity];
   for (let pass = 0; pass < passes; pass++) {
     const score = meanLoss(read, pass);
-    if (!(score < minLoss)) continue;
-    [best, minLoss] = [pass, score];
+    const isBest = stopBy === undefined ? score < minLoss : score <= minLoss;
+    if (isBest) [best, minLoss] = [pass, score];
   }
   return best;
 }

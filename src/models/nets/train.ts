@@ -195,7 +195,7 @@ function locateBestWeights(
   });
   const losses = createLossReader(session, runResult);
   const passes = countPasses(runResult, options);
-  if (losses === undefined || findBestPass(losses, passes) === passes - 1) return layers;
+  if (losses === undefined || findBestPass(losses, passes, options) === passes - 1) return layers;
   return layers.map((_, l) => bufferAddress(runResult, 'best') + tableBytes(options.net, l));
 }
 
@@ -342,7 +342,7 @@ async function runTrial(
   const plateauPass = findPlateauPass(losses, trialPasses, options.patience) ?? trialPasses;
   return {
     ...options,
-    passes: findBestPass(losses, plateauPass) + 1,
+    passes: findBestPass(losses, plateauPass, options) + 1,
     patience: 0,
     stopBy: undefined,
   };

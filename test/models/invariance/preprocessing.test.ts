@@ -28,7 +28,7 @@ import {
 } from './jobs.ts';
 import { registerProperties } from './table.ts';
 import { assertIdentical, assertSameMetrics } from './tolerances.ts';
-import type { Variant } from './variants.ts';
+import { predictsCodes, type Variant } from './variants.ts';
 
 test.after(() => estimators.close());
 
@@ -88,6 +88,9 @@ async function predictInLibrary(
   return model.predict!(inputs, 'low' in like ? { interval: true } : {});
 }
 
+const roundAsPrinted = (code: Prediction): Prediction =>
+  Object.fromEntries(Object.entries(code).map(([key, x]) => [key, Number(x.toPrecision(6))]));
+
 async function checkPredictionPaths(variant: Variant): Promise<void> {
   const model = await fit(variant, { rows: drawTrainingRows(variant) });
   const rows = drawTestRows(variant).slice(0, 30);
@@ -97,12 +100,20 @@ async function checkPredictionPaths(variant: Variant): Promise<void> {
   const convert = (answers: readonly unknown[]) =>
     answers.map((answer) => toPrediction(answer, like));
   const inLibrary = await predictInLibrary(model, inputs, like);
-  if (inLibrary) assertIdentical(convert(inLibrary), expected, 'library');
+  // A code of a date is far from 0 beside its spread, so the digits that `predict` does not print would matter.
+  const codes = predictsCodes(variant) && inLibrary && convert(inLibrary);
+  if (inLibrary)
+    assertIdentical(codes ? codes.map(roundAsPrinted) : convert(inLibrary), expected, 'library');
   const anywhere = convert(predictAnywhere(model, inputs, like));
   if (variant.layout !== 'corpus') {
     // The manual promises three digits for codes that are found by iteration.
     const isIterative = ['nmf', 'sparse-coding'].includes(variant.model.name);
-    return assertIdentical(anywhere, expected, 'anywhere', isIterative ? 10 * 5e-4 : undefined);
+    return assertIdentical(
+      anywhere,
+      codes || expected,
+      'anywhere',
+      isIterative ? 10 * 5e-4 : undefined,
+    );
   }
   // Topics are sampled with the document's position as a seed, and a single text is the first of its file.
   const singly: Prediction[] = [];

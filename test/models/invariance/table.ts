@@ -31,8 +31,12 @@ const sampleShare = 0.02;
 /** Cells that have found a fault which no other test shows. They always run. */
 const pinnedCells = [
   'boosting regression table --loss poisson: labels × 1e-7',
+  'dnn multiclass sparse: warm start with fewer classes',
+  'dnn multiclass table --held-out 0.2 --stop-by accuracy: hosts 1, threads 1, sorted',
   'elastic-net regression sparse: warm start with another order',
   'mf regression ratings --solver als --no-continuation: hosts 1, threads 1, disk, warmStart',
+  'nmf unsupervised mixed: weight 2 equals the row twice',
+  'nmf unsupervised table --loss kullback-leibler: warm start with fewer categories',
   'nmf unsupervised table --loss kullback-leibler: warm start with more categories',
 ];
 

@@ -97,6 +97,14 @@ function hasStepSize(variant: Variant): boolean {
   return hasOption(variant, 'learning-rate') && solver === 'sgd' && !isImplicit(variant);
 }
 
+/** Added trees and hidden layers apply to all categories, and no row of the batch holds them back on an absent one. */
+const warnsOfAbsentCategory = ({ model, layout }: Variant) =>
+  ['boosting', 'dnn'].includes(model.name) && layout !== 'sparse';
+
+/** These variants forget more than half of what they knew, so the warning is all that they promise. */
+const forgetful =
+  /^(boosting multiclass table --(class-weight )?balanced|dnn multiclass table --(no-standardize|optimizer adarevision))$/;
+
 registerProperties([
   ...batches.map(createUpdateProperty),
   // A new class takes probability from the others.
@@ -112,6 +120,13 @@ registerProperties([
       const rows = drawRows(variant, { seed: 3, groups: [2, 3] });
       const absent = sortRows(drawRows(variant, { seed: 4, groups: [1] }));
       const { first, updated } = await update(variant, rows);
+      if (warnsOfAbsentCategory(variant)) {
+        assert.match(
+          String(updated.warnings),
+          /no row with region=north, but .* add some earlier rows/,
+        );
+        if (forgetful.test(variant.name)) return;
+      }
       const [before, after] = [
         await measureLoss(first, absent),
         await measureLoss(updated, absent),
@@ -143,6 +158,24 @@ test('a network warns of a batch that lacks a class', async () => {
   };
   const fewer = rows.filter(({ y }) => y !== 'large');
   assert.equal([await countWarnings(fewer), await countWarnings(rows)], [1, 0]);
+});
+
+test('a network still predicts a class that the batch lacks', async () => {
+  const net = variants.find(({ name }) => name === 'cnn multiclass images')!;
+  const fewer = drawRows(net, { seed: 3 }).filter(({ y }) => y !== 'large');
+  const { first, updated } = await update(net, fewer);
+  const rows = drawTestRows(net);
+  const [before, after] = [await measureLoss(first, rows), await measureLoss(updated, rows)];
+  assert.ok(after <= before + estimateError(net, before, rows.length), `${before} became ${after}`);
+});
+
+test('a batch with every category gets no warning of absent ones', async () => {
+  for (const variant of variants.filter(({ name }) =>
+    /^(boosting|dnn) binary (table|mixed)$/.test(name),
+  )) {
+    const { updated } = await update(variant, drawRows(variant, { seed: 3 }));
+    assert.not.match(String(updated.warnings), 'no row with', variant.name);
+  }
 });
 
 test.run();

@@ -1,5 +1,6 @@
 // A sample weight counts rows, and is nothing else.
 import { test } from 'uvu';
+import * as assert from 'uvu/assert';
 import { drawRows, drawTestRows, drawTrainingRows, weightsOption, type Row } from './datasets.ts';
 import { evaluate, fit, predict } from './jobs.ts';
 import { registerProperties } from './table.ts';
@@ -9,7 +10,7 @@ import {
   assertIdentical,
   assertSameMetrics,
 } from './tolerances.ts';
-import { hasOption, type Variant } from './variants.ts';
+import { hasOption, variants, type Variant } from './variants.ts';
 
 const applies = (variant: Variant) => hasOption(variant, 'weights');
 
@@ -32,6 +33,12 @@ function addWeightlessRows(variant: Variant, rows: readonly Row[], size: number)
     const label = y !== undefined && { y: isNumber ? y + size : y };
     return [row, { ...row, ...label, b: Number(b) + size, w: 0 }];
   });
+}
+
+/** A network stops after its epochs, converged or not. With `growth` times the rows it must take the same steps. */
+function matchStepCount({ model, options }: Variant, growth: number): string {
+  if (model.name !== 'dnn') return '';
+  return `--batch-size ${Math.ceil(growth * Number(/--batch-size (\d+)/.exec(options)![1]))}`;
 }
 
 registerProperties([
@@ -78,7 +85,8 @@ registerProperties([
       const [rows, testRows] = [addWeights(drawTrainingRows(variant)), drawTestRows(variant)];
       const repeated = rows.flatMap(({ w, ...row }) => (w === 2 ? [row, row] : [row]));
       const predictions = await predict(await fitWeighted(variant, rows), testRows);
-      await assertEquivalent(variant, predictions, { rows: repeated, test: testRows });
+      const options = matchStepCount(variant, repeated.length / rows.length);
+      await assertEquivalent(variant, predictions, { rows: repeated, options, test: testRows });
     },
   },
   ...[1e-3, 1e3].map((factor) => ({
@@ -95,5 +103,16 @@ registerProperties([
     },
   })),
 ]);
+
+test('nmf: the objective of sparse rows with a date is proportional to their weights', async () => {
+  const variant = variants.find(({ name }) => name === 'nmf unsupervised mixed')!;
+  const measure = async (factor: number) => {
+    const rows = addWeights(drawTrainingRows(variant), factor);
+    const { result } = await fit(variant, { rows, options: '--weights w --passes 1' });
+    return result.objective / factor;
+  };
+  const [plain, scaled] = [await measure(1), await measure(1000)];
+  assert.ok(Math.abs(scaled - plain) < 0.01 * plain, `${scaled} is not ${plain}`);
+});
 
 test.run();

@@ -262,7 +262,8 @@ test('scores: sums of integers in any order, and the earliest of the best passes
   });
   const read = (pass: number) => rows[pass]!;
   assert.ok(Math.abs(meanLoss(read, 1) - 0.5) < 1e-6);
-  assert.is(findBestPass(read, 4), 1);
+  assert.is(findBestPass(read, 4, {}), 1);
+  assert.is(findBestPass(read, 4, { stopBy: 'accuracy' }), 2, 'the latest for a metric');
   assert.equal(
     [1, 2, 3].map((patience) => findPlateauPass(read, 4, patience)),
     [3, 4, undefined],
@@ -278,7 +279,7 @@ test('scores: a pass that has diverged on many rows is the worst', () => {
     return Int32Array.from(own, (x) => 2 * x);
   });
   const read = (pass: number) => passes[pass]!;
-  assert.is(findBestPass(read, 3), 0);
+  assert.is(findBestPass(read, 3, {}), 0);
   assert.ok(meanLoss(read, 1) > 1e4 && meanLoss(read, 2) > 1e4, `${meanLoss(read, 1)}`);
 });
 

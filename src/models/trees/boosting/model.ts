@@ -109,7 +109,7 @@ export const boosting = defineModel({
   },
   state: validateStoredTrees,
   // The trees of the classes alternate, so their number is fixed.
-  axes: () => ({ remap: remapTrees, fixedClasses: true }),
+  axes: () => ({ remap: remapTrees, fixedClasses: true, sharedParameters: 'added trees' }),
   sampleWeights: treeWeights,
   train: withFeatureStats(async (session, request) => {
     const { seed } = request;
