@@ -117,3 +117,4 @@ export { sparse_fill_8 } from './6108e216';
 export { sparse_rest_6 } from './6108e216';
 export { rank_pairs_12 } from './6108e216';
 export { rank_score_9 } from './6108e216';
+export { parse_named_ratings_19 } from './eda83ea8';

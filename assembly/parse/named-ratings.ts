@@ -115,13 +115,14 @@ function parseTime(from: usize, to: usize, state: usize): f64 {
  *
  *   user, item   × i32: entries in the block's id tables, `users` and `items`
  *   times        × f64: the field `timeField`, unless that is −1
+ *   valueOffset  subtracted from each value before it is rounded to f32
  *   lenient      if set, invalid lines are skipped and counted. Lines without a user, an item or a value are
  *                also counted separately
  */
 export function parse_named_ratings(
   text: usize, end: usize, state: usize, delimiter: u32, comment: u32, fields: i32, userField: i32,
   itemField: i32, valueField: i32, timeField: i32, lenient: i32, marks: usize, rowsMax: i32, users: usize, items: usize,
-  user: usize, item: usize, value: usize, times: usize,
+  user: usize, item: usize, value: usize, times: usize, valueOffset: f64,
 ): i32 {
   let p = text, line = 0, rows = 0, sum: f64 = 0;
   let lowest: f32 = f32.MAX_VALUE, highest: f32 = -f32.MAX_VALUE;
@@ -164,7 +165,7 @@ export function parse_named_ratings(
           missing &= 5;
         } else if (field == valueField) {
           const status = readValue(from, to, delimiter, state, marks);
-          if (status == DONE) x = <f32>load<f64>(state, NUMBER);
+          if (status == DONE) x = <f32>(load<f64>(state, NUMBER) - valueOffset);
           else if (code == DONE) {
             code = status;
             errorAt = begin;

@@ -2,6 +2,7 @@
 // and keeps a share of the blocks, unless the option `whole` is set. Ids and statistics are the same on all hosts.
 import type { RatingNames, Ratings } from '../engine/dataset/dataset.ts';
 import { minBy, maxBy, sumBy } from '../base/lists.ts';
+import { fitRatingOffset } from './preprocessing.ts';
 import { countRatings, extendRatings } from './load/extend-ids.ts';
 import { probeFiles, requireFormat, requireRows } from './load/files.ts';
 import { applySpillPolicy, maySpill } from './load/spill-policy.ts';
@@ -60,7 +61,9 @@ async function readAll(
 ): Promise<LoadedRatings> {
   const { arena, spill } = session;
   const mark = arena.mark();
-  const mayBeIntegers = !timed && hasIntegerIds(probes, options);
+  const { labelOffset = 0 } = options;
+  // Only the parser of text ids reads times and subtracts an offset.
+  const mayBeIntegers = !timed && labelOffset === 0 && hasIntegerIds(probes, options);
   const integers = mayBeIntegers ? await readIntegerIds(session, probes, options) : undefined;
   if (integers === undefined) discard(session, mark);
   const { parsed, skipped, user, item } =
@@ -71,9 +74,9 @@ async function readAll(
   const warnings = new Set(
     probes.flatMap((p) => (p.shape?.kind === 'ratings' ? p.shape.notes : [])),
   );
-  if (minimum >= MIN_TIMESTAMP && shape?.kind === 'ratings') {
+  if (minimum + labelOffset >= MIN_TIMESTAMP && shape?.kind === 'ratings') {
     warnings.add(
-      `${path}: ratings of ${minimum} and above look like timestamps; choose the column ` +
+      `${path}: ratings of ${minimum + labelOffset} and above look like timestamps; choose the column ` +
         'with --rating',
     );
   }
@@ -88,6 +91,7 @@ async function readAll(
     ...(user.texts && { userIds: user.texts }),
     ...(item.texts && { itemIds: item.texts }),
     ...(shape?.kind === 'ratings' && { columns: columnNames(shape) }),
+    ...(labelOffset !== 0 && { labelOffset }),
     mean: sumBy(pieces, ({ sum }) => sum) / count,
     minimum,
     maximum: maxBy(pieces, ({ maximum }) => maximum),
@@ -192,8 +196,10 @@ export async function loadRatings(
   host: LoadHost,
 ): Promise<LoadedRatings> {
   const { like, extend } = options;
-  if (like === undefined || extend !== true) return readFiles(paths, options, host, like?.columns);
-  const batch = await readFiles(paths, { ...options, like: undefined }, host, like.columns);
+  if (like === undefined) return readFiles(paths, options, host, undefined);
+  const shifted = { ...options, labelOffset: like.labelOffset ?? 0 };
+  if (extend !== true) return readFiles(paths, shifted, host, like.columns);
+  const batch = await readFiles(paths, { ...shifted, like: undefined }, host, like.columns);
   return extendRatings(host.arena, batch, like, await countRatings(host, batch));
 }
 
@@ -211,7 +217,15 @@ async function readProbed(
   if (repeated === undefined) return readAll(loadSession, probes, options);
   if (repeated === 'sum') return readMerged(loadSession, probes, options, 'sum');
   const hasTimes = probes.every(({ shape }) => shape?.kind === 'ratings' && shape.time >= 0);
-  return readMerged(loadSession, probes, options, hasTimes ? undefined : 'mean');
+  const mergeMode = hasTimes ? undefined : 'mean';
+  const mark = session.arena.mark();
+  const data = await readMerged(loadSession, probes, options, mergeMode);
+  const mayShift =
+    (options.labelOffset ?? options.needsOrigin) === undefined && data.format !== 'mtx';
+  const labelOffset = mayShift ? fitRatingOffset(data) : undefined;
+  if (labelOffset === undefined) return data;
+  discard(loadSession, mark);
+  return readMerged(loadSession, probes, { ...options, labelOffset }, mergeMode);
 }
 
 /** `trainedColumns`: the columns that the training data was read from. */

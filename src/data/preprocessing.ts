@@ -24,7 +24,7 @@ type Variants = {
   > & { readonly classes?: readonly string[] };
   readonly ratings: Pick<
     Ratings,
-    'users' | 'items' | 'userBase' | 'itemBase' | 'userIds' | 'itemIds' | 'columns'
+    'users' | 'items' | 'userBase' | 'itemBase' | 'userIds' | 'itemIds' | 'columns' | 'labelOffset'
   >;
 };
 
@@ -45,13 +45,21 @@ type SavedModelParts = {
 };
 
 function extractIds({ facts, tensors }: SavedModelParts['ratings']): Variants['ratings'] {
-  const { users, items, userBase, itemBase, columns } = facts as unknown as Ratings;
+  const { users, items, userBase, itemBase, columns, labelOffset } = facts as unknown as Ratings;
   const findIds = (name: 'userIds' | 'itemIds') => {
     const ids = tensors.find((tensor) => tensor.name === name);
     return ids && { [name]: { at: ids.at, bytes: ids.shape[0] ?? 0, table: 0 } };
   };
   const texts = { ...findIds('userIds'), ...findIds('itemIds') };
-  return { users, items, userBase, itemBase, ...(columns && { columns }), ...texts };
+  return {
+    users,
+    items,
+    userBase,
+    itemBase,
+    ...(columns && { columns }),
+    ...(labelOffset !== undefined && { labelOffset }),
+    ...texts,
+  };
 }
 
 /** The index of the weight column. Earlier releases marked it only in the schema, as a number that files may lack. */
@@ -84,3 +92,13 @@ export const extractPreprocessing = <Kind extends Dataset['kind']>(
   kind: Kind,
   saved: SavedModelParts[Kind],
 ): Preprocessing<Kind> => extractors[kind](saved);
+
+/** The values of f32 are up to 2^−23 of their size apart. This range has at least 64 such steps. */
+const MIN_RELATIVE_RANGE = 2 ** -17;
+
+/** The offset for ratings that lie so far from 0 that f32 loses their differences; else undefined. */
+export function fitRatingOffset({ minimum, maximum }: Ratings): number | undefined {
+  const size = Math.abs(minimum);
+  const mayDiffer = maximum > minimum || size > 2 ** 24;
+  return mayDiffer && maximum - minimum < MIN_RELATIVE_RANGE * size ? minimum : undefined;
+}

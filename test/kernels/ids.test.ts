@@ -144,6 +144,7 @@ function parse(lab: Lab, text: string, [delimiter, fields, user, item, rating]: 
     i,
     x,
     0,
+    0,
   );
   lab.check(text);
   const [found = 0, place = 0, line = 0, rows = 0] = lab.i32(state, 4);

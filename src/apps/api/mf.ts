@@ -4,6 +4,8 @@
 //     const scores = await model.predict([{ user: 'alice', item: 'Solaris' }]);
 //     const best = await model.recommend('alice', { top: 5, exclude: ['Dune'] });
 //     for await (const { user, items } of model.recommendAll({ top: 5, exclude: ratings })) …
+import { getLabelOffset } from '../../models/core/label-offset.ts';
+import { explainOrigin } from '../../models/core/origin.ts';
 import { configError } from '../../base/errors.ts';
 import { awaitAllSettled } from '../../base/lists.ts';
 import { limits } from '../../base/limits.ts';
@@ -127,7 +129,7 @@ export class MfModel<Item extends Id | bigint = Id> {
     const arrays = await readRatings(pairs, { ...this.#options, withRatings: false });
     if (arrays.users.length === 0 && arrays.items.length === 0) return [];
     return this.#withModel(async (session, trained) => {
-      const { data } = await loadRatings(session, arrays, this.#sides);
+      const { data } = await loadRatings(session, arrays, { known: this.#sides });
       return copyNumbers(await mf.predict(session, trained, data, { probabilities: false }));
     });
   }
@@ -146,10 +148,11 @@ export class MfModel<Item extends Id | bigint = Id> {
         : [readRatings(exclude, { ...this.#options, withRatings: false })]),
     ]);
     const scores = await this.#withModel(async (session, trained) => {
-      const { data } = await loadRatings(session, arrays!, this.#sides);
+      const offset = getLabelOffset(trained.facts);
+      const { data } = await loadRatings(session, arrays!, { known: this.#sides, offset });
       const errors = await mf.evaluate(session, trained, data);
       if (known === undefined) return errors;
-      const { data: seen } = await loadRatings(session, known, this.#sides);
+      const { data: seen } = await loadRatings(session, known, { known: this.#sides });
       return { ...errors, ...(await evaluateRanking(session, trained, { data, seen, top })) };
     });
     return scores as RatingScores;
@@ -184,7 +187,9 @@ export class MfModel<Item extends Id | bigint = Id> {
     checkCounts({ top, minRatings });
     const { users, items } = this.#sides;
     const isNew = Array.isArray(user);
-    const ratings = isNew ? selectKnownRatings(user, items) : [];
+    const ratings = isNew
+      ? selectKnownRatings(user, items, getLabelOffset(this.#fitted.facts))
+      : [];
     const [row = -1] = isNew ? [] : mapIdsToRows([user], users, 'user');
     const known = [...mapIdsToRows([...exclude], items, 'exclude')].filter((item) => item >= 0);
     const call = { fitted: this.#fitted, options: this.#options, put: createLazyModel };
@@ -263,10 +268,11 @@ function checkCounts(counts: Readonly<Record<string, number>>): void {
   }
 }
 
-/** Selects ratings of items that the model knows. */
+/** Selects ratings of items that the model knows, and subtracts its offset. */
 function selectKnownRatings(
   ratings: readonly ItemRating<AnyId, AnyNumber>[],
   items: IdMap,
+  offset: number,
 ): UserRating[] {
   const known = mapIdsToRows(
     ratings.map(({ item }) => item),
@@ -274,7 +280,7 @@ function selectKnownRatings(
     'items',
   );
   return ratings.flatMap((given, i) => {
-    const rating = convertRating(given.rating, i);
+    const rating = convertRating(given.rating, i) - offset;
     const item = known[i] ?? -1;
     return item < 0 ? [] : [{ item, rating }];
   });
@@ -300,8 +306,11 @@ async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
   const events = arrays.ratings === undefined;
   return runOnSharedHost('fit', params, undefined, async (host, session) => {
     if (arrays.warning !== undefined) session.warn(arrays.warning);
-    const { data: copied, sides } = await loadRatings(session, arrays);
     const mode = (options['implicit'] ?? events) === true ? 'sum' : 'mean';
+    const saved = findWarmStart(params, mf.name);
+    const mayShift = mode === 'mean' && explainOrigin(mf, options) === undefined;
+    const offset = saved ? getLabelOffset(saved.facts) : mayShift ? 'fit' : 0;
+    const { data: copied, sides } = await loadRatings(session, arrays, { offset });
     const mark = host.arena.mark();
     const mergeResult = mergePairs(host, { data: copied, mode });
     host.arena.release(mark);
@@ -309,7 +318,6 @@ async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
     if (merged) describeMerge(merged, mode).forEach((note) => session.say?.(note));
     const batch = { ...copied, ...merged, ...(events && { areEvents: true }) };
     const request = createTrainRequest(host, params);
-    const saved = findWarmStart(params, mf.name);
     const like = saved && extractPreprocessing('ratings', request.from!);
     const data = like ? extendRatings(host.arena, batch, like) : batch;
     const outcome = await mf.train(session, { ...request, data, options });

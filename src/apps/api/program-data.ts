@@ -122,7 +122,7 @@ async function loadPairs(
     withRatings: true,
     copy: false,
   });
-  const { data } = await loadRatings(session, arrays, known && readIdMaps(known.fitted));
+  const { data } = await loadRatings(session, arrays, known && { known: readIdMaps(known.fitted) });
   const { arena } = session.host;
   return { data: from ? extendRatings(arena, data, extractPreprocessing('ratings', from)) : data };
 }

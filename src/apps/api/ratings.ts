@@ -5,6 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Ratings } from '../../engine/dataset/dataset.ts';
 import { toCell } from '../../data/cells/values.ts';
+import { fitRatingOffset } from '../../data/preprocessing.ts';
 import { allocateIds } from '../../data/load/ids.ts';
 import { maxIdSpan } from '../../data/probe/ratings.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
@@ -71,7 +72,12 @@ export function checkLengths({ users, items, ratings = users }: RatingArrays): v
 }
 
 /** Copies ratings into the arena; unknown ids become −1. */
-function* copyRatings(arena: Arena, arrays: RatingArrays, known: IdMaps): Steps<Ratings> {
+function* copyRatings(
+  arena: Arena,
+  arrays: RatingArrays,
+  known: IdMaps,
+  labelOffset: number,
+): Steps<Ratings> {
   const { ratings } = arrays;
   const count = arrays.users.length;
   const blocks = [];
@@ -84,7 +90,7 @@ function* copyRatings(arena: Arena, arrays: RatingArrays, known: IdMaps): Steps<
       for (let i = first, k = start + first; i < last; i++, k++) {
         i32[user / 4 + i] = known.users.rowOf(readId(arrays.users, k, 'users'));
         i32[item / 4 + i] = known.items.rowOf(readId(arrays.items, k, 'items'));
-        const rating = ratings === undefined ? 1 : convertRating(ratings[k], k);
+        const rating = ratings === undefined ? 1 : convertRating(ratings[k], k) - labelOffset;
         f32[value / 4 + i] = rating;
         sum += rating;
         minimum = Math.min(minimum, rating);
@@ -97,6 +103,7 @@ function* copyRatings(arena: Arena, arrays: RatingArrays, known: IdMaps): Steps<
   return {
     kind: 'ratings',
     count,
+    ...(labelOffset !== 0 && { labelOffset }),
     mean: sum / count,
     minimum,
     maximum,
@@ -110,15 +117,30 @@ function* copyRatings(arena: Arena, arrays: RatingArrays, known: IdMaps): Steps<
   };
 }
 
+type RatingEncoding = {
+  readonly known?: IdMaps;
+  /** Subtracted from the ratings. 'fit': one is chosen if they are far from 0. */
+  readonly offset?: number | 'fit';
+};
+
 /** Copies ratings into the session's host, in slices. Without `known`, their own ids are numbered. @throws ERR_CONFIG */
-export async function loadRatings({ host, signal }: Session, arrays: RatingArrays, known?: IdMaps) {
+export async function loadRatings(
+  { host, signal }: Session,
+  arrays: RatingArrays,
+  { known, offset = 0 }: RatingEncoding = {},
+) {
   checkLengths(arrays);
   function* load() {
     const sides = known ?? {
       users: yield* indexIds(arrays.users, 'users'),
       items: yield* indexIds(arrays.items, 'items'),
     };
-    return { data: yield* copyRatings(host.arena, arrays, sides), sides };
+    const mark = host.arena.mark();
+    const data = yield* copyRatings(host.arena, arrays, sides, offset === 'fit' ? 0 : offset);
+    const fitted = offset === 'fit' ? fitRatingOffset(data) : undefined;
+    if (fitted === undefined) return { data, sides };
+    host.arena.release(mark);
+    return { data: yield* copyRatings(host.arena, arrays, sides, fitted), sides };
   }
   const loaded = await runCooperatively(load(), signal);
   arrays.checkUnchanged?.();

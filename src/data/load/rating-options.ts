@@ -24,6 +24,10 @@ export type RatingsOptions = LoadOptions &
     readonly like?: Preprocessing<'ratings'> | undefined;
     /** With `like`: the ratings are the batch of a warm start. Their new users and items are appended. */
     readonly extend?: boolean | undefined;
+    /** Subtracted from the ratings. Default: that of `like`; without it, one is fitted if `repeated` is 'latest'. */
+    readonly labelOffset?: number | undefined;
+    /** If set, no offset is fitted: see `SamplesOptions`. */
+    readonly needsOrigin?: string | undefined;
     /** Decides where the ratings are stored; in memory when absent. */
     readonly spillPolicy?: SpillPolicy | undefined;
   };

@@ -94,6 +94,7 @@ export async function createTextIdPlans(
       userField: columns.user,
       itemField: columns.item,
       valueField: findRatingField(probe, options),
+      valueOffset: options.labelOffset ?? 0,
       timeField: timed ? time : -1,
       lenient: everyLine !== true && file === probe,
       marks: texts.length === 0 ? 0 : await session.ask(known),

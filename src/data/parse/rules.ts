@@ -57,6 +57,8 @@ export type TextIdRules = Pick<RatingsShape, 'delimiter' | 'comment' | 'fields'>
   readonly itemField: number;
   /** −1: every rating is 1. */
   readonly valueField: number;
+  /** Subtracted from each rating before it is rounded to f32. */
+  readonly valueOffset: number;
   /** −1: times are not kept. */
   readonly timeField: number;
   /** Lines that cannot be read are left out and counted. */

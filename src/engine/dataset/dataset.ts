@@ -298,6 +298,8 @@ export type Ratings = {
   readonly columns?: RatingNames;
   /** Numbers of users and items with at least one rating; absent if they were not counted. */
   readonly seen?: { readonly users: number; readonly items: number };
+  /** Was subtracted from all ratings, and so from their mean and range. Absent unless they are far from 0. */
+  readonly labelOffset?: number;
   /** The mean rating. */
   readonly mean: number;
   /** The lowest rating. */

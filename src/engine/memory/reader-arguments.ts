@@ -2,7 +2,7 @@
 export const readerArguments = {
   parse_libsvm: ['text', 'end', 'state', 'base', 'columns', 'indexMax', 'rowsMax', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'labelling', 'bare', 'target', 'rowStart', 'index', 'value', 'queries', 'exact', 'shifted', 'offsets'],
   parse_ratings: ['text', 'end', 'state', 'separator', 'fields', 'least', 'userMax', 'itemMax', 'countMax', 'after', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'user', 'item', 'value'],
-  parse_named_ratings: ['text', 'end', 'state', 'delimiter', 'comment', 'fields', 'userField', 'itemField', 'valueField', 'timeField', 'lenient', 'marks', 'rowsMax', 'users', 'items', 'user', 'item', 'value', 'times'],
+  parse_named_ratings: ['text', 'end', 'state', 'delimiter', 'comment', 'fields', 'userField', 'itemField', 'valueField', 'timeField', 'lenient', 'marks', 'rowsMax', 'users', 'items', 'user', 'item', 'value', 'times', 'valueOffset'],
   pairs_count: ['block', 'cursors'],
   pairs_starts: ['users', 'cursors'],
   pairs_place: ['block', 'from', 'to', 'base', 'cursors', 'first'],

@@ -12,6 +12,8 @@ export type RankedList = {
 export type ListBatch = {
   readonly lists: readonly RankedList[];
   readonly getItemId: (item: number) => string;
+  /** Leading digits of a score that belong to the model's label offset. */
+  readonly offsetDigits?: number;
 };
 
 function formatHeading(of: RankedList['of']): string {
@@ -49,16 +51,16 @@ export function* formatText(
 export const formatJsonValue = (value: unknown): string => printable(JSON.stringify(value));
 
 /** The same precision as for predictions. */
-const formatScore = (score: number) =>
-  Number.isFinite(score) ? Number(score.toPrecision(6)) : null;
+const formatScore = (score: number, offsetDigits = 0) =>
+  Number.isFinite(score) ? Number(score.toPrecision(6 + offsetDigits)) : null;
 
 /** An object for each item: { event, user, known, place, item, score }, or with `like` in place of the user. */
-export function* formatJson({ lists, getItemId }: ListBatch): Generator<string> {
+export function* formatJson({ lists, getItemId, offsetDigits }: ListBatch): Generator<string> {
   const formatItem = cacheItems((item) => formatJsonValue(getItemId(item)));
   for (const { of, items } of lists) {
     const head = formatJsonValue({ event: 'item', ...of }).slice(0, -1);
     for (const [i, { item, score }] of items.entries()) {
-      yield `${head},"place":${i + 1},"item":${formatItem(item)},"score":${formatScore(score)}}`;
+      yield `${head},"place":${i + 1},"item":${formatItem(item)},"score":${formatScore(score, offsetDigits)}}`;
     }
   }
 }

@@ -1,5 +1,6 @@
 // The recommend job: uses a saved model of ratings to find the best items for users, or similar items. The lists of
 // users are computed and written in batches, so memory does not grow with the output.
+import { countOffsetDigits } from '../../models/core/label-offset.ts';
 import { SystemError } from '../../base/errors.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { countBatchUsers } from '../../models/core/recommend-batches.ts';
@@ -28,7 +29,11 @@ function createBatch(applied: AppliedModel, lists: readonly RankedList[]): ListB
   function* listItems() {
     for (const { items } of lists) for (const { item } of items) yield item;
   }
-  return { lists, getItemId: resolveIds(applied.host, describeItems(applied), listItems()) };
+  return {
+    lists,
+    getItemId: resolveIds(applied.host, describeItems(applied), listItems()),
+    offsetDigits: countOffsetDigits(applied.trained.facts),
+  };
 }
 
 /** The items most similar to each of `ids`. @throws ERR_CONFIG for an id that is not in the training data */

@@ -13,10 +13,10 @@ import {
 import { withLabelsAt, withTarget } from '../../engine/dataset/targets.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Explainer } from '../explain/explanation.ts';
-import { countOffsetDigits, getLabelOffset } from './label-offset.ts';
+import { getLabelOffset } from './label-offset.ts';
+import { shiftPredictions } from './predictions.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from './model.ts';
 import { hasLogLink } from './regression-loss.ts';
-import type { Predictions } from './predictions.ts';
 
 /** Rows that the scaling is fitted on. Huber's δ is the scale itself, so it is worth the time to sort more. */
 const SAMPLE_ROWS = { usual: 10_000, huber: 100_000 };
@@ -125,20 +125,6 @@ function addMetadata(trained: TrainedModel, { label, targets }: Scalings): Train
     facts: { ...target.facts, ...toMetadata(targets.get(target.name)) },
   }));
   return { ...trained, facts: { ...facts, targets: each } };
-}
-
-function shiftPredictions(predictions: Predictions, facts: object): Predictions {
-  const offset = getLabelOffset(facts);
-  if (offset === 0 || predictions.kind !== 'numbers') return predictions;
-  const shift = (values: Float32Array | Float64Array) =>
-    Float64Array.from(values).map((value) => value + offset);
-  const { values, ends } = predictions;
-  return {
-    ...predictions,
-    values: shift(values),
-    offsetDigits: countOffsetDigits(facts),
-    ...(ends && { ends: { ...ends, low: shift(ends.low), high: shift(ends.high) } }),
-  };
 }
 
 function shiftExplainer(explainer: Explainer, offset: number): Explainer {

@@ -205,7 +205,7 @@ export type Recommendations = {
   readonly items: readonly ScoredItem[];
 };
 
-/** A user's rating of an item. `item` is the item's index. */
+/** A user's rating of an item, minus the model's label offset. `item` is the item's index. */
 export type UserRating = { readonly item: number; readonly rating: number };
 
 export type RecommendRequest = {

@@ -1,5 +1,6 @@
 // Predictions of a model for new rows, as data; src/jobs/predictions.ts writes them. Arrays are views of the host's
 // memory: copy them to keep them longer than the host.
+import { countOffsetDigits, getLabelOffset } from './label-offset.ts';
 
 import { concatArrays } from '../../base/concat.ts';
 import type { RegressionLoss } from '../metrics/losses.ts';
@@ -130,5 +131,20 @@ export function joinPredictions(
     best: concatArrays(best, Int32Array),
     ...cells('probabilities'),
     ...cells('scores'),
+  };
+}
+
+/** Adds the label offset of a model to the output of its parameters, in float64. */
+export function shiftPredictions<P extends Predictions>(predictions: P, facts: object): P {
+  const offset = getLabelOffset(facts);
+  if (offset === 0 || predictions.kind !== 'numbers') return predictions;
+  const shift = (values: Float32Array | Float64Array) =>
+    Float64Array.from(values).map((value) => value + offset);
+  const { values, ends } = predictions;
+  return {
+    ...predictions,
+    values: shift(values),
+    offsetDigits: countOffsetDigits(facts),
+    ...(ends && { ends: { ...ends, low: shift(ends.low), high: shift(ends.high) } }),
   };
 }

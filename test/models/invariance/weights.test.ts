@@ -20,6 +20,8 @@ function addWeights(rows: readonly Row[], factor = 1): readonly Row[] {
   return rows.map((row, i) => ({ ...row, w: factor * (isHeavy(row) || i % 7 === 0 ? 2 : 1) }));
 }
 
+const repeatRows = (rows: readonly Row[]) => rows.flatMap(({ w, ...row }) => (w === 2 ? [row, row] : [row]));
+
 const fitWeighted = (variant: Variant, rows: readonly Row[]) =>
   fit(variant, { rows, options: weightsOption(variant) });
 
@@ -83,7 +85,7 @@ registerProperties([
     applies,
     async check(variant) {
       const [rows, testRows] = [addWeights(drawTrainingRows(variant)), drawTestRows(variant)];
-      const repeated = rows.flatMap(({ w, ...row }) => (w === 2 ? [row, row] : [row]));
+      const repeated = repeatRows(rows);
       const predictions = await predict(await fitWeighted(variant, rows), testRows);
       const options = matchStepCount(variant, repeated.length / rows.length);
       await assertEquivalent(variant, predictions, { rows: repeated, options, test: testRows });
@@ -104,15 +106,13 @@ registerProperties([
   })),
 ]);
 
-test('nmf: the objective of sparse rows with a date is proportional to their weights', async () => {
+test('nmf: the weighted error of sparse rows with a date is that of the repeated rows', async () => {
   const variant = variants.find(({ name }) => name === 'nmf unsupervised mixed')!;
-  const measure = async (factor: number) => {
-    const rows = addWeights(drawTrainingRows(variant), factor);
-    const { result } = await fit(variant, { rows, options: '--weights w --passes 1' });
-    return result.objective / factor;
-  };
-  const [plain, scaled] = [await measure(1), await measure(1000)];
-  assert.ok(Math.abs(scaled - plain) < 0.01 * plain, `${scaled} is not ${plain}`);
+  const rows = drawTrainingRows(variant);
+  const model = await fitWeighted(variant, addWeights(rows, 1000));
+  const repeated = await evaluate(model, repeatRows(addWeights(rows)));
+  assert.ok(repeated['error']! > 0);
+  assertSameMetrics(model.result.metrics, repeated, 'training');
 });
 
 test.run();

@@ -8,9 +8,11 @@
 //   solvers     sgd on a rotation schedule: src/models/factors/mf/sgd.ts
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
 import { sumBy } from '../../../base/lists.ts';
+import { fitRatingOffset } from '../../../data/preprocessing.ts';
+import { getLabelOffset } from '../../core/label-offset.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { improvementTolerance, type Metrics } from '../../core/options.ts';
-import type { NumberPredictions } from '../../core/predictions.ts';
+import { shiftPredictions, type NumberPredictions } from '../../core/predictions.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { bufferAddress, viewBufferF64, run, runLocal, sumPartitions } from '../../core/run.ts';
 import { auditMetrics, type Session, type TrainedModel } from '../../core/model.ts';
@@ -39,6 +41,7 @@ import {
   packRows,
   ratingFactors,
   packedRowBytes,
+  shiftMfFacts,
   type ChoiceFacts,
   type MfFacts,
 } from './packed.ts';
@@ -54,22 +57,19 @@ import { mfSgd } from './sgd.ts';
 /** Warns if all ratings are equal: there is no negative feedback, and all predictions would be this number. */
 function warnIfRatingsEqual(
   session: Session,
-  { minimum, maximum, count }: Ratings,
+  { minimum, maximum, count, labelOffset = 0 }: Ratings,
   implicit: boolean,
 ): void {
   if (implicit || minimum !== maximum || count < 2) return;
-  const problem = `all ratings are ${Number(minimum.toPrecision(6))}: this is implicit feedback`;
+  const problem = `all ratings are ${Number((minimum + labelOffset).toPrecision(6))}: this is implicit feedback`;
   session.warn(`${problem}, which needs --implicit; without it all predictions are equal`);
 }
 
-/** Ratings are f32, whose values are up to 2^−23 of their size apart. This range has at least 64 such steps. */
-const MIN_RELATIVE_RANGE = 2 ** -17;
-
-/** Warns if the ratings lie so far from 0 that reading them has lost their differences. */
-function warnIfRatingsRounded(session: Session, { minimum, maximum, mean }: Ratings): void {
-  const isRounded = maximum > minimum || Math.abs(mean) > 2 ** 24;
-  if (!isRounded || maximum - minimum >= MIN_RELATIVE_RANGE * Math.abs(mean)) return;
-  const problem = `ratings near ${Number(mean.toPrecision(6))} lose precision as 32-bit floats`;
+/** Warns if the ratings have lost their differences, because they could not get an offset. */
+function warnIfRatingsRounded(session: Session, data: Ratings): void {
+  if (fitRatingOffset(data) === undefined) return;
+  const mean = Number((data.mean + getLabelOffset(data)).toPrecision(6));
+  const problem = `ratings near ${mean} lose precision as 32-bit floats`;
   session.warn(`${problem}, also in scores: subtract a constant from them`);
 }
 
@@ -102,9 +102,12 @@ function createBaseFacts(
   { rank, bias }: Pick<MfFacts, 'rank' | 'bias'>,
   { implicit, mean }: { readonly implicit: boolean; readonly mean: number },
 ): MfFacts {
-  const { users, items, userBase, itemBase } = data;
+  const { users, items, userBase, itemBase, labelOffset } = data;
   const [minimum, maximum] = implicit ? [0, 1] : findRange(data, from);
-  return { mean, users, items, userBase, itemBase, minimum, maximum, rank, bias };
+  const facts = { mean, users, items, userBase, itemBase, minimum, maximum, rank, bias };
+  if (labelOffset === undefined) return facts;
+  const scaling = { labelOffset, labelScale: maximum - minimum || 1 };
+  return { ...shiftMfFacts(facts, labelOffset), ...scaling };
 }
 
 async function trainBatch(session: Session, request: MfRequest) {
@@ -244,7 +247,7 @@ async function predict(
 ): Promise<NumberPredictions> {
   const first = bufferAddress(await runPredict(session, trained, data, true), 'predictions') / 4;
   const values = session.host.arena.f32.subarray(first, first + data.count);
-  return { kind: 'numbers', values };
+  return shiftPredictions({ kind: 'numbers', values }, trained.facts);
 }
 
 export const mf = defineModel({

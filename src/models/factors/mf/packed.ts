@@ -1,5 +1,6 @@
 // The facts of a saved factorization, and its rows packed for prediction: consecutive, padded, and with the biases
 // stored inside the rows.
+import { getLabelOffset } from '../../core/label-offset.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { tensorSize } from '../../store/tensors.ts';
@@ -21,7 +22,7 @@ export type ChoiceFacts = {
 /** Facts about a factorization in model.json. */
 export type MfFacts = Pick<
   Ratings,
-  'mean' | 'users' | 'items' | 'userBase' | 'itemBase' | 'minimum' | 'maximum'
+  'mean' | 'users' | 'items' | 'userBase' | 'itemBase' | 'minimum' | 'maximum' | 'labelOffset'
 > & {
   readonly rank: number;
   readonly bias: boolean;
@@ -29,7 +30,16 @@ export type MfFacts = Pick<
   readonly choices?: ChoiceFacts;
 };
 
-export const getMfFacts = (trained: TrainedModel) => trained.facts as MfFacts;
+/** Adds a number to the facts that are ratings. */
+export function shiftMfFacts(facts: MfFacts, by: number): MfFacts {
+  if (by === 0) return facts;
+  const { mean, minimum, maximum } = facts;
+  return { ...facts, mean: mean + by, minimum: minimum + by, maximum: maximum + by };
+}
+
+/** The facts as kernels need them: minus the offset, like loaded ratings. The saved ones include it. */
+export const getMfFacts = ({ facts }: TrainedModel) =>
+  shiftMfFacts(facts as MfFacts, -getLabelOffset(facts));
 
 /** Declares the facts and tensors of a model: see src/models/store/stored.ts. */
 export function mfState(stored: StateRules): void {
@@ -57,7 +67,7 @@ export type FitSettings = {
   readonly lambda: number;
   readonly confidence: number;
   readonly shrinkage: number;
-  /** Mean of the training ratings. */
+  /** Mean of the training ratings, minus their offset. */
   readonly mean?: number;
 };
 

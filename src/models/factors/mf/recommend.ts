@@ -199,7 +199,7 @@ export async function recommend(
   trained: TrainedModel,
   { users, top, leastRatings }: RecommendRequest,
 ): Promise<readonly Recommendations[]> {
-  const { items: itemCount } = getMfFacts(trained);
+  const { items: itemCount, labelOffset } = getMfFacts(trained);
   const isRated = await createRatedPredicate(session, trained);
   const kinds = users.map(({ user, ratings = [] }) => {
     if (ratings.length > 0) return 'new';
@@ -235,7 +235,9 @@ export async function recommend(
     }
   };
   await runCooperatively(forEachRange(users.length, 50 * top, collectLists), session.signal);
-  return results;
+  if (labelOffset === undefined) return results;
+  const shift = ({ item, score }: ScoredItem) => ({ item, score: score + labelOffset });
+  return results.map(({ known, items }) => ({ known, items: items.map(shift) }));
 }
 
 /**
