@@ -13,7 +13,12 @@ import {
 import type { Report } from '../models/metrics/report.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import type { Model, Session, TrainRequest } from '../models/core/model.ts';
-import { countOverlap, groupDuplicates, hashRows, type DuplicateCounts } from './duplicate-rows.ts';
+import {
+  areSignificant,
+  countOverlap,
+  groupDuplicates,
+  hashRows,
+} from '../models/core/duplicate-rows.ts';
 import { readCategories, type Grouping } from './row-groups.ts';
 import { readColumn } from '../engine/dataset/rows/columns.ts';
 import { evaluateHoldout } from './holdout.ts';
@@ -56,16 +61,6 @@ function findGroupSplit(arena: Arena, data: Samples): HarderSplit | undefined {
   }
   return undefined;
 }
-
-/** Duplicates matter only if they are at least this fraction of the rows. */
-const duplicatesMin = 0.05;
-/**
- * Maximum ratio of duplicates with a different label to duplicates with the same label. Above it, rows are equal by
- * chance, as in a table with few categories.
- */
-const conflictRatioMax = 0.01;
-const areSignificant = ({ same, other }: DuplicateCounts, rows: number) =>
-  same >= duplicatesMin * rows && other <= conflictRatioMax * same;
 
 function findDuplicateSplit(arena: Arena, data: Samples): HarderSplit | undefined {
   const { groups, copies } = groupDuplicates(arena, data);

@@ -242,14 +242,16 @@ test('recommend, predict, evaluate: rows are read from the files of a large mode
             items: ['i1', 'i2', 'i3', 'new'],
             ratings: [1, 2, 3, 4],
           },
-          { known: readIdMaps({
-            facts: trained.facts,
-            tensors: trained.tensors.flatMap((tensor) =>
-              tensor.name.endsWith('Ids')
-                ? [{ name: tensor.name, values: copyTensor(host.arena, tensor) }]
-                : [],
-            ),
-          }) },
+          {
+            known: readIdMaps({
+              facts: trained.facts,
+              tensors: trained.tensors.flatMap((tensor) =>
+                tensor.name.endsWith('Ids')
+                  ? [{ name: tensor.name, values: copyTensor(host.arena, tensor) }]
+                  : [],
+              ),
+            }),
+          },
         );
         const asked = [7, -1, 0].map((user) => ({ user, known: [3] }));
         const request = { users: asked, top: 5, leastRatings: 1 };

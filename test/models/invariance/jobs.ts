@@ -1,6 +1,6 @@
 // Runs the jobs of the command line in this process, without threads: train, predict and evaluate.
 import { createHash } from 'node:crypto';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -54,6 +54,11 @@ export type Fit = {
   readonly result: TrainDone;
   readonly warnings?: readonly string[];
 };
+
+export const readCard = (directory: string) =>
+  JSON.parse(readFileSync(join(directory, 'model.json'), 'utf8')) as {
+    facts: { features: number; lambda?: number; alpha?: number };
+  };
 
 /** The tolerance of solvers with a duality gap, at most: their distance from the optimum is about its square root. */
 const gapMax = 1e-5;

@@ -22,6 +22,7 @@ import {
   makeHost,
   predict,
   quietHooks,
+  readCard,
   writeRows,
   type Fit,
   type Prediction,
@@ -40,11 +41,6 @@ function toInput({ variant, directory }: Fit, row: Row): object | string {
     ? toVector(row).slice(0, readCard(directory).facts.features)
     : features;
 }
-
-const readCard = (directory: string) =>
-  JSON.parse(readFileSync(join(directory, 'model.json'), 'utf8')) as {
-    facts: { features: number };
-  };
 
 /** Names the numbers of an answer like those of `like`, a prediction of the command line. */
 function toPrediction(answer: unknown, like: Prediction): Prediction {

@@ -4,14 +4,12 @@
 //   npm test -- --only invariance --all                        every cell
 //   INVARIANCE='^svr .*: weight' npm test -- --only invariance   every cell whose name matches
 //
-// A cell is named `MODEL TASK LAYOUT OPTIONS: PROPERTY`. exemptions.ts lists the cells that cannot hold, and
-// known-failures.ts those that do not hold yet.
+// A cell is named `MODEL TASK LAYOUT OPTIONS: PROPERTY`. exemptions.ts lists the cells that cannot hold.
 import { createHash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { all } from '../../helpers/long.ts';
 import { exemptions, isListed, refusals } from './exemptions.ts';
-import { knownFailures } from './known-failures.ts';
 import { variants, type Variant } from './variants.ts';
 
 export type Property = {
@@ -34,6 +32,7 @@ const pinnedCells = [
   'dnn multiclass sparse: warm start with fewer classes',
   'dnn multiclass table --held-out 0.2 --stop-by accuracy: hosts 1, threads 1, sorted',
   'elastic-net regression sparse: warm start with another order',
+  'lasso regression mixed: weight 2 equals the row twice',
   'mf regression ratings --solver als --no-continuation: hosts 1, threads 1, disk, warmStart',
   'nmf unsupervised mixed: weight 2 equals the row twice',
   'nmf unsupervised table --loss kullback-leibler: warm start with fewer categories',
@@ -54,14 +53,6 @@ async function assertRefused(cell: Cell): Promise<void> {
   assert.is(code, 'ERR_CONFIG', 'the cell is listed in refusals');
 }
 
-async function assertFails(cell: Cell): Promise<void> {
-  const hasFailed = await cell.check().then(
-    () => false,
-    () => true,
-  );
-  assert.ok(hasFailed, 'the cell holds now: remove it from knownFailures');
-}
-
 /** Registers the cells of one property as tests. The first cell of each model always runs. */
 export function registerCells(cells: readonly Cell[]): void {
   const held = cells.filter((cell) => !isExempt(cell));
@@ -70,9 +61,8 @@ export function registerCells(cells: readonly Cell[]): void {
     const isFirst = held.find((other) => other.variant.model === variant.model) === cell;
     const isSampled = all || isFirst || pinnedCells.includes(name) || hashName(name) < sampleShare;
     if (selection === undefined ? !isSampled : !new RegExp(selection).test(name)) continue;
-    const isKnown = knownFailures.some((failure) => failure.cells.includes(name));
     if (isListed(refusals, name)) test(name, () => assertRefused(cell));
-    else test(name, () => (isKnown ? assertFails(cell) : cell.check()));
+    else test(name, () => cell.check());
   }
 }
 

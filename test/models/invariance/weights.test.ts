@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drawRows, drawTestRows, drawTrainingRows, weightsOption, type Row } from './datasets.ts';
-import { evaluate, fit, predict } from './jobs.ts';
+import { evaluate, fit, predict, readCard } from './jobs.ts';
 import { registerProperties } from './table.ts';
 import {
   assertAsGood,
@@ -20,7 +20,8 @@ function addWeights(rows: readonly Row[], factor = 1): readonly Row[] {
   return rows.map((row, i) => ({ ...row, w: factor * (isHeavy(row) || i % 7 === 0 ? 2 : 1) }));
 }
 
-const repeatRows = (rows: readonly Row[]) => rows.flatMap(({ w, ...row }) => (w === 2 ? [row, row] : [row]));
+const repeatRows = (rows: readonly Row[]) =>
+  rows.flatMap(({ w, ...row }) => (w === 2 ? [row, row] : [row]));
 
 const fitWeighted = (variant: Variant, rows: readonly Row[]) =>
   fit(variant, { rows, options: weightsOption(variant) });
@@ -86,8 +87,17 @@ registerProperties([
     async check(variant) {
       const [rows, testRows] = [addWeights(drawTrainingRows(variant)), drawTestRows(variant)];
       const repeated = repeatRows(rows);
-      const predictions = await predict(await fitWeighted(variant, rows), testRows);
-      const options = matchStepCount(variant, repeated.length / rows.length);
+      const weighted = await fitWeighted(variant, rows);
+      const predictions = await predict(weighted, testRows);
+      let options = matchStepCount(variant, repeated.length / rows.length);
+      // With so many columns, folds choose λ, and they separate the copies of a row. For one λ the models are equal.
+      if (/^(lasso|elastic-net) regression mixed$/.test(variant.name)) {
+        const warning = /rows are duplicates, .* --weights/;
+        assert.match(String((await fit(variant, { rows: repeated })).warnings), warning);
+        assert.not.match(String(weighted.warnings), warning);
+        const { lambda, alpha } = readCard(weighted.directory).facts;
+        options = `--lambda ${lambda}${hasOption(variant, 'l1-ratio') ? ` --l1-ratio ${alpha}` : ''}`;
+      }
       await assertEquivalent(variant, predictions, { rows: repeated, options, test: testRows });
     },
   },

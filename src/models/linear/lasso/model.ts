@@ -56,6 +56,7 @@ import { workingSetProgram } from '../solvers/working-set/program.ts';
 import { canShardLasso, chooseLassoSolver } from '../solvers/choose.ts';
 import { solveSharded } from './sharded.ts';
 import { estimateNewtonBytes } from '../solvers/newton/solve.ts';
+import { warnOfCopiesInFolds } from '../../core/duplicate-rows.ts';
 import { planFolds } from '../../core/inner-splits.ts';
 
 const defaultTolerance = 1e-6;
@@ -268,6 +269,7 @@ async function train(kind: Kind, session: Session, request: Request): Promise<Fi
   const resolved = applyDefaultFolds(request.options, data);
   const baseOptions = toLassoSolverOptions(resolved, { tolerance, passes: maxPasses });
   checkOptions(kind, baseOptions, data);
+  if (baseOptions.folds > 0) warnOfCopiesInFolds(session, data);
   const folds = await planFolds(session, data, { count: baseOptions.folds, seed: request.seed });
   const options = {
     ...baseOptions,

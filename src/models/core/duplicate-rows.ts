@@ -1,9 +1,9 @@
 // Finds rows whose cells are all equal, within a data set or between two, by their hashes.
-import type { Samples } from '../engine/dataset/dataset.ts';
-import type { Arena } from '../engine/memory/arena.ts';
-import type { Session } from '../models/core/model.ts';
-import { countLocalRows } from '../models/core/parallel/rows.ts';
-import { readTrueLabels } from '../models/core/read-labels.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { Session } from './model.ts';
+import { countLocalRows } from './parallel/rows.ts';
+import { readTrueLabels } from './read-labels.ts';
 
 /** A 53-bit hash of `count` words from `first` on, and of as many from `second` on unless that is 0. */
 function hashWords(words: Int32Array, count: number, first: number, second: number): number {
@@ -56,7 +56,17 @@ function indexKeys(keys: Float64Array) {
 }
 
 /** Counts of duplicate rows with the same label, and with a different label. */
-export type DuplicateCounts = { same: number; other: number };
+type DuplicateCounts = { same: number; other: number };
+
+/** Duplicates matter only if they are at least this fraction of the rows. */
+const duplicatesMin = 0.05;
+/**
+ * Maximum ratio of duplicates with a different label to duplicates with the same label. Above it, rows are equal by
+ * chance, as in a table with few categories.
+ */
+const conflictRatioMax = 0.01;
+export const areSignificant = ({ same, other }: DuplicateCounts, rows: number) =>
+  same >= duplicatesMin * rows && other <= conflictRatioMax * same;
 
 /** Maps each row to the first row with the same cells, which may be the row itself. Also counts the duplicates. */
 export function groupDuplicates(arena: Arena, data: Samples) {
@@ -69,6 +79,17 @@ export function groupDuplicates(arena: Arena, data: Samples) {
   return { groups, copies };
 }
 
+/** Warns if copies of a row would be on both sides of the folds that choose λ. Judges by the rows of rank 0. */
+export function warnOfCopiesInFolds({ host, world, warn }: Session, data: Samples): void {
+  if (world.rank > 0 || data.spill || data.groups || data.times) return;
+  const { groups, copies } = groupDuplicates(host.arena, data);
+  if (copies.same === 0 || !areSignificant(copies, groups.length)) return;
+  warn(
+    `${copies.same} of ${groups.length} rows are duplicates, so cross-validation tests on training rows and may ` +
+      'choose too small a λ: merge them and pass their counts as --weights, or set --lambda',
+  );
+}
+
 /** The hash of the cells of each row, and its label. */
 export type HashedRows = { readonly keys: Float64Array; readonly labels: ArrayLike<number> };
 
@@ -79,7 +100,7 @@ export async function hashRows(
 ): Promise<HashedRows> {
   const local = { keys: hashLocalRows(arena, data), labels: readTrueLabels(arena, data) };
   if (world.size === 1) return local;
-  const { streamRows } = await import('../models/core/stream-rows.ts');
+  const { streamRows } = await import('./stream-rows.ts');
   const length = world.rank === 0 ? data.rows : 0;
   const [keys, labels] = [new Float64Array(length), new Float64Array(length)];
   await streamRows(world, {
