@@ -45,16 +45,16 @@ async function mapFolds<Params, Fitted extends Evaluated, T>(
     readonly y: Target | undefined;
   },
   options: FoldOptions,
-  use: (fitted: Fitted, test: Part) => Promise<T>,
+  use: (fitted: Fitted, test: Part, positive: unknown) => Promise<T>,
 ) {
   const { signal } = options;
   const folds = await withRowList(X, signal, (rows) => createFolds(model, { X: rows, y }, options));
-  const settings = setInAllParts(model, { signal });
+  const settings = { ...setInAllParts(model, { signal }), ...folds.settings };
   const estimator = Object.keys(settings).length > 0 ? model.clone(settings as Params) : model;
   const results: T[] = [];
   for (const fold of folds.splits.keys()) {
     const { train, test } = folds.select(fold);
-    results.push(await use(await folds.fit(estimator, fold, train), test));
+    results.push(await use(await folds.fit(estimator, fold, train), test, folds.positive));
   }
   return { folds, results };
 }
@@ -85,8 +85,8 @@ export async function crossValidate<
     foldAliases,
   );
   const { scoring } = resolved;
-  const { results } = await mapFolds({ model, X, y }, resolved, (fitted, test) =>
-    scorePart(fitted, test, scoring),
+  const { results } = await mapFolds({ model, X, y }, resolved, (fitted, test, positive) =>
+    scorePart(fitted, test, { scoring, positive }),
   );
   const isScored = (metrics: Metrics) => toMetricKey(String(scoring)) in metrics;
   if (scoring !== undefined && typeof scoring !== 'function' && !results.some(isScored)) {

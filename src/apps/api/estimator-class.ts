@@ -78,7 +78,11 @@ export function createEstimatorClass<
 ): new (options?: Instance['params']) => Instance {
   const { task } = loading;
   const table: OptionTable = { ...runTable, ...spec.table };
-  const info = { prefixes: [''], findOption: (name: string) => table[name] };
+  const info = {
+    prefixes: [''],
+    positiveOption: spec.more?.['positive'] && 'positive',
+    findOption: (name: string) => table[name],
+  };
   const keys = {
     ...toKeyTree(Object.keys(spec.table)),
     ...spec.more,

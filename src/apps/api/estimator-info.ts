@@ -8,6 +8,8 @@ export type EstimatorInfo = {
   readonly prefixes: readonly string[];
   /** The columns with weights and groups that the options of its final model name. */
   readonly columns: RoleColumns;
+  /** For a classifier: the name of its option for the positive class. */
+  readonly positiveOption: string | undefined;
   findOption(name: string): Pick<OptionSpec, 'type'> | undefined;
 };
 

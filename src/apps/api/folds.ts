@@ -8,9 +8,14 @@ import type { Split } from '../../models/splits/attributes.ts';
 import { createCrossValidationSplits } from '../../models/splits/splitter.ts';
 import { estimatorInfos } from './estimator-info.ts';
 import type { FitOptions } from './estimator.ts';
-import { isMissing } from './labels.ts';
+import { isMissing, indexLabels, type Labels } from './labels.ts';
 import type { OptionKeys } from './resolve-options.ts';
-import { attachRowValues, takeRowValues, type WeightOptions } from './row-values.ts';
+import {
+  attachRowValues,
+  takeRowValues,
+  type WeightOptions,
+  type RowValues,
+} from './row-values.ts';
 import { isRows } from './rows.ts';
 import {
   countRows,
@@ -23,6 +28,8 @@ import {
   type Target,
 } from './selection.ts';
 import { splitAliases, splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
+import { sumBy } from '../../base/lists.ts';
+import { choosePositiveClass } from '../../models/metrics/positive-class.ts';
 
 /** An estimator that can be cross-validated and tuned: a class of the library except `Mf`, a pipeline, or your own object. */
 export type Estimator<Params, Fitted extends Evaluated> = {
@@ -79,6 +86,30 @@ function explainSingleClass(labels: readonly unknown[], { train, holdout }: Spli
   return new SystemError('ERR_DATA', `${rule}\n${remedy}`);
 }
 
+/**
+ * The positive class of all rows, if the classifier of some fold would take the other one, because that is rarer in its
+ * rows. The average precisions of the folds would then be those of different classes.
+ */
+function findCommonPositive(
+  labels: readonly unknown[],
+  splits: readonly Split[],
+  { weights }: RowValues,
+) {
+  const distinct = [...new Set(labels)].filter((label) => !isMissing(label));
+  if (distinct.length !== 2) return undefined;
+  const { classes } = indexLabels(distinct as Labels);
+  const counts = [labels.keys(), ...splits.map(({ train }) => train)].map((rows) => {
+    const list = [...rows];
+    return classes.map((label) =>
+      sumBy(list, (row) => (labels[row] === label ? (weights?.[row] ?? 1) : 0)),
+    );
+  });
+  const choices = counts.map((rows) => choosePositiveClass(classes.map(String), rows));
+  return new Set(choices).size > 1 && counts.flat().every(Boolean)
+    ? classes[choices[0]!]
+    : undefined;
+}
+
 /** The rows and labels of one side of a split. */
 export type Part = ReturnType<typeof selectRows>;
 
@@ -91,7 +122,7 @@ export function createFolds(
   const { folds = 5, group, sampleWeight, signal } = options;
   const labels = readLabels(X, y);
   const params = (estimator.params ?? {}) as FitOptions & { readonly group?: unknown };
-  const { columns = { group: params.group } } = estimatorInfos.get(estimator) ?? {};
+  const { columns = { group: params.group }, positiveOption } = estimatorInfos.get(estimator) ?? {};
   const given = readRowValues(X, { ...options, dayFirst: params.table?.dayFirst });
   const values = { ...readRoleColumns(X, estimatorInfos.get(estimator)?.columns), ...given };
   const attributes = { rows: countRows(X), labels, ...values };
@@ -107,8 +138,17 @@ export function createFolds(
     const part = selectRows(features, y, rows);
     return { ...part, X: attachRowValues(part.X, takeRowValues(carried, rows)) };
   };
+  const named = positiveOption && (params as Readonly<Record<string, unknown>>)[positiveOption];
+  const positive =
+    positiveOption && labels && named === undefined
+      ? findCommonPositive(labels, splits, values)
+      : undefined;
   return {
     splits,
+    /** The positive class that the estimator's options name. */
+    positive: named,
+    /** Options for the estimators of all folds. */
+    settings: positive === undefined ? {} : { [positiveOption!]: positive },
     features: attachRowValues(features, given),
     /** Copies the rows of a fold. A fit reads the columns that its estimator names by itself. */
     select: (fold: number) => ({

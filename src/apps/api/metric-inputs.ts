@@ -1,6 +1,6 @@
 // Checks and encodes the arguments of the metric functions. Rows without a true label are left out, as `score` does.
 import { configError } from '../../base/errors.ts';
-import { formatTruncatedList } from '../../base/lists.ts';
+import { formatTruncatedList, upTo } from '../../base/lists.ts';
 import { findYesClass } from '../../models/metrics/positive-class.ts';
 import {
   appendLabels,
@@ -31,7 +31,7 @@ export type ClassMetricOptions = MetricOptions & {
   readonly classes?: readonly ClassLabel[];
   /** Alias of `positive`. */
   readonly posLabel?: ClassLabel;
-  /** Alias of `classes`. */
+  /** Like `classes`, but probability columns are in the order of the sorted labels. */
   readonly labels?: readonly ClassLabel[];
 };
 
@@ -67,7 +67,7 @@ export function resolveClassOptions<Options extends ClassMetricOptions>(
 export function listLabelledRows(
   actual: Labels,
   predicted: ArrayLike<unknown>,
-  { sampleWeight }: MetricOptions,
+  { sampleWeight, classes = [] }: ClassMetricOptions,
 ) {
   const isList = (list: unknown) => typeof list === 'object' && list !== null && 'length' in list;
   if (!isList(actual)) throw configError('the true values must be a list', actual);
@@ -78,9 +78,15 @@ export function listLabelledRows(
       predicted.length,
     );
   }
-  const rows = Array.from(actual, (_, row) => row).filter((row) => !isMissing(actual[row]));
+  // "NA" is a class like any other if it is predicted or listed.
+  const names = new Set<unknown>(
+    [...classes, ...Array.from(predicted)].filter((label) => typeof label === 'string'),
+  );
+  const rows = upTo(actual.length).filter(
+    (row) => names.has(actual[row]) || !isMissing(actual[row]),
+  );
   if (rows.length === 0) throw configError('there must be a row with a true value', 'none');
-  if (sampleWeight === undefined) return { rows, weights: undefined };
+  if (sampleWeight === undefined || sampleWeight === null) return { rows, weights: undefined };
   if (!isList(sampleWeight) || sampleWeight.length !== actual.length) {
     throw configError(`sampleWeight must be a list of ${actual.length} numbers`, sampleWeight);
   }
@@ -182,6 +188,24 @@ export function encodePredictions(
   return { classes, listed: listed.length, wanted, truth, best, weights };
 }
 
+/** scikit-learn sorts "10" before "2", but a model of a table has such classes in numeric order. */
+function warnOfTextOrder(classes: readonly string[], caller: string): void {
+  const numbers = classes.map(Number);
+  if (
+    numbers.some(Number.isNaN) ||
+    numbers.every((number, k) => k === 0 || number > numbers[k - 1]!)
+  )
+    return;
+  warnOnce(
+    `${caller} takes the columns in the order ${formatTruncatedList(classes)}: pass model.classes as the option classes`,
+    'CLASS_ORDER',
+  );
+}
+
+/** As in scikit-learn, score columns are in sorted order, whatever the order of `labels`. */
+export const sortLabelsOption = <Options extends ClassMetricOptions>(options: Options): Options =>
+  options.labels ? { ...options, labels: indexLabels(options.labels).classes } : options;
+
 /** The true classes, and the scores as rows × classes. One value p for a row becomes 1 − p and p. */
 export function encodeScores(
   actual: Labels,
@@ -195,6 +219,7 @@ export function encodeScores(
   const listed = listClasses(labels, options, isSingle || first?.length === 2);
   // The column of a class is unknown if the other class is.
   const classes = listed.map(String).filter((name) => isSingle || name !== '');
+  if (options.classes === undefined && !isSingle) warnOfTextOrder(classes, options.caller);
   const truth = encodeKnown(labels, classes, 'a label');
   // With a column for each class, only average precision depends on which is positive.
   const wanted = findPositive(listed, {

@@ -24,6 +24,7 @@ import {
   type ClassMetricOptions,
   type ClassScores,
   type MetricOptions,
+  sortLabelsOption,
 } from './metric-inputs.ts';
 import { warnOnce } from './resolve-options.ts';
 import { limits } from '../../base/limits.ts';
@@ -195,7 +196,9 @@ function rankClasses(
     metric === 'auc'
       ? (['rocAucScore', 'greater'] as const)
       : (['averagePrecisionScore', 'one'] as const);
-  const { average = 'macro', ...options } = resolveClassOptions(caller, given, { average: true });
+  const { average = 'macro', ...options } = resolveClassOptions(caller, sortLabelsOption(given), {
+    average: true,
+  });
   const { values, ...rows } = encodeScores(actual, scores, { ...options, caller, rule });
   if (rows.wanted < 0 && !['macro', 'weighted'].includes(average)) {
     warnOnce(`${caller} has no average ${average}, and uses macro: it also has weighted`);
@@ -238,7 +241,7 @@ function reportProbabilities(
   options: ClassMetricOptions,
 ): ClassReport {
   const { values, ...rows } = encodeScores(actual, scores, {
-    ...resolveClassOptions(caller, options),
+    ...resolveClassOptions(caller, sortLabelsOption(options)),
     caller,
     rule: 'greater',
   });

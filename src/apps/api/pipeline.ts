@@ -172,6 +172,7 @@ export function createPipeline(parts: Parts): Pipeline<unknown, unknown, unknown
       ? []
       : partNames.flatMap((part) => infos[part]!.prefixes.map((prefix) => `${part}.${prefix}`)),
     columns: findNamedColumns(parts.model),
+    positiveOption: infos.model?.positiveOption && `model.${infos.model.positiveOption}`,
     findOption(name) {
       const [part, option] = splitName(name);
       return infos[part]?.findOption(option);

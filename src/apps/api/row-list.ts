@@ -3,7 +3,7 @@
 import { isMatrix, type AnyRow } from './rows.ts';
 import type { Numbers } from './matrix.ts';
 import { forEachRow } from './tables/sources.ts';
-import { isPlain, toRecord } from '../../data/cells/records.ts';
+import { isPlain, toRecord, listGetters } from '../../data/cells/records.ts';
 import { isRecord } from '../../data/cells/values.ts';
 import { resolveOptions } from './resolve-options.ts';
 import { findRowValues, parseRowValues, type RowValues, type WeightOptions } from './row-values.ts';
@@ -21,20 +21,25 @@ function copyValue(value: unknown, seen: Map<object, unknown>): unknown {
   // The `slice` of a Buffer would not copy.
   if (ArrayBuffer.isView(value) && 'length' in value) return Uint8Array.prototype.slice.call(value);
   if (value instanceof Map) return new Map(value);
-  // An instance of a class may have hidden state, and fields that lead anywhere. It is kept.
-  if (!Array.isArray(value) && !isPlain(value)) return value;
-  const copy = (Array.isArray(value) ? value.slice() : { ...value }) as Record<string, unknown>;
+  if (!Array.isArray(value) && !isPlain(value) && !(seen.size === 0 && isTransparent(value)))
+    return value;
+  const copy = (
+    Array.isArray(value)
+      ? value.slice()
+      : Object.setPrototypeOf({ ...value }, Object.getPrototypeOf(value) as object | null)
+  ) as Record<string, unknown>;
   seen.set(value, copy);
   for (const key of Array.isArray(copy) ? copy.keys() : Object.keys(copy))
     copy[key] = copyValue(copy[key], seen);
   return copy;
 }
 
-/** An instance of a class with only fields, as a plain object. One with methods or getters, as of an ORM, is kept. */
-function flattenInstance(row: object): object {
-  const hasMembers = Object.getOwnPropertyNames(Object.getPrototypeOf(row)).length > 1;
-  return hasMembers || toRecord(row) !== row ? row : { ...row };
-}
+/**
+ * True if an instance has its columns in its own fields. Others, as of an ORM, may have hidden state, and are kept as they
+ * are. So are nested instances, whose fields may lead anywhere.
+ */
+const isTransparent = (row: object): boolean =>
+  !('toJSON' in row) && listGetters(row).length === 0 && toRecord(row) === row;
 
 /** Calls `use` with rows of numbers or a list of objects: at once if `X` is one of these. */
 export async function withRowList<T>(
@@ -45,7 +50,7 @@ export async function withRowList<T>(
   if (Array.isArray(X) || isMatrix(X)) return use(X as Numbers);
   const rows: unknown[] = [];
   await forEachRow(X as object, signal, (row) => {
-    const copy = copyValue(isRecord(row) && !isPlain(row) ? flattenInstance(row) : row, new Map());
+    const copy = copyValue(row, new Map());
     rows.push(copy);
     return isRecord(copy) ? Object.keys(copy).length : 1;
   });

@@ -104,9 +104,9 @@ export function parseRowValues(
   readColumn?: (name: string, option: string) => ArrayLike<unknown> | undefined,
 ): RowValues {
   const [weights, groups, times] = (['sampleWeight', 'group', 'time'] as const).map((option) => {
-    const source = options[option];
+    const source = options[option] ?? undefined;
     if (typeof source === 'string') return readColumn?.(source, option);
-    if (source === undefined || typeof source?.length === 'number') return source;
+    if (source === undefined || typeof source.length === 'number') return source;
     throw configError(
       `${option} must name a column, or be a list with a value for each row`,
       source,

@@ -48,7 +48,7 @@ export function toMetricKey(name: string): string {
 type Predicting = { predict(X: unknown): Promise<number[]>; readonly classes: readonly AnyLabel[] };
 
 /** The scorer of a metric that `score` does not report, such as `f1` or `recallMacro`. */
-function findScorer(key: string): Scorer<Predicting, unknown> | undefined {
+function findScorer(key: string, positive: unknown): Scorer<Predicting, unknown> | undefined {
   if (key === 'meanSquaredError') {
     return async (model, X, y, options) =>
       meanSquaredError(y as number[], await model.predict(X), options);
@@ -59,7 +59,9 @@ function findScorer(key: string): Scorer<Predicting, unknown> | undefined {
     metric &&
     (async (model, X, y, options) => {
       const which =
-        average === undefined ? { classes: model.classes } : { average: average.toLowerCase() };
+        average === undefined
+          ? { classes: model.classes, positive }
+          : { average: average.toLowerCase() };
       return metric(y, await model.predict(X), { ...options, ...which } as AverageOptions);
     })
   );
@@ -69,11 +71,12 @@ function findScorer(key: string): Scorer<Predicting, unknown> | undefined {
 export async function scorePart(
   fitted: Evaluated,
   { X, y }: Part,
-  scoring: Scoring,
+  { scoring, positive }: { readonly scoring: Scoring; readonly positive: unknown },
 ): Promise<Metrics> {
   const metrics = await fitted.score(X as never, (typeof y === 'string' ? undefined : y) as never);
   const key = typeof scoring === 'string' ? toMetricKey(scoring) : 'score';
-  const scorer = typeof scoring === 'function' ? scoring : !(key in metrics) && findScorer(key);
+  const scorer =
+    typeof scoring === 'function' ? scoring : !(key in metrics) && findScorer(key, positive);
   if (!scorer) return metrics;
   const labels = (y === undefined ? [] : readValues(X, y, 'y')) as AnyLabel[];
   const { weights } = findRowValues(X);

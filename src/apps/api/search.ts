@@ -193,9 +193,11 @@ async function searchRows<Params, Fitted>(
         Object.values(selected[fold]).forEach(register);
       }
       const { train, test } = selected[fold];
-      const estimator = model.clone({ ...settings, ...params });
+      const estimator = model.clone({ ...settings, ...folds.settings, ...params });
       const fitted = await folds.fit(estimator, fold, train).catch(reportDivergence);
-      return typeof fitted === 'string' ? fitted : scorePart(fitted, test, scoring);
+      return typeof fitted === 'string'
+        ? fitted
+        : scorePart(fitted, test, { scoring, positive: folds.positive });
     },
     onResult: (result) => options.onResult?.(result),
   });

@@ -64,7 +64,7 @@ export function lookUpColumn(row: object, name: string, vectors?: VectorCache): 
 }
 
 /** Names of the getters that an instance inherits from its classes. */
-function listGetters(row: object): string[] {
+export function listGetters(row: object): string[] {
   const prototype = Object.getPrototypeOf(row) as object | null;
   if (prototype === null || isPlain(row)) return [];
   const members = Object.entries(Object.getOwnPropertyDescriptors(prototype));

@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import * as library from '../../../src/index.ts';
 import { packageFolder } from '../../helpers/command.ts';
+import { captureWarnings } from '../../helpers/warnings.ts';
 
 const { trainTestSplit } = library;
 const isNear = (actual: number, expected: number, tolerance = 1e-12) =>
@@ -47,10 +48,29 @@ test('metrics: equal those of scikit-learn, for any labels, class counts and wei
 
 test('metrics: labels without a standard positive class get the greater one, with a warning', async () => {
   await new Promise(setImmediate);
-  const warned = new Promise<Error>((resolve) => process.once('warning', resolve));
-  assert.is(library.recallScore(['fraud', 'ok', 'ok'], ['ok', 'ok', 'ok']), 1);
-  assert.is(library.recallScore(['fraud', 'fraud', 'ok'], ['ok', 'ok', 'ok']), 1);
-  assert.match((await warned).message, 'recallScore takes "ok" as the positive class');
+  const warnings = await captureWarnings(() => {
+    assert.is(library.recallScore(['fraud', 'ok', 'ok'], ['ok', 'ok', 'ok']), 1);
+    assert.is(library.recallScore(['fraud', 'fraud', 'ok'], ['ok', 'ok', 'ok']), 1);
+  });
+  assert.match(warnings.join(), 'recallScore takes "ok" as the positive class');
+});
+
+test('metrics: columns follow the sorted labels; numbers as text get a warning', async () => {
+  const columns = [
+    [0.9, 0.1],
+    [0.1, 0.9],
+  ];
+  isNear(library.logLoss(['a', 'b'], columns, { labels: ['b', 'a'] }), -Math.log(0.9));
+  isNear(library.logLoss(['a', 'b'], columns, { classes: ['b', 'a'] }), -Math.log(0.1));
+  const warnings = await captureWarnings(() =>
+    isNear(library.logLoss(['10', '2'], columns), -Math.log(0.9)),
+  );
+  assert.match(warnings.join(), 'in the order 10, 2: pass model.classes');
+});
+
+test('metrics: NA is a class if it is predicted, and otherwise a missing label', () => {
+  isNear(library.accuracyScore(['NA', 'NA', 'EU'], ['NA', 'EU', 'EU']), 2 / 3);
+  isNear(library.accuracyScore(['NA', 'NA', 'EU'], ['EU', 'EU', 'EU']), 1);
 });
 
 test('split: takes the options of scikit-learn', () => {

@@ -206,12 +206,13 @@ test('out-of-fold probabilities: a class that a fold lacks has probability 0', a
 });
 
 test('cross-validation: a stream may reuse its buffers, dates and nested objects', async () => {
-  const createRow = () => ({
-    vector: new Float32Array(2),
-    day: new Date(0),
-    nested: { list: [0, 0] },
-    y: 0,
-  });
+  class Reading {
+    vector = new Float32Array(2);
+    day = new Date(0);
+    nested = { list: [0, 0] };
+    y = 0;
+  }
+  const createRow = () => new Reading();
   function* read(next: typeof createRow) {
     for (const { a, b, y } of visits) {
       const row = Object.assign(next(), { y });
@@ -225,6 +226,14 @@ test('cross-validation: a stream may reuse its buffers, dates and nested objects
   const validate = (next: typeof createRow) =>
     crossValidate(new Logistic(one), read(next), 'y', { cv: 2 });
   assert.equal(await validate(() => shared), await validate(createRow));
+});
+
+test('cross-validation: all folds have the same positive class, whichever is rarer in each', async () => {
+  // The first class is the rarer one in the first period only.
+  const y = upTo(120).map((row) => ((row < 40 ? row % 4 === 0 : row % 8 > 0) ? 'left' : 'stayed'));
+  const validate = (options: object) =>
+    crossValidate(new Logistic({ ...one, ...options }), matrix, y, { cv: 2, time: upTo(120) });
+  assert.equal(await validate({}), await validate({ positive: 'stayed' }));
 });
 
 test('cross-validation: a signal rejects with ERR_ABORTED, before a fit and within one', async () => {
