@@ -62,7 +62,7 @@ function checkGroup(
     return options;
   const sources = 'a column of a table, or qid: entries of libsvm';
   if (groupRole === 'split') {
-    warnOfNoEffect(session, path, { group }, `groups are ${sources}, and this is ${format}`);
+    warnOfNoEffect(session, path, { group }, `this is ${format}, and groups are ${sources}`);
     return { ...options, group: undefined };
   }
   const rule = format === 'libsvm' ? `its qid: entries; remove --group ${group}` : sources;

@@ -18,6 +18,7 @@ import {
 import { keepRows } from './drop-rows.ts';
 import type { SamplesOptions } from './sample-options.ts';
 import { rescaleWeights, sumWeights, type Gather } from './weight-scale.ts';
+import { listOffsets } from '../offsets/saved.ts';
 
 export type RowColumnOptions = Pick<SamplesOptions, 'rowColumns' | 'weightRules' | 'like'>;
 
@@ -134,8 +135,15 @@ export async function takeTestWeights(
   options: RowColumnOptions,
 ): Promise<Samples> {
   const { like, rowColumns } = options;
+  const name = rowColumns!['weights']!;
+  const column = findColumn(data, name, 'weights');
+  if (listOffsets(like!).some((shifted) => shifted.column === column)) {
+    throw new SystemError(
+      'ERR_CONFIG',
+      `--weights ${name} is a feature that the model shifts: copy it to a column of its own`,
+    );
+  }
   await checkWeights(context, data, { rowColumns });
-  const column = findColumn(data, rowColumns!['weights']!, 'weights');
   const weights = await storeWeights(context, readWeights(context.arena, data, column));
   const isAppended = column >= like!.columns;
   const rest = isAppended ? removeColumn(context.arena, data, column) : data;

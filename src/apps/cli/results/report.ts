@@ -105,6 +105,8 @@ function formatClassification(report: ClassReport, { width, details }: ReportSty
   };
 }
 
+const formatWeighted = (report?: Report) => (report?.weighted ? ', weighted' : '');
+
 const describeTestSet = (rows: number) => `Test set: ${formatRowCount(rows)}`;
 
 /** The whole evaluation, with the primary metric last; without `details` a few lines. */
@@ -114,8 +116,7 @@ export function formatReport(report: Report, style: ReportStyle): string {
     report.kind === 'numbers'
       ? formatRegression(report, style)
       : formatClassification(report, style);
-  const weighted = report.weighted ? ', weighted' : '';
-  const heading = `${describeRows(report.rows)}${weighted}. Baseline: ${describeBaseline(report)}.\n`;
+  const heading = `${describeRows(report.rows)}${formatWeighted(report)}. Baseline: ${describeBaseline(report)}.\n`;
   const metrics = [...lines, ...extraLines, formatScoreLine(report)].filter(Boolean);
   const shown = tables.filter((table) => table !== undefined);
   const blocks = [wrapText(heading, width), ...shown, wrapText(`${metrics.join('\n')}\n`, width)];
@@ -136,7 +137,7 @@ export function formatTargets(targets: readonly TargetEvaluation[], style: Repor
     printable(name),
     ...formatPrimaryMetric(report),
   ]);
-  const heading = `${describeRows(evaluated[0]?.report.rows ?? 0)}\n\n`;
+  const heading = `${describeRows(evaluated[0]?.report.rows ?? 0)}${formatWeighted(evaluated[0]?.report)}\n\n`;
   const table = formatTable([['target', 'score', 'baseline'], ...rows], new Set([0, 1, 2]));
   const sections = (details ? evaluated : []).map(
     ({ name, report }) =>
