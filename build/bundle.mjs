@@ -380,16 +380,12 @@ function writeNotices() {
   writeFileSync(join(root, 'build/dist/THIRD-PARTY.txt'), text.join('\n\n----\n\n'));
 }
 
-/** Examples import the library from its source; in the package it has a name. */
+/** Writes the examples as JavaScript. */
 async function writeExamples() {
   const outdir = join(root, 'build/examples');
   rmSync(outdir, { recursive: true, force: true });
   const entryPoints = listEntries('examples', '.ts').filter(({ out }) => !out.endsWith('.kernel'));
-  const { outputFiles } = await build({ outdir, entryPoints, format: 'esm', write: false });
-  mkdirSync(outdir, { recursive: true });
-  for (const { path, text } of outputFiles) {
-    writeFileSync(path, text.replaceAll('../src/index.ts', 'perpetuum'));
-  }
+  await build({ outdir, entryPoints, format: 'esm' });
 }
 
 /** Compresses the kernels that only `train --check` and custom programs need. */

@@ -1,9 +1,10 @@
 // Trains on a file through the API, like `perpetuum train`.
 // Prints "a9a: objective 0.3237, accuracy 85.0%, gap <= 1e-4".
 import { fileURLToPath } from 'node:url';
-import { train } from '../src/index.ts';
+import { train } from 'perpetuum';
 
-const folder = fileURLToPath(new URL('../../examples/data/', import.meta.url));
+const root = import.meta.resolve('perpetuum/package.json');
+const folder = fileURLToPath(new URL('examples/data/', root));
 const done = await train({
   model: 'mlr',
   data: `${folder}a9a.gz`,

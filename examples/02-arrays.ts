@@ -1,6 +1,6 @@
 // Multinomial logistic regression on arrays: three clouds of points in the plane.
 // Prints "clouds: 300 of 300 correct".
-import { Mlr } from '../src/index.ts';
+import { Mlr } from 'perpetuum';
 
 const centres = { red: [0, 0], green: [8, 0], blue: [0, 8] };
 const X: number[][] = [];

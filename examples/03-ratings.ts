@@ -1,6 +1,6 @@
 // Matrix factorization on arrays: ratings that follow a rank-2 pattern, with 20% held out as a test set.
 // Prints "ratings: test RMSE 0.00 stars".
-import { Mf } from '../src/index.ts';
+import { Mf } from 'perpetuum';
 
 const truth = (u: number, i: number) =>
   3 + Math.sin(u) * Math.cos(i) + Math.cos(2 * u) * Math.sin(i);

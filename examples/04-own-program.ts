@@ -6,9 +6,11 @@
 // A module for the command line; prints the last pass's hinge loss, an objective of about 0.36:
 //
 //     perpetuum train build/examples/04-own-program.js examples/data/a9a.gz --lambda 1e-3
-import { defineSamples } from '../src/index.ts';
+import { defineSamples } from 'perpetuum';
 
-export const kernels = '../wasm/svm.kernel.wasm';
+// The package has this kernel compiled. For your own, give a relative path such as './svm.kernel.wasm'.
+const root = import.meta.resolve('perpetuum/package.json');
+export const kernels = new URL('build/wasm/svm.kernel.wasm', root).href;
 
 export const program = defineSamples({
   name: 'svm',

@@ -6,8 +6,8 @@
 // A module for the command line; prints an objective of about 0.28:
 //
 //     perpetuum train build/examples/05-dynamic-schedule.js examples/data/a9a.gz
-import { createCorrelations, createSchedule, defineProgram, sumwise } from '../src/index.ts';
-import type { Samples } from '../src/index.ts';
+import { createCorrelations, createSchedule, defineProgram, sumwise } from 'perpetuum';
+import type { Samples } from 'perpetuum';
 
 const soft = (x: number, by: number) => Math.sign(x) * Math.max(0, Math.abs(x) - by);
 

@@ -2,15 +2,16 @@
 // computes the gradients of all other layers.
 // Prints "digits: accuracy over 95%".
 import { fileURLToPath } from 'node:url';
-import { train } from '../src/index.ts';
+import { train } from 'perpetuum';
 
+const root = import.meta.resolve('perpetuum/package.json');
 const { metrics } = await train({
   model: 'cnn',
-  data: fileURLToPath(new URL('../../examples/data/digits.csv.gz', import.meta.url)),
+  data: fileURLToPath(new URL('examples/data/digits.csv.gz', root)),
   passes: 6,
   options: {
     layers: 'conv 16 none, own slope weights 1, pool, residual 32, mean, 32',
-    kernels: fileURLToPath(new URL('../wasm/slope.kernel.wasm', import.meta.url)),
+    kernels: fileURLToPath(new URL('build/wasm/slope.kernel.wasm', root)),
   },
 });
 const share = 100 * (metrics['trainAccuracy'] ?? 0);

@@ -10,7 +10,7 @@
 // A module for the command line; prints an objective of about 0.262:
 //
 //     perpetuum train build/examples/07-admm.js examples/data/a9a.gz
-import { defineSamples } from '../src/index.ts';
+import { defineSamples } from 'perpetuum';
 
 const soft = (x: number, by: number) => Math.sign(x) * Math.max(0, Math.abs(x) - by);
 const dot = (a: Float64Array, b: ArrayLike<number>) => a.reduce((sum, v, j) => sum + v * b[j]!, 0);

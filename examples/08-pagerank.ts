@@ -10,7 +10,7 @@
 //
 //     perpetuum train build/examples/08-pagerank.js examples/data/imports.txt
 import { readFileSync } from 'node:fs';
-import { defineRows } from '../src/index.ts';
+import { defineRows } from 'perpetuum';
 
 export const program = defineRows({
   name: 'pagerank',

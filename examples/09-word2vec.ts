@@ -8,7 +8,7 @@
 //     perpetuum train build/examples/09-word2vec.js examples/data/sotu.tsv.gz
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import { defineRows } from '../src/index.ts';
+import { defineRows } from 'perpetuum';
 
 const [vocabulary, size, window, negative] = [1000, 16, 2, 3];
 /** The documents as word indices, assigned by descending frequency. Rare words are dropped. */

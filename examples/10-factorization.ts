@@ -9,7 +9,7 @@
 // A module for the command line; prints an objective of about 409:
 //
 //     perpetuum train build/examples/10-factorization.js examples/data/digits.csv.gz --drop 64
-import { defineSamples } from '../src/index.ts';
+import { defineSamples } from 'perpetuum';
 
 function dot(a: ArrayLike<number>, b: ArrayLike<number>): number {
   let sum = 0;

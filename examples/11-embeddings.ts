@@ -8,7 +8,7 @@
 //
 //     perpetuum train build/examples/11-embeddings.js examples/data/books.csv
 import { readFileSync } from 'node:fs';
-import { defineRows } from '../src/index.ts';
+import { defineRows } from 'perpetuum';
 
 type Loans = {
   readonly options: { readonly buckets: number };

@@ -102,8 +102,8 @@ test('tidy: nothing but tests imports tests, and examples import the library alo
   none(wrong.map(({ from, to }) => `${from} imports ${to}`));
   const behind = under('examples')
     .flatMap(listImports)
-    .filter(({ to }) => to.startsWith('src/') && to !== 'src/index.ts');
-  none(behind.map(({ from, to }) => `${from} imports ${to}: import src/index.ts`));
+    .filter(({ to }) => to.startsWith('src/'));
+  none(behind.map(({ from, to }) => `${from} imports ${to}: import perpetuum`));
 });
 
 /** Packages at run time: each is used by one side of the system, which could replace it. */

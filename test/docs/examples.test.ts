@@ -28,7 +28,8 @@ for (const name of examples) {
   test(`examples/${name}: imports nothing but the library and Node, and says what it prints`, () => {
     const imports = [...source.matchAll(/from '([^']+)'/g)].map(([, from]) => from);
     const packages = imports.filter((from) => from?.startsWith('node:') !== true);
-    assert.equal([...new Set(packages)], ['../src/index.ts']);
+    assert.equal([...new Set(packages)], ['perpetuum']);
+    assert.not.match(source, "'../", 'a copy of the folder has other neighbors');
     assert.ok(line !== undefined || command !== undefined, header);
   });
 
