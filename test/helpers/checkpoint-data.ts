@@ -20,7 +20,10 @@ const createSalesRow = (toLabel: (sales: number) => string) => (draw: Draw, row:
   return row === 0 ? `store,price,y\n${cells}` : cells;
 };
 
+const createDenseRow = (draw: Draw) => Array.from({ length: 40 }, (_, j) => draw(50 + j)).join();
+
 const generated = {
+  'tall.csv': [10_000, createDenseRow],
   'two.svm': [800, createSparseRow(12, 50, 2)],
   'three.svm': [800, createSparseRow(12, 50, 3)],
   'wide.svm': [600, createSparseRow(40, 410, 2)],

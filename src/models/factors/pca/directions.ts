@@ -106,7 +106,12 @@ export async function findDirections(session: Session, data: Samples, request: D
   const { components, total, stats: _, ...search } = request;
   const { tolerance, passes } = search;
   const isShare = components < 1;
-  if (suitsCovariance(data, { components: isShare ? assumedComponents : components, tolerance })) {
+  // The releases without label scaling had only Lanczos. Their checkpoints resume with it, whichever stage wrote them.
+  const resumesLanczos = session.keeping?.hasRawLabels === true;
+  if (
+    !resumesLanczos &&
+    suitsCovariance(data, { components: isShare ? assumedComponents : components, tolerance })
+  ) {
     const direct = await runCovariance(session, data, request);
     const found = direct.variances.length;
     if (found > 0) {
