@@ -16,7 +16,11 @@ import {
   type Schema,
 } from '../engine/dataset/schema.ts';
 import type { Format, Probe } from './probe/shapes.ts';
-import type { SamplesOptions, LoadedSamples } from './load/sample-options.ts';
+import {
+  listScalarColumns,
+  type SamplesOptions,
+  type LoadedSamples,
+} from './load/sample-options.ts';
 import type { IdxArrays } from './columns/source.ts';
 import { sumBy } from '../base/lists.ts';
 import { clearWeightColumn } from '../engine/dataset/rows/columns.ts';
@@ -224,6 +228,7 @@ async function readSamples(
     arrays: await chooseIdxArrays(session, paths, options),
     everyLine: like !== undefined && !dropsFooter,
     names: schema?.named === true ? listExpectedNames(schema) : undefined,
+    scalars: schema === undefined ? listScalarColumns(options) : undefined,
     isUnnamed: schema?.named === false,
     columns: schema && listValidWidths(schema),
   });

@@ -132,6 +132,8 @@ export type ProbeTask = FileFormatOptions & {
   readonly arrays?: IdxArrays | undefined;
   /** Names of columns that a header line would probably have. */
   readonly names?: readonly string[] | undefined;
+  /** Columns that options use as one value, such as a category. Their cells are not expanded as vectors. */
+  readonly scalars?: readonly string[] | undefined;
   /** The training data had no names of columns. */
   readonly isUnnamed?: boolean;
   /** Possible numbers of columns, for a model that knows them. */

@@ -38,6 +38,24 @@ const toSparse = (vector: readonly number[]) => {
   return { type: 0, size: SIZE, indices, values: indices.map((k) => vector[k]!) };
 };
 
+test('options name a column of vectors as the file does', async () => {
+  const lines = upTo(40).map(
+    (i) => `${(i * 7) % 11},"[${vectors[i % 3]!.join()}]",${'ab'[i % 2]}\n`,
+  );
+  const path = put(host, `a,v,y\n${lines.join('')}`);
+  const describe = async (options: SamplesOptions) => {
+    const trained = await load(path, options);
+    assert.equal(await apply(trained, path), toDenseRows(trained));
+    const { label, features } = trained.schema!;
+    return `${label?.name} from ${features.map(({ name }) => name).join()}`;
+  };
+  assert.is(await describe({ table: { drop: ['v'] } }), 'y from a');
+  assert.is(await describe({ table: { columns: ['v'] } }), 'y from v.0,v.1,v.2,v.3,v.4,v.5');
+  assert.is(await describe({ table: { categorical: ['v'] } }), 'y from a,v');
+  assert.is(await describe({ label: '2' }), 'y from a,v');
+  assert.is(await describe({ label: 'v' }), 'v from a,y');
+});
+
 const vectorForms: Readonly<Record<string, (vector: number[]) => unknown>> = {
   'an array': (vector) => vector,
   'the text of pgvector': (vector) => `[${vector.join()}]`,

@@ -80,3 +80,18 @@ export const captureInput = (input: InputData, options?: CopyOption): InputData 
   y: captureLabels(input.y, options),
   ...(input.targets && { targets: captureLabels(input.targets, options) }),
 });
+
+/** For a call that reads its data many times. Rows keep their form, since a user's estimator or scorer may get them. */
+export function captureForEstimator<X, Y>(
+  estimator: { readonly params?: unknown },
+  X: X,
+  y: Y,
+): readonly [X, Y] {
+  const params = Object.entries(estimator.params ?? {});
+  if (params.some(([name, value]) => /^(\w+\.)*copy$/.test(name) && value === false)) return [X, y];
+  const isRowList = Array.isArray(X) && isList(X[0]);
+  return [
+    isRowList ? attachRowValues(copyMatrix(X) as X, findRowValues(X)) : captureData(X),
+    captureLabels(y),
+  ];
+}

@@ -76,7 +76,10 @@ export class ClassModel<L extends ClassLabel = Label> {
 
   /** Intercepts: one for each class for mlr, a single one for logistic, none for a model without intercepts. */
   get intercept(): Float32Array {
-    return Float32Array.from(this.interceptFloat64);
+    const hasOffsets = this.#predictor.offsets.length > 0;
+    return hasOffsets
+      ? Float32Array.from(this.interceptFloat64)
+      : this.#predictor.findFloatTensor('intercept');
   }
 
   /** `intercept` without rounding. A column that is far from zero makes it large, and a score then needs all its digits. */

@@ -20,6 +20,7 @@ import { withRowList } from './row-list.ts';
 import type { AnyRow, ColumnOf, Table } from './rows.ts';
 import { scorePart, toMetricKey, type Scorer } from './scoring.ts';
 import { countRows, type Target } from './selection.ts';
+import { captureForEstimator } from './capture-input.ts';
 
 /** Options of `crossValidate`. */
 export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
@@ -48,7 +49,10 @@ async function mapFolds<Params, Fitted extends Evaluated, T>(
   use: (fitted: Fitted, test: Part, positive: unknown) => Promise<T>,
 ) {
   const { signal } = options;
-  const folds = await withRowList(X, signal, (rows) => createFolds(model, { X: rows, y }, options));
+  const [data, labels] = captureForEstimator(model, X, y);
+  const folds = await withRowList(data, signal, (rows) =>
+    createFolds(model, { X: rows, y: labels }, options),
+  );
   const settings = { ...setInAllParts(model, { signal }), ...folds.settings };
   const estimator = Object.keys(settings).length > 0 ? model.clone(settings as Params) : model;
   const results: T[] = [];

@@ -13,6 +13,8 @@ import { checkTarget, type AnyData } from './rows.ts';
 import type { TargetModel } from './targets-model.ts';
 import { thresholdOptionKeys } from './threshold.ts';
 import { readValidationRows, type FitCallOptions, resolveFitOptions } from './validation-rows.ts';
+import { resolveWeightOptions } from './fit-roles.ts';
+import type { WeightOptions } from './row-values.ts';
 
 /** The class of fitted models. */
 type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Model;
@@ -39,8 +41,16 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
         const validation = readValidationRows(call, y);
         return open(await fitRows(model, options, { X, y, validation, roles: call }, labels));
       },
-      fitTargets: (X: InputData['X'], targets: readonly string[] | TargetLists) =>
-        fitTargets(model, { X, targets }, { options, labels, open }),
+      fitTargets: (
+        X: InputData['X'],
+        targets: readonly string[] | TargetLists,
+        call?: WeightOptions,
+      ) =>
+        fitTargets(
+          model,
+          { X, targets, roles: resolveWeightOptions('fitTargets', call) },
+          { options, labels, open },
+        ),
     };
   };
   const open = (fitted: Fitted) => new Model(fitted, {});
@@ -71,8 +81,14 @@ export const defineUnsupervised = <Params extends FitOptions, Model extends obje
   createEstimatorClass<UnsupervisedEstimator<Params, Model>>(
     model,
     (params) => ({
-      fit: async (X: AnyData): Promise<Model> =>
-        new Model(await fitRows(model, { ...params, ...fixed }, { X }, 'none'), params),
+      async fit(X: AnyData, y?: unknown, call?: WeightOptions): Promise<Model> {
+        // Labels are ignored, so the options may take their place.
+        const roles = resolveWeightOptions('fit', call ?? (y as WeightOptions | undefined));
+        return new Model(
+          await fitRows(model, { ...params, ...fixed }, { X, roles }, 'none'),
+          params,
+        );
+      },
     }),
     { task: fixed?.task, open: (fitted) => new Model(fitted, {}) },
   );

@@ -8,6 +8,7 @@ import type { AnyLabel, ClassLabel, Label, LabelList, NumberList } from './label
 import type { NumberModel } from './number-model.ts';
 import type { AnyData, AnyRow, ColumnOf, Data } from './rows.ts';
 import type { FitCallOptions } from './validation-rows.ts';
+import type { WeightOptions } from './row-values.ts';
 
 /** The label type of column T in rows of type R. */
 type ColumnLabel<R, T> = R extends unknown ? Extract<R[T & keyof R], ClassLabel> : never;
@@ -64,15 +65,16 @@ export interface SupervisedTransformer<Params, Model> extends BaseEstimator<Para
   fit<R extends AnyRow, const T extends string, Y extends LabelList>(
     X: Data<R>,
     y: ColumnOf<R, T> | Y,
+    options?: WeightOptions,
   ): Promise<Model>;
 }
 
 /** An unsupervised estimator. */
 export interface UnsupervisedEstimator<Params, Model> extends BaseEstimator<Params> {
   /**
-   * Fits a model to the rows and returns it as a new object.
+   * Fits a model to the rows and returns it as a new object. `y` is ignored, as in scikit-learn.
    * @example const model = await new Kmeans({ clusters: 4 }).fit(rows);
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit(X: AnyData): Promise<Model>;
+  fit(X: AnyData, y?: unknown, options?: WeightOptions): Promise<Model>;
 }

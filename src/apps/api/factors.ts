@@ -22,6 +22,8 @@ import { splitRows, toFloat32, type Numbers } from './matrix.ts';
 import { Predictor } from './predictor.ts';
 import { checkTarget, type AnyRow, type Data } from './rows.ts';
 import { declareNoOptions, resolveOptions } from './resolve-options.ts';
+import { resolveWeightOptions } from './fit-roles.ts';
+import type { WeightOptions } from './row-values.ts';
 
 /** Options of `Dml`. */
 export type DmlFitOptions = FitOptions & Settings<typeof dml>;
@@ -143,9 +145,12 @@ export type SparseCoding = InstanceType<typeof SparseCoding>;
 export const Dml = createEstimatorClass<SupervisedTransformer<DmlFitOptions, FactorModel>>(
   dml,
   (params) => ({
-    async fit(X: InputData['X'], y?: InputData['y']) {
+    async fit(X: InputData['X'], y?: InputData['y'], call?: WeightOptions) {
       checkTarget(y);
-      return new FactorModel(await fitRows(dml, params, { X, y }, 'class'), params);
+      return new FactorModel(
+        await fitRows(dml, params, { X, y, roles: resolveWeightOptions('fit', call) }, 'class'),
+        params,
+      );
     },
   }),
   { open: (fitted) => new FactorModel(fitted, {}) },

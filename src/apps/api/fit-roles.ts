@@ -2,7 +2,7 @@
 import type { Model } from '../../models/core/model.ts';
 import type { ModelOptions } from '../../models/core/options.ts';
 import { selectRowColumns } from '../../models/core/row-columns.ts';
-import { warnOnce } from './resolve-options.ts';
+import { resolveOptions, warnOnce } from './resolve-options.ts';
 import {
   findRowValues,
   parseRowValues,
@@ -62,3 +62,11 @@ export function resolveRoles(
     },
   };
 }
+
+/** The options of a fit that takes only sample weights. */
+export const resolveWeightOptions = (
+  caller: string,
+  options: WeightOptions | undefined,
+): WeightOptions => ({
+  sampleWeight: resolveOptions(caller, options, { sampleWeight: true })?.sampleWeight,
+});

@@ -9,6 +9,7 @@ import type { LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import { isMatrix, type AnyRow, type ColumnOf, type Table } from './rows.ts';
 import { TargetsModel, type TargetModel } from './targets-model.ts';
+import type { WeightOptions } from './row-values.ts';
 
 /** The values of each target, by its name, for rows of numbers. */
 export type TargetLists = Readonly<Record<string, LabelList>>;
@@ -23,11 +24,13 @@ export type FitTargets<Model extends TargetModel> = {
   fitTargets<R extends AnyRow, const T extends string>(
     X: Table<R>,
     targets: readonly ColumnOf<R, T>[],
+    options?: WeightOptions,
   ): Promise<TargetsModel<T, Model>>;
   /** Fits a multi-output model to rows of numbers. Each target is a list with one value per row. */
   fitTargets<const Y extends TargetLists>(
     X: Numbers,
     targets: Y,
+    options?: WeightOptions,
   ): Promise<TargetsModel<keyof Y & string, Model>>;
 };
 
@@ -49,7 +52,15 @@ function checkTargets(X: InputData['X'], targets: readonly string[] | TargetList
 /** `open`: makes the fitted model of one target. */
 export async function fitTargets<Model extends TargetModel>(
   model: Learner | Chooser,
-  { X, targets }: { readonly X: InputData['X']; readonly targets: readonly string[] | TargetLists },
+  {
+    X,
+    targets,
+    roles,
+  }: {
+    readonly roles: WeightOptions;
+    readonly X: InputData['X'];
+    readonly targets: readonly string[] | TargetLists;
+  },
   {
     options,
     labels,
@@ -61,6 +72,6 @@ export async function fitTargets<Model extends TargetModel>(
   },
 ): Promise<TargetsModel<string, Model>> {
   checkTargets(X, targets);
-  const fitted = await fitRows(model, options, { X, targets }, labels);
+  const fitted = await fitRows(model, options, { X, targets, roles }, labels);
   return new TargetsModel(fitted, open, options);
 }

@@ -55,7 +55,7 @@ export type FoldOptions = SplitRules &
     readonly signal?: AbortSignal;
   };
 
-export const foldAliases = { ...splitAliases, cv: 'folds' } as const;
+export const foldAliases = { ...splitAliases, cv: ['folds', Number.isInteger] } as const;
 
 export const foldKeys: OptionKeys<FoldOptions, keyof typeof foldAliases> = {
   ...splitKeys,

@@ -23,6 +23,7 @@ import { readValues, type Data, carryRowValues, hasColumn, readRoleColumns } fro
 import type { WeightOptions } from './row-values.ts';
 import type { RoleColumns } from './estimator-info.ts';
 import { checkExtraArguments, declareNoOptions } from './resolve-options.ts';
+import { captureLabels } from './capture-input.ts';
 
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
@@ -68,9 +69,10 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   readonly score = async (X: Input, y?: Y, options: WeightOptions = {}): Promise<Metrics> => {
     const target = y === undefined || y === this.#target ? this.#target : undefined;
     const { group } = (this.model as { readonly params?: RoleColumns }).params ?? {};
+    const given = captureLabels(y);
     const scoreRows = (all: unknown) =>
       withScoringValues(all as Input, options, async (rows, values) => {
-        const labels = target === undefined ? y : (readLabelColumn(rows, target) as Y);
+        const labels = target === undefined ? given : (readLabelColumn(rows, target) as Y);
         const carried = {
           ...values,
           ...(hasColumn(rows, group) && readRoleColumns(rows, { group })),

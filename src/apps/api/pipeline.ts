@@ -159,7 +159,7 @@ export function createPipeline(parts: Parts): Pipeline<unknown, unknown, unknown
       // A user's own transformer gets its input as it is.
       const copying = estimatorInfos.has(parts.step) ? parts.step.params : { copy: false };
       const call = resolveFitOptions(options);
-      const [labels, given] = [captureLabels(y, copying), readValidationRows(call, y)];
+      const [labels, given] = [captureLabels(y), readValidationRows(call, y)];
       const validation = given && captureInput(given, copying);
       const fit = (rows: unknown) => fitParts(parts, rows, labels, { ...call, validation });
       return registerEstimator(await withRows(parts, captureData(X, copying), fit), created);

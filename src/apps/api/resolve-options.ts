@@ -30,9 +30,9 @@ export function warnOnce(message: string, code = 'UNKNOWN_OPTION'): void {
   process.emitWarning(message, { type: 'PerpetuumWarning', code });
 }
 
-/** False for what `map` passes after an element: its index and the array. */
+/** False for lists of labels, and for what `map` passes after an element: its index and the array. */
 const isOptionsObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !(Symbol.iterator in value);
+  typeof value === 'object' && value !== null && !(Symbol.iterator in value || 0 in value);
 
 function checkKeys(caller: string, options: unknown, keys: KeyTree, prefix = ''): void {
   if (!isOptionsObject(options)) return;

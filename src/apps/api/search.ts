@@ -35,6 +35,7 @@ import {
 } from './folds.ts';
 import { scorePart, toMetricKey, type Scorer } from './scoring.ts';
 import { resolveOptions, type OptionKeys } from './resolve-options.ts';
+import { captureForEstimator } from './capture-input.ts';
 
 /** The values to try for each option. */
 export type Grid<Params> = { readonly [Name in keyof Params]?: readonly Params[Name][] };
@@ -153,14 +154,16 @@ type SearchCall = {
 };
 
 /** A stream or columns become a list of rows first. */
-const search = <Params, Fitted>(
+async function search<Params, Fitted>(
   method: SearchMethod,
   call: SearchCall,
   options: SearchOptions<Fitted, never>,
-) =>
-  withRowList(call.X, options.signal, (X) =>
-    searchRows<Params, Fitted>(method, { ...call, X }, options),
+) {
+  const [data, y] = captureForEstimator(call.model, call.X, call.y);
+  return withRowList(data, options.signal, (X) =>
+    searchRows<Params, Fitted>(method, { ...call, X, y }, options),
   );
+}
 
 async function searchRows<Params, Fitted>(
   method: SearchMethod,

@@ -44,9 +44,12 @@ const rules: readonly OptionSpec[] = Object.entries({
   linkRate: number('', { above: 0 }),
   sendOrder: choice('', ['magnitude', 'random', 'first']),
   deltaEncoding: choice('', ['full', 'f16', 'bf16']),
-  method: choice('', searchMethods),
-  folds,
 }).map(([name, option]) => ({ name, ...option }));
+
+const searchRules: readonly OptionSpec[] = [
+  { name: 'method', ...choice('', searchMethods) },
+  { name: 'folds', ...folds },
+];
 
 const toList = (paths: string | readonly string[] = []): readonly string[] =>
   typeof paths === 'string' ? [paths] : paths;
@@ -135,7 +138,7 @@ async function createSearch({
   search,
 }: TrainFilesOptions): Promise<TrainJob['search']> {
   if (search === undefined) return undefined;
-  checkOptions(rules, search);
+  checkOptions(searchRules, search);
   const { space, method, trials, folds, by, budget } = search;
   if (typeof space !== 'object' || space === null) {
     throw configError('search.space must have the values to try', space);

@@ -47,7 +47,7 @@ export function resolveFitOptions(options: FitCallOptions | undefined): FitCallO
   };
 }
 
-/** The validation rows of a call, if it has any. `trainY`: the second argument of `fit`. @throws ERR_CONFIG */
+/** The validation rows of a call, if it has any. `trainY`: the second argument of `fit`. */
 export function readValidationRows(
   options: FitCallOptions,
   trainY: unknown,
@@ -63,8 +63,9 @@ export function readValidationRows(
     'X' in validation && Object.keys(validation).every((key) => key === 'X' || key === 'y');
   const labelled: LabelledData = isLabelled ? validation : { X: validation };
   const { X, y = typeof trainY === 'string' ? trainY : undefined } = labelled;
-  if (y === undefined) throw configError('validation needs its labels: pass { X, y }', 'only rows');
-  return { X, y };
+  if (y !== undefined) return { X, y };
+  warnOnce('fit ignores validation without labels: pass { X, y }');
+  return undefined;
 }
 
 /** False, with a warning, for a model without early stopping. @throws ERR_CONFIG if `validation` names a file, too */

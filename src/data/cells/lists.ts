@@ -81,3 +81,6 @@ export const LONG_VECTOR = 16;
 export const isVectorText = (text: string, count: number): boolean =>
   count >= LONG_VECTOR ||
   (/^[[({]/.test(text) && (count > 4 || (count > 0 && /^\(\d+, *\[|\}\/\d+$/.test(text))));
+
+/** `embedding` for its element `embedding.3`. Other names stay as they are. */
+export const toVectorName = (name: string): string => name.replace(/\.\d+$/, '');

@@ -87,8 +87,11 @@ export function toRecord(row: object): Fields {
   const record = unwrapRecord(fields);
   if (record !== undefined) {
     const isGetter = (name: string) => !own.includes(name) && hasField(fields, name);
-    const isWrapper =
-      isOpaque || own.some((name) => INTERNAL.test(name)) || Object.keys(record).some(isGetter);
+    // A field such as `_id` alone does not hide the columns beside it.
+    const showsColumns = own.some((name) => !INTERNAL.test(name) && name in record);
+    const isState = (name: string) =>
+      INTERNAL.test(name) && (!showsColumns || isRecord(toCell(fields[name])));
+    const isWrapper = isOpaque || own.some(isState) || Object.keys(record).some(isGetter);
     return isWrapper ? record : fields;
   }
   const getters = isOpaque ? listGetters(row) : [];

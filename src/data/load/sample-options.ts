@@ -120,3 +120,15 @@ export type InferTargetKind = (
   name: string,
   texts: ReadonlyMap<string, number>,
 ) => { readonly kind: 'class' | 'number'; readonly why: string };
+
+/** The columns that options use as one value, by name or position. */
+export function listScalarColumns({
+  table = {},
+  label,
+  group,
+}: Pick<SamplesOptions, 'table' | 'label' | 'group'>): string[] {
+  const lists = [table.categorical, table.text, label, group]
+    .flatMap((names) => names ?? [])
+    .map(String);
+  return lists.flatMap((list) => [list, ...list.split(',').map((name) => name.trim())]);
+}

@@ -48,17 +48,21 @@ function splitNumberCell(cell: string): readonly string[] {
  * Finds the first column whose cells are lists of equal length. Up to half of the cells may be missing. For a trained
  * model, whose columns are `known`, it is a column whose items the model has.
  */
-function findLists({ names, rows }: Dialect, known: readonly string[] | undefined) {
+function findLists({ names, rows }: Dialect, { names: known, scalars = [] }: ProbeTask) {
   const modelColumns = new Set(known);
   for (const column of rows[0]?.keys() ?? []) {
     const name = names[column];
     const isVector = modelColumns.has(`${name}.0`) && !names.includes(`${name}.0`);
-    if (name !== undefined && modelColumns.has(name)) continue;
+    if (name !== undefined && (modelColumns.has(name) || scalars.includes(name))) continue;
     const cells = selectFilledCells(rows, column);
     const [first = ''] = cells;
     const count = splitNumberCell(first).length;
     const isLong = name === undefined ? count >= LONG_VECTOR : isVectorText(first, count);
     if (isVector && count > 0) return { column, count };
+    // The elements come first, so a position such as --label 2 would name one of them, not the file's column.
+    const isShifted = (text: string) =>
+      /^\d+$/.test(text) && Number(text) < Math.min(count, names.length);
+    if (/^\s*[[{(]/.test(first) && scalars.some(isShifted)) continue;
     if (!isLong || 2 * cells.length < rows.length) continue;
     if (cells.every((cell) => splitNumberCell(cell).length === count)) return { column, count };
   }
@@ -74,7 +78,7 @@ const findSplitColumn = (rows: CellRows): number =>
 
 function detectListLayout(dialect: Dialect, task: ProbeTask): TableRewriter | undefined {
   const { names, rows, columns, first } = dialect;
-  const list = findLists(dialect, task.names);
+  const list = findLists(dialect, task);
   if (first === undefined || list === undefined) return undefined;
   const { column, count } = list;
   const splitColumn = findSplitColumn(rows);

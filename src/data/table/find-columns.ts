@@ -6,6 +6,7 @@ import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { foldName } from './rewritten-names.ts';
 import { formatTruncatedList, upTo } from '../../base/lists.ts';
 import type { ColumnRef } from '../../engine/dataset/schema.ts';
+import { toVectorName } from '../cells/lists.ts';
 
 export type NamedColumn = Required<ColumnRef>;
 
@@ -37,7 +38,7 @@ function matchColumns(columns: readonly NamedColumn[], text: string): readonly N
   return /^\d+$/.test(text) ? columns.filter(({ at }) => at === Number(text)) : [];
 }
 
-/** Finds columns; a name selects all columns that have it. @throws ERR_CONFIG for one that does not exist. */
+/** Finds columns; a name selects all columns that have it, or all elements of a vector. @throws ERR_CONFIG for one that does not exist. */
 export function findColumns(
   columns: readonly NamedColumn[],
   requested: readonly string[] | undefined,
@@ -47,7 +48,9 @@ export function findColumns(
   const names = new Set(columns.flatMap(({ name, heading }) => [name, heading]));
   const all = (requested ?? []).flatMap((text) => (names.has(text) ? [text] : text.split(',')));
   for (const text of all.map((text) => text.trim())) {
-    const named = matchColumns(columns, text);
+    const exact = matchColumns(columns, text);
+    const named =
+      exact.length > 0 ? exact : columns.filter(({ name }) => toVectorName(name) === text);
     if (named.length === 0) throw unknownColumnError(columns, text, option);
     for (const { at } of named) indices.add(at);
   }

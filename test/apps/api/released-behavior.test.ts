@@ -5,6 +5,8 @@ import {
   Boosting,
   BoostingRegressor,
   close,
+  crossValidate,
+  gridSearch,
   defineSamples,
   Kmeans,
   Lasso,
@@ -76,6 +78,13 @@ async function createCalls(): Promise<
       200,
       async (y) =>
         (await trees.fit(asMatrix(small), small, { validation: { X: asMatrix(y), y } })).history,
+    ],
+    crossValidate: [200, (y) => crossValidate(lasso, asMatrix(y), y, { folds: 2 })],
+    gridSearch: [
+      200,
+      async (y) =>
+        (await gridSearch(lasso, { lambda: [1] }, asMatrix(small), y, { folds: 2 })).model
+          .coefficients,
     ],
     pipeline: [
       200,
@@ -157,6 +166,33 @@ test('columns of Extended JSON can be named after their wrappers', async () => {
     const [first] = await model.predict([row], { strict: true });
     assert.ok(Math.abs(first! - model.predictOne(row, { strict: true })) < 1e-3);
   }
+});
+
+test('options can name a column whose strings look like vectors', async () => {
+  const rows = Array.from(small, (a, i) => ({
+    a,
+    v: `[${i % 2}, 1, 2, 3, ${i % 3}]`,
+    sold: a > 50,
+  }));
+  const listColumns = async (table: object) =>
+    (await new Boosting({ ...one, trees: 1, table }).fit(rows, 'sold')).columns;
+  assert.equal(await listColumns({ categorical: ['v'] }), ['a', 'v']);
+  assert.equal(await listColumns({ columns: ['v'] }), await listColumns({ drop: ['a'] }));
+});
+
+test('the fields of a class are its columns, also beside _id and toJSON', async () => {
+  class Order {
+    readonly _id = 'order';
+    price = 0;
+    margin = 0;
+    toJSON() {
+      return { price: this.price };
+    }
+  }
+  const rows = Array.from(small, (price) =>
+    Object.assign(new Order(), { price, margin: price / 2 }),
+  );
+  assert.ok(Math.abs((await lasso.fit(rows, 'margin')).weightOf('price') - 0.5) < 1e-3);
 });
 
 test.after(close);

@@ -176,23 +176,58 @@ test("train: scikit-learn's names give the results of ours", () =>
       target: 'b',
       groups: y,
       cv: {},
+      method: 'newton',
       sampleWeight: y,
       options: { trees: 3 },
     };
-    assert.is((await captureWarnings(() => summarize(unusable as never))).length, 4);
+    assert.is((await captureWarnings(() => summarize(unusable as never))).length, 5);
   }));
 
 test('fit: a third argument that cannot be used is ignored', async () => {
   const fit = async (third: unknown) => (await new Logistic(one).fit(X, y, third as never)).weights;
   const expected = await fit(undefined);
-  for (const third of [null, 5, 'fast']) assert.equal(await fit(third), expected);
-  for (const third of [y, { threads: 1 }, { validation: { X, y } }]) {
+  for (const third of [null, 5, 'fast', { sampleWeight: null }])
+    assert.equal(await fit(third), expected);
+  for (const third of [y, { threads: 1 }, { validation: { X, y } }, { validation: [X, y] }]) {
     const warnings = await captureWarnings(async () => assert.equal(await fit(third), expected));
     assert.is(warnings.length, 1);
   }
   const trees = new Boosting({ ...one, trees: 2 });
   const [warning = ''] = await captureWarnings(() => trees.fit(X, y, { validation: 0.2 as never }));
   assert.match(warning, 'fit ignores validation');
+});
+
+test('sampleWeight: unsupervised and multi-output fits use it', async () => {
+  const options = { sampleWeight: y.map((label) => (label === 1 ? 9 : 1)) };
+  const positives = y.filter(Boolean).length;
+  const mean = (9 * positives) / (8 * positives + y.length);
+  const [kmeans, rows] = [new Kmeans({ ...one, clusters: 1 }), y.map((label) => [label])];
+  const both = await new Lasso({ ...one, lambda: 100 }).fitTargets(X, { y, z: y }, options);
+  const means = [
+    (await kmeans.fit(rows, options)).centres[0]!,
+    (await kmeans.fit(rows, undefined, options)).centres[0]!,
+    both.of('z').intercept,
+  ];
+  for (const found of means) assert.ok(Math.abs(found - mean) < 1e-5, `${found}, not ${mean}`);
+});
+
+test('unknown options: splits, searches and metrics; no exported function is left out', async () => {
+  const [model, space] = [new Logistic(one), { lambda: [1] }];
+  const elsewhere = /^(train|load|convert|run|pipeline)$/;
+  // Parts of custom algorithms, whose arguments are definitions, and lookups.
+  const withoutOptions =
+    /^([A-Z]|define|create|sparse|sum|stepwise|walkPasses|evenShards|close|unusualCells)|Of$/;
+  for (const [name, call] of Object.entries(library)) {
+    if (elsewhere.test(name) || withoutOptions.test(name)) continue;
+    const args = name.endsWith('Search')
+      ? [model, space, X, y]
+      : name.startsWith('crossVal')
+        ? [model, X, y]
+        : name === 'trainTestSplit'
+          ? [X, y]
+          : [y, y];
+    await assertWarns(name, (options) => Reflect.apply(call, undefined, [...args, options]));
+  }
 });
 
 test('run: table selects the columns', async () => {

@@ -80,10 +80,6 @@ test('validation: y may name another column than that of the training', async ()
 
 test('validation: what cannot be used is refused', async () => {
   const trees = new Boosting(threads);
-  assert.match(
-    await refusal(trees.fit([[1], [2]], [0, 1], { validation: [[1]] })),
-    /needs its labels/,
-  );
   assert.match(await refusal(trees.fit(rows, 'sick', { validation: [{ x: 1 }] })), /validation: /);
 });
 

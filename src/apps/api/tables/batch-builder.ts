@@ -108,7 +108,7 @@ export class BatchBuilder {
         keepsWrappers: this.#rules.keepsWrappers(name),
         column: undefined,
         members: undefined,
-        isVector: this.#rules.isVector(name),
+        isVector: this.#rules.scalars?.includes(name) ? false : this.#rules.isVector(name),
       };
       byKey.set(key, field);
       if (!field.isRead) this.declareColumn(name);

@@ -1,11 +1,16 @@
 // Decides from its name whether a field of a row is read, and how. Other fields may hold anything, and their getters
 // never run.
-import { isForTraining, type SamplesOptions } from '../../../data/load/sample-options.ts';
+import {
+  isForTraining,
+  listScalarColumns,
+  type SamplesOptions,
+} from '../../../data/load/sample-options.ts';
 import { foldName } from '../../../data/table/names.ts';
 import { sourceColumnName, type Schema } from '../../../engine/dataset/schema.ts';
 import { takesLists } from '../../../models/anywhere/cells.ts';
 import type { DateRule } from './column-builder.ts';
 import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
+import { toVectorName } from '../../../data/cells/lists.ts';
 
 export type FieldSelection = {
   /** `name` is dotted for a nested field. A nested object is read if any of its fields is. */
@@ -47,7 +52,10 @@ export function selectFields(
     const named = [...drop, ...categorical, ...numeric, ...text];
     const kept = selectNames(named.flatMap(listParentNames), [...columns, ...roles]);
     const dropped = new Set(drop.filter((name) => !roles.includes(name)));
-    return { isRead: (name) => !dropped.has(name) && (columns.length === 0 || kept.isRead(name)) };
+    return {
+      isRead: (name) =>
+        !dropped.has(name) && (columns.length === 0 || kept.isRead(toVectorName(name))),
+    };
   }
   // Such a model finds its columns by position, or under other spellings.
   if (!schema.named || schema.rewritten) return allFields;
@@ -66,6 +74,8 @@ export type FieldRules = {
   readonly findDateRule: (name: string) => DateRule;
   /** Whether the field has a column for each number of a vector; undefined if its values decide. */
   readonly isVector: (name: string) => boolean | undefined;
+  /** In training: fields whose strings are not expanded as vectors, because an option uses them as one value. */
+  readonly scalars?: readonly string[];
   readonly refusesLists: (name: string) => boolean;
   /** True if Extended JSON and Spark's vectors are nested objects, because columns are named so: `size.$numberInt`. */
   readonly keepsWrappers: (name: string) => boolean;
@@ -105,6 +115,7 @@ export function createFieldRules(
     namesWrappers === true ||
     hasWrapperColumn([...targets, ...Object.values(table).flat().map(String)]);
   return {
+    scalars: [...targets, ...listScalarColumns({ table })],
     keepsWrappers: () => keepsWrappers,
     findDateRule: (name) => (categorical.includes(name) ? 'categories' : 'detect'),
     isVector: () => undefined,
