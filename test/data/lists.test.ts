@@ -49,9 +49,9 @@ test('options name a column of vectors as the file does', async () => {
     const { label, features } = trained.schema!;
     return `${label?.name} from ${features.map(({ name }) => name).join()}`;
   };
-  assert.is(await describe({ table: { drop: ['v'] } }), 'y from a');
+  assert.is(await describe({ table: { drop: ['V'] } }), 'y from a');
   assert.is(await describe({ table: { columns: ['v'] } }), 'y from v.0,v.1,v.2,v.3,v.4,v.5');
-  assert.is(await describe({ table: { categorical: ['v'] } }), 'y from a,v');
+  assert.is(await describe({ table: { categorical: ['V'] } }), 'y from a,v');
   assert.is(await describe({ label: '2' }), 'y from a,v');
   assert.is(await describe({ label: 'v' }), 'v from a,y');
 });

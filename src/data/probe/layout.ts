@@ -53,7 +53,11 @@ function findLists({ names, rows }: Dialect, { names: known, scalars = [] }: Pro
   for (const column of rows[0]?.keys() ?? []) {
     const name = names[column];
     const isVector = modelColumns.has(`${name}.0`) && !names.includes(`${name}.0`);
-    if (name !== undefined && (modelColumns.has(name) || scalars.includes(name))) continue;
+    if (
+      name !== undefined &&
+      (modelColumns.has(name) || scalars.some((text) => text.toLowerCase() === name.toLowerCase()))
+    )
+      continue;
     const cells = selectFilledCells(rows, column);
     const [first = ''] = cells;
     const count = splitNumberCell(first).length;

@@ -50,7 +50,9 @@ export function findColumns(
   for (const text of all.map((text) => text.trim())) {
     const exact = matchColumns(columns, text);
     const named =
-      exact.length > 0 ? exact : columns.filter(({ name }) => toVectorName(name) === text);
+      exact.length > 0
+        ? exact
+        : columns.filter(({ name }) => toVectorName(name).toLowerCase() === text.toLowerCase());
     if (named.length === 0) throw unknownColumnError(columns, text, option);
     for (const { at } of named) indices.add(at);
   }
