@@ -174,7 +174,11 @@ async function searchRows<Params, Fitted>(
   const { trials, seed = 1, scoring } = options;
   const by = resolveMetric(options);
   const info = estimatorInfos.get(model);
-  const space = resolveSpace(call.space as Space, (name) => info?.findOption(name));
+  const lists = Object.entries(call.space).map(([name, values]: [string, unknown]) => [
+    name,
+    values instanceof Set ? [...values] : values,
+  ]);
+  const space = resolveSpace(Object.fromEntries(lists) as Space, (name) => info?.findOption(name));
   const sampling = { method, trials, seed, budgetSeconds: parseBudget('budget', options.budget) };
   const candidates = listSearchCandidates(space, sampling);
   const folds = createFolds(model, { X, y }, options);

@@ -196,4 +196,9 @@ test('the fields of a class are its columns, also beside _id and toJSON', async 
 });
 
 test.after(close);
+test('a grid may list its values in a Set', async () => {
+  const grid = { lambda: new Set([10, 1e-6]) } as never;
+  assert.equal((await gridSearch(lasso, grid, asMatrix(small), small)).params, { lambda: 1e-6 });
+});
+
 test.run();
