@@ -5,10 +5,13 @@
 //   mean rank  among all programs of a table, 1 is best
 //   behind     how far below the best peer of its kind, in standard errors of the folds' differences
 //
+// Boosting is also compared with LightGBM in test loss, on these tables and on larger ones with time splits, group splits,
+// many classes and interacting categories. Neither program is told the time or group column.
+//
 // Tables take turns in two halves: `tuned` may be looked at when a default is chosen, `judged` says whether it was right.
 // The tables come with Debian's r-cran-* packages, the peers with environment.yml: see scripts/.
-// PERPETUUM_BENCH_ROWS chooses what is measured (result-cache.ts): rows are called `defaults MODEL TABLE`, peers `defaults peers TABLE`
-// and `defaults MLP TABLE`.
+// PERPETUUM_BENCH_ROWS chooses what is measured (result-cache.ts): rows are called `defaults MODEL TABLE`, peers `defaults peers TABLE`,
+// `defaults MLP TABLE` and `defaults native TABLE`. MovieLens is read from movielens-100k/u.data.gz in PERPETUUM_BENCH_DATA.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert } from '../../src/base/assert.ts';
@@ -42,8 +45,14 @@ const models = smoke ? (['boosting', 'mlr'] as const) : (Object.keys(kinds) as M
 const forNumbers: readonly Model[] = ['svr', 'lasso', 'elastic-net'];
 const forClasses: readonly Model[] = ['svm', 'mlr'];
 
-type Table = { readonly name: string; readonly label: string; readonly numbers: boolean };
-/** Scores of one fold: accuracy or R², and log loss where there are probabilities. */
+type Table = {
+  readonly name: string;
+  readonly label: string;
+  readonly numbers: boolean;
+  /** Only the large tables have one. */
+  readonly splitBy?: 'random' | 'time' | 'group';
+};
+/** Scores of one fold: R² and RMSE, or accuracy and, where there are probabilities, log loss. */
 type Score = readonly [score: number, loss?: number | null];
 
 const folder = join(work, 'defaults');
@@ -65,18 +74,45 @@ function exported(): readonly Table[] {
   });
 }
 
+function exportLargeTables(): readonly Table[] {
+  if (smoke) return [{ ...exported()[0]!, splitBy: 'time' }];
+  const ratings = join(process.env['PERPETUUM_BENCH_DATA'] ?? '', 'movielens-100k/u.data.gz');
+  const output = run('Rscript', [`${scripts}large-tables.R`, folder, ratings], 1);
+  return output
+    .trim()
+    .split('\n')
+    .map((line) => {
+      const [name = '', label = '', kind, splitBy] = line.split(' ');
+      return { name, label, numbers: kind === 'number', splitBy } as Table;
+    });
+}
+
+/** The fold in which each row is tested. Time splits test only the second half of the rows. */
+function assignTestFolds(rows: readonly string[], splitBy: Table['splitBy']): readonly number[] {
+  if (splitBy === 'time')
+    return rows.map((_, i) => Math.floor((2 * folds * i) / rows.length) - folds);
+  if (splitBy !== 'group') return rows.map((_, i) => i % folds);
+  const groups = rows.map((row) => row.slice(0, row.indexOf(',')));
+  const numbers = new Map([...new Set(groups)].map((group, i) => [group, i]));
+  return groups.map((group) => numbers.get(group)! % folds);
+}
+
 /** Files of a table for each fold: rows to train on, rows to test on. */
-function split({ name }: Table): readonly (readonly [string, string])[] {
+function split({ name, splitBy }: Table): readonly (readonly [string, string])[] {
   const [head, ...rows] = readFileSync(join(folder, `${name}.csv`), 'utf8')
     .trimEnd()
     .split('\n');
+  const testFolds = assignTestFolds(rows, splitBy);
   return Array.from({ length: folds }, (_, fold) => {
-    const part = (word: string, isIn: (i: number) => boolean) => {
+    const part = (word: string, isIn: (testFold: number) => boolean) => {
       const file = join(folder, `${name}.${fold}.${word}.csv`);
-      writeFileSync(file, [head, ...rows.filter((_, i) => isIn(i))].join('\n'));
+      writeFileSync(file, [head, ...rows.filter((_, i) => isIn(testFolds[i]!))].join('\n'));
       return file;
     };
-    return [part('train', (i) => i % folds !== fold), part('test', (i) => i % folds === fold)];
+    return [
+      part('train', (other) => (splitBy === 'time' ? other < fold : other !== fold)),
+      part('test', (other) => other === fold),
+    ];
   });
 }
 
@@ -87,14 +123,23 @@ const hooks: JobHooks = {
 };
 
 /** Runs the jobs of command lines in this process: another one would take longer to start than most take to train. */
-async function ours(model: Model, { label }: Table, files: ReturnType<typeof split>) {
+async function ours(
+  model: Model,
+  { label, numbers, splitBy }: Table,
+  files: ReturnType<typeof split>,
+) {
   const scores: Score[] = [];
   for (const [train, test] of files) {
     const line = ['train', model, train, '--test', test, '--label', label, '--threads', '1'];
+    // Ratings from 1 to 5 could be classes too.
+    if (numbers && splitBy !== undefined) line.push('--task', 'regression');
     const request = parseCommandLine(line, catalogue);
     assert(request.kind === 'job' && request.job.command === 'train', 'the line is a training');
     const { metrics } = await trainJob(request.job, hooks);
-    scores.push([metrics['accuracy'] ?? metrics['r2'] ?? NaN, metrics['logLoss'] ?? null]);
+    scores.push([
+      metrics['accuracy'] ?? metrics['r2'] ?? NaN,
+      metrics['logLoss'] ?? metrics['rmse'] ?? null,
+    ]);
   }
   return scores;
 }
@@ -114,6 +159,13 @@ type TableScores = {
   readonly scores: ReadonlyMap<string, readonly Score[]>;
 };
 
+const measurePeers = (group: string, table: Table, files: ReturnType<typeof split>) =>
+  loadOrMeasure(`defaults ${group} ${table.name}`, () => {
+    const args = [group, table.label, table.numbers ? 'number' : 'class', ...files.flat()];
+    const output = run(python, [`${scripts}defaults.py`, ...args], 1);
+    return JSON.parse(output) as Record<string, readonly Score[]>;
+  });
+
 const results: TableScores[] = [];
 for (const table of (await loadOrMeasure('defaults tables', exported)) ?? []) {
   const files = split(table);
@@ -126,11 +178,7 @@ for (const table of (await loadOrMeasure('defaults tables', exported)) ?? []) {
     if (own !== undefined) scores.set(model, own);
   }
   for (const group of smoke ? [] : ['peers', 'MLP']) {
-    const peers = await loadOrMeasure(`defaults ${group} ${table.name}`, () => {
-      const args = [group, table.label, table.numbers ? 'number' : 'class', ...files.flat()];
-      const output = run(python, [`${scripts}defaults.py`, ...args], 1);
-      return JSON.parse(output) as Record<string, readonly Score[]>;
-    });
+    const peers = await measurePeers(group, table, files);
     for (const [name, own] of Object.entries(peers ?? {})) scores.set(name, own);
   }
   if (scores.size > 0) results.push({ table, scores });
@@ -146,7 +194,9 @@ function report(half: string, own: readonly TableScores[]): void {
       const mine = meanScore(scores.get(name)!);
       return 1 + [...scores.values()].filter((other) => meanScore(other) > mine).length;
     });
-    const losses = at.flatMap(({ scores }) => scores.get(name)!.map(([, loss]) => loss ?? NaN));
+    const losses = at
+      .filter(({ table }) => !table.numbers)
+      .flatMap(({ scores }) => scores.get(name)!.map(([, loss]) => loss ?? NaN));
     const known = losses.filter((loss) => !Number.isNaN(loss));
     const peers = name in kinds ? kinds[name as Model] : [];
     const gaps = at.flatMap(({ table, scores }) => {
@@ -189,3 +239,34 @@ const line = ({ table, scores }: TableScores) => [
   ...names.map((name) => (scores.has(name) ? meanScore(scores.get(name)!).toFixed(3) : '')),
 ];
 print('scores', ['', ...names], results.map(line));
+
+/** Prints the mean test loss of boosting beside LightGBM's. `scores` has those that are measured already. */
+async function compareLosses(title: string, tables: readonly TableScores[]): Promise<void> {
+  const rows: string[][] = [];
+  for (const { table, scores } of tables) {
+    const files = split(table);
+    const own =
+      scores.get('boosting') ??
+      (await loadOrMeasure(`defaults boosting ${table.name}`, () =>
+        ours('boosting', table, files),
+      ));
+    const peer = smoke ? undefined : (await measurePeers('native', table, files))?.['LightGBM'];
+    if (own === undefined || peer === undefined) continue;
+    const losses = [own, peer].map((all) => mean(all.map(([, loss]) => loss ?? NaN)));
+    rows.push([
+      table.name,
+      table.splitBy ?? 'random',
+      table.numbers ? 'RMSE' : 'log loss',
+      ...losses.map((loss) => String(Number(loss.toPrecision(4)))),
+      (losses[0]! / losses[1]!).toFixed(3),
+    ]);
+  }
+  if (rows.length > 0) print(title, ['', 'split', 'loss', 'boosting', 'LightGBM', 'ratio'], rows);
+}
+
+const largeTables = (await loadOrMeasure('defaults large tables', exportLargeTables)) ?? [];
+await compareLosses(
+  'test loss: large tables',
+  largeTables.map((table) => ({ table, scores: new Map() })),
+);
+await compareLosses('test loss: small tables', results);

@@ -1,7 +1,8 @@
 # Scores of the defaults of scikit-learn, XGBoost and LightGBM:
-# python3 defaults.py peers|MLP LABEL class|number TRAIN.csv TEST.csv …
-# Prints by program the scores of each pair of files: accuracy or R², and log loss. Texts become a column for each of
-# their values, gaps the median; linear models, neighbours and nets see columns of deviation 1.
+# python3 defaults.py peers|MLP|native LABEL class|number TRAIN.csv TEST.csv …
+# Prints by program the scores of each pair of files: accuracy and log loss, or R² and RMSE. Strings are one-hot encoded,
+# and missing values get the median; linear models, neighbours and nets see standardized columns.
+# `native` is LightGBM alone, with its own handling of categories and missing values.
 # MLP takes as long as all other peers together, and so is measured apart.
 import json
 import os
@@ -42,7 +43,8 @@ programs = {
     'MLP': (neural_network.MLPRegressor if numbers else neural_network.MLPClassifier, True),
     'linear': (linear_model.RidgeCV if numbers else linear_model.LogisticRegression, True),
 }
-programs = {name: program for name, program in programs.items() if (name == 'MLP') == (chosen == 'MLP')}
+names = {'MLP': ['MLP'], 'native': ['LightGBM'], 'peers': [name for name in programs if name != 'MLP']}[chosen]
+programs = {name: programs[name] for name in names}
 scores = {name: [] for name in programs}
 for train, test in zip(files[::2], files[1::2]):
     rows, others = (pandas.read_csv(path) for path in (train, test))
@@ -53,12 +55,15 @@ for train, test in zip(files[::2], files[1::2]):
     if not numbers:
         classes = sorted(y.unique())
         y, z = (pandas.Categorical(values, categories=classes).codes for values in (y, z))
+    if chosen == 'native':
+        types = {name: rows[name].astype('category').dtype for name in texts if name != label}
+        rows, others = (data.astype(types) for data in (rows, others))
     for name, (make, scaled) in programs.items():
-        model = make_pipeline(columns(*([StandardScaler()] if scaled else [])), make())
+        model = make() if chosen == 'native' else make_pipeline(columns(*([StandardScaler()] if scaled else [])), make())
         model.fit(rows, y)
         said = model.predict(others)
         if numbers:
-            scores[name].append([metrics.r2_score(z, said)])
+            scores[name].append([metrics.r2_score(z, said), metrics.root_mean_squared_error(z, said)])
             continue
         loss = None
         if hasattr(model, 'predict_proba'):
