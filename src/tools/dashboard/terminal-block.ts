@@ -7,7 +7,7 @@
 import { printable } from '../../base/printable.ts';
 import type { LogLine } from './log-line.ts';
 import { estimateSecondsLeft, computeRate, readProgress } from './reading/pace.ts';
-import { listMetrics } from './reading/progress.ts';
+import { listMetrics, selectCurrentSteps } from './reading/progress.ts';
 import { getStepUnit, metricName } from '../../models/metrics/progress.ts';
 import { Run } from './reading/run.ts';
 import { findStraggler } from './reading/straggler.ts';
@@ -165,7 +165,7 @@ export class TerminalBlock {
   }
 
   #objective({ width }: BlockView): readonly Segment[] {
-    const { steps } = this.#run;
+    const steps = selectCurrentSteps(this.#run.steps);
     const [name] = listMetrics(steps);
     if (name === undefined) return [];
     const values = steps.flatMap(({ values: { [name]: value } }) => value ?? []);

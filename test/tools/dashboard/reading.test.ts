@@ -1,6 +1,11 @@
 // Conclusions of the page about a run, from lines of hosts with planted speeds.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import {
+  computeTrend,
+  listMetrics,
+  listTrials,
+} from '../../../src/tools/dashboard/reading/progress.ts';
 import type { TrainDone } from '../../../src/jobs/job.ts';
 import type { WaitTarget } from '../../../src/engine/program/events.ts';
 import type { RunStartLine, LogLine } from '../../../src/tools/dashboard/log-line.ts';
@@ -8,7 +13,6 @@ import {
   describeComparison,
   findDifferences,
 } from '../../../src/tools/dashboard/reading/compare.ts';
-import { listMetrics } from '../../../src/tools/dashboard/reading/progress.ts';
 import { Run } from '../../../src/tools/dashboard/reading/run.ts';
 import { smoothCurve } from '../../../src/tools/dashboard/reading/smooth.ts';
 import { DownsampledSeries } from '../../../src/tools/dashboard/reading/downsampled-series.ts';
@@ -306,6 +310,18 @@ test('numbers are short', () => {
   const seconds = [0.34, 0.9996, 12.34, 59.97, 250, 11_100];
   const texts = ['340 ms', '1.0 s', '12.3 s', '1 min 0 s', '4 min 10 s', '3 h 5 min'];
   assert.equal(seconds.map(formatTimeSpan).map(plain), texts);
+});
+
+test('trials: each is a curve, and the trend is that of the current one or of the final fit', () => {
+  const toSteps = (name: string, losses: readonly number[]) =>
+    losses.map((loss, pass) => ({ at: 0, clock: pass, values: { pass, [name]: loss } }));
+  const trials = [toSteps('heldOutLoss', [7, 5, 3, 4]), toSteps('heldOutLoss', [7, 6])];
+  const steps = [...trials.flat(), ...toSteps('trainLoss', [7, 4, 2, 1])];
+  assert.equal(listTrials(steps), trials);
+  const { direction, best } = computeTrend(trials.flat(), 'heldOutLoss')!;
+  assert.equal([direction, best], ['better', undefined]);
+  assert.equal(listMetrics(steps), ['trainLoss']);
+  assert.equal(listTrials([{ at: 0, clock: 0, values: { trainLoss: 1, heldOutLoss: 2 } }]), []);
 });
 
 test.run();

@@ -1,5 +1,5 @@
 // The speed of a run, and its remaining time.
-import type { Step } from './progress.ts';
+import { selectCurrentSteps, type Step } from './progress.ts';
 import type { Run } from './run.ts';
 
 /** Progress so far and the total, counted in passes or in values of λ. */
@@ -16,7 +16,9 @@ export function computeRate({
   steps: all,
   restarts,
 }: Run): { perSecond: number; unit: string } | undefined {
-  const steps = all.filter(({ at }) => at >= restarts.at).slice(-10);
+  const steps = selectCurrentSteps(all)
+    .filter(({ at }) => at >= restarts.at)
+    .slice(-10);
   const [from, to] = [steps[0], steps.at(-1)];
   if (from === undefined || to === undefined || to.at <= from.at) return undefined;
   const counted = readProgress(to)?.noun ?? 'pass';

@@ -31,10 +31,33 @@ const knownMetrics = [
   'drift',
 ];
 
+/** Boosting's trial runs report only a validation loss. */
+const isTrialStep = ({ values }: Step): boolean =>
+  'heldOutLoss' in values && !['trainLoss', 'objective', 'loss'].some((name) => name in values);
+
+/** The steps of each trial run. Every trial counts its rounds from 0. */
+export function listTrials(steps: readonly Step[]): readonly (readonly Step[])[] {
+  const trials: Step[][] = [];
+  let previous = Infinity;
+  for (const step of steps.filter(isTrialStep)) {
+    const { pass = 0 } = step.values;
+    if (pass < previous) trials.push([]);
+    trials.at(-1)!.push(step);
+    previous = pass;
+  }
+  return trials;
+}
+
+/** The steps that describe the state of a run: those of the final fit, or until then those of the latest trial. */
+export function selectCurrentSteps(steps: readonly Step[]): readonly Step[] {
+  const final = steps.filter((step) => !isTrialStep(step));
+  return final.length > 0 ? final : (listTrials(steps).at(-1) ?? []);
+}
+
 /** Names of the metrics that can be plotted, the most meaningful first. */
 export function listMetrics(steps: readonly Step[]): readonly string[] {
   const counts = new Map<string, number>();
-  for (const { values } of steps)
+  for (const { values } of selectCurrentSteps(steps))
     for (const name of Object.keys(values))
       if (!isCount(name, values) && !stepInfoNames.has(name))
         counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -104,7 +127,7 @@ function relativeRate([x0, y0]: Point, [x1, y1]: Point): number {
 }
 
 export function computeTrend(steps: readonly Step[], name: string): Trend | undefined {
-  const reported = steps.filter(({ values }) => values[name] !== undefined);
+  const reported = selectCurrentSteps(steps).filter(({ values }) => values[name] !== undefined);
   const value = reported.at(-1)?.values[name];
   if (value === undefined) return undefined;
   const per = reported.every(({ values }) => values['pass'] !== undefined) ? 'pass' : 'clock';

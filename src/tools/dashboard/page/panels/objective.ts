@@ -5,11 +5,13 @@ import {
   isLowerBetter,
   listDrawnMetrics,
   listMetrics,
+  listTrials,
+  selectCurrentSteps,
+  type Step,
 } from '../../reading/progress.ts';
 import { metricName } from '../../../../models/metrics/progress.ts';
-import type { Run } from '../../reading/run.ts';
 import { smoothCurve } from '../../reading/smooth.ts';
-import { createLineChart, type Curve, type Ink, type Scales } from '../chart.ts';
+import { createLineChart, runLineStyle, type Curve, type Ink, type Scales } from '../chart.ts';
 import { h } from '../../../../base/page/dom.ts';
 import { createFrame, createDropdown, type NamedRun } from '../panel.ts';
 
@@ -20,13 +22,25 @@ type Axis = (typeof axes)[number];
 const wideRange = 10;
 
 /** `from`: number of seconds at the beginning of the run that are left out. */
-function toPoints({ steps }: Run, metric: string, axis: Axis, from: number): Curve['points'] {
+function toPoints(
+  steps: readonly Step[],
+  metric: string,
+  axis: Axis,
+  from: number,
+): Curve['points'] {
   return steps.flatMap(({ at, clock, values }) => {
     const y = values[metric];
     const x = axis === 'time' ? at - from : axis === 'clock' ? clock : values['pass'];
     return y === undefined || x === undefined || !Number.isFinite(y) ? [] : [[x, y] as const];
   });
 }
+
+const listTrialCurves = (steps: readonly Step[], axis: Axis): readonly Curve[] =>
+  listTrials(steps).map((trial, i) => ({
+    name: `trial ${i + 1}`,
+    ink: runLineStyle(i + 1),
+    points: toPoints(trial, 'heldOutLoss', axis, 0),
+  }));
 
 function isWide(curves: readonly Curve[]): boolean {
   const ys = curves.flatMap(({ points }) => points.map(([, y]) => y));
@@ -51,13 +65,20 @@ export function objectivePanel(onChange: () => void) {
       const offered = axes.filter((one) => one !== 'pass' || hasPasses);
       const axis = against.setOptions(offered, (one) => `by ${one}`)!;
       const several = runs.length > 1;
-      const drawn = several ? [name] : listDrawnMetrics(steps, name);
+      const trials = several ? [] : listTrialCurves(steps, axis);
+      const isInTrials = trials.length > 0 && name === 'heldOutLoss';
+      const drawn = several ? [name] : isInTrials ? [] : listDrawnMetrics(steps, name);
       const rawCurves = runs.flatMap((one, i) =>
         drawn.map((each, j): Curve => {
           return {
             name: several ? one.name : metricName(each),
             ink: j === 0 ? runInk(i) : 'warm',
-            points: toPoints(one.run, each, axis, several ? firstClockTime(one.run) : 0),
+            points: toPoints(
+              selectCurrentSteps(one.run.steps),
+              each,
+              axis,
+              several ? firstClockTime(one.run) : 0,
+            ),
           };
         }),
       );
@@ -65,7 +86,7 @@ export function objectivePanel(onChange: () => void) {
       const isNoisy = means.some((points) => points !== undefined);
       const smooth = rawCurves.map((curve, i) => ({ ...curve, points: means[i] ?? curve.points }));
       const pale = rawCurves.map((curve): Curve => ({ ...curve, name: 'raw', ink: 'pale' }));
-      const curves = isNoisy && !several ? [...pale, ...smooth] : smooth;
+      const curves = [...(isNoisy && !several ? pale : []), ...smooth, ...trials];
       if (curves.every(({ points }) => points.length < 2)) return false;
       const log = isWide(curves);
       const x: Scales['x'] = axis === 'time' ? 'seconds' : axis;
@@ -73,6 +94,9 @@ export function objectivePanel(onChange: () => void) {
       const notes = [
         ...(isHigherBetter(name) ? ['Higher is better'] : []),
         ...(isLowerBetter(name) ? ['Lower is better'] : []),
+        ...(trials.length > 0
+          ? ['Trials show the validation loss of each candidate; the best is refitted on all rows']
+          : []),
         ...(isNoisy ? ['Lines are moving averages'] : []),
         ...(several && axis === 'time' ? ['Time counts from the first clock'] : []),
         ...(log ? ['Log scale'] : []),
