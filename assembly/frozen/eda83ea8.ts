@@ -2,7 +2,7 @@
 // Copied from commit eda83ea8, which has the comments.
 import { quoteEnd$1, unescaped$2, nameOf$2, timeShare$2, monthNamed$3, yearFirst$2, yearLast$3, compact$2, isComment$1 } from './6108e216';
 import { QUOTE$1, NUMBER$1, DONE$1, readNumber$1, BAD_NUMBER$1, fits$1, LARGE_NUMBER$1, isBlank$1, skipLine$1, refuse$1, skipBlanks$1, MANY_FIELDS$1, EMPTY_FIELD$1, finish$1 } from './1e4a981';
-import { skipPadding$1, BLANK$1, separates$1, FROM$1, TO$1, mix$1, COMMA$1, digits$1, integerAt$1, dayEnd$1, daysOf$1, keepDays$1, DAY_NAME$1, usualDate$1, blanksAt$1, digitsAt$1, byteAt$1, COMPACT$1, numbered$1, ENTRY_BYTES$1, ids_slots$1, COLON$1, fieldEnd$2, isMissing$1, idBytes$1 } from './8faefe0';
+import { skipPadding$1, BLANK$1, separates$1, FROM$1, TO$1, mix$1, COMMA$1, digits$1, integerAt$1, dayEnd$1, daysOf$1, keepDays$1, DAY_NAME$1, usualDate$1, blanksAt$1, digitsAt$1, byteAt$1, COMPACT$1, numbered$1, ENTRY_BYTES$1, ids_slots$1, COLON$1, fieldEnd$2, isMissing$1, idBytes$1, keyOf$1, distinct$1, between$1, field$1, ROWS$2, uniform$1, RANDOM$1, CLASSES$1, place$1, WEIGHT$1, SQUARES$1, TOP$1, CODES$1, BINS$2, CELLS$1, MISSING$1, DIRECTORY$1, WEIGHTS$1, STACK$1, OPEN$5, NODE_COUNT$1, WORD_COUNT$1, ORDER$1, COLUMNS$1, isCategory$1, ranksOf$1 } from './8faefe0';
 import { KNOWN_SLOTS$1, KNOWN$1, nextPart$2, yearDigits$1, yearAt$1, WEEKDAY$1, ANY_FORM$1 } from './2076bdf8';
 export const OUTPUT_FULL$1: i32 = 21;
 export function quotedEnd$2(p: usize, delimiter: u32, state: usize): usize {
@@ -291,4 +291,292 @@ export function parse_named_ratings_19(
   store<f32>(state, lowest, 56);
   store<f32>(state, highest, 60);
   return finish$1(state, line, rows, rows);
+}
+export const TABLE_BITS$1: u32 = 14;
+export const TABLE_BYTES$1: usize = 8 << TABLE_BITS$1;
+export const FEW_VALUES$1: i32 = 4096;
+@inline
+export function findSlot$1(table: usize, bits: u32): usize {
+  let at = <usize>((bits ^ bits >> 15) * 0x9e3779b1 >> 32 - TABLE_BITS$1) << 3;
+  while (load<u32>(table + at) != bits && load<i32>(table + at, 4) != 0) at = at + 8 & TABLE_BYTES$1 - 1;
+  return table + at;
+}
+export function hashValues$1(count: i32, values: usize, table: usize, list: usize): i32 {
+  let distinct = 0;
+  memory.fill(table, 0, TABLE_BYTES$1);
+  for (const end = values + (<usize>count << 2); values < end; values += 4) {
+    const bits = load<u32>(values), slot = findSlot$1(table, bits), seen = load<i32>(slot, 4);
+    store<i32>(slot, seen + 1, 4);
+    if (seen != 0) continue;
+    if (distinct == FEW_VALUES$1) return 0;
+    store<u32>(slot, bits);
+    store<u32>(list + (<usize>(distinct++) << 2), bits);
+  }
+  return distinct;
+}
+export const INSERTION_MAX$1: i32 = 128;
+export function sortByInsertion$1(keys: usize, end: usize): void {
+  for (let next = keys + 4; next < end; next += 4) {
+    const key = load<u32>(next);
+    let at = next;
+    for (; at > keys && load<u32>(at - 4) > key; at -= 4) store<u32>(at, load<u32>(at - 4));
+    store<u32>(at, key);
+  }
+}
+export function sortByDigit$1(keys: usize, end: usize, shift: u32, to: usize, counts: usize): void {
+  memory.fill(counts, 0, 8192);
+  for (let at = keys; at < end; at += 4) {
+    const cell = counts + (<usize>(load<u32>(at) >> shift & 2047) << 2);
+    store<u32>(cell, load<u32>(cell) + 4);
+  }
+  for (let cell = counts; cell < counts + 8192; cell += 4) {
+    const bucketBytes = load<u32>(cell);
+    store<usize>(cell, to);
+    to += bucketBytes;
+  }
+  for (; keys < end; keys += 4) {
+    const key = load<u32>(keys), cell = counts + (<usize>(key >> shift & 2047) << 2), at = load<usize>(cell);
+    store<u32>(at, key);
+    store<usize>(cell, at + 4);
+  }
+}
+export function sortValues$1(count: i32, values: usize, other: usize, counts: usize): usize {
+  const bytes = <usize>count << 2;
+  let usedBits = 0;
+  for (let at = values; at < values + bytes; at += 4) {
+    usedBits |= load<i32>(at);
+    store<u32>(at, keyOf$1(load<i32>(at)));
+  }
+  if (count <= INSERTION_MAX$1) {
+    sortByInsertion$1(values, values + bytes);
+    return values;
+  }
+  for (let shift = <u32>ctz(usedBits); shift < 32; shift += 11) {
+    sortByDigit$1(values, values + bytes, shift, other, counts);
+    const sorted = other;
+    other = values;
+    values = sorted;
+  }
+  return values;
+}
+export function countValues$1(count: i32, values: usize, zeros: i32, work: usize, pairs: usize): i32 {
+  const other = work + 8192, list = other + TABLE_BYTES$1;
+  const distinct = count < <i32>(TABLE_BYTES$1 >> 2) + FEW_VALUES$1 ? 0 : hashValues$1(count, values, other, list);
+  if (distinct == 0) return distinct$1(count, sortValues$1(count, values, other, work), zeros, pairs);
+  const n = distinct$1(distinct, sortValues$1(distinct, list, values, work), zeros, pairs);
+  for (const end = pairs + (<usize>n << 3); pairs < end; pairs += 8) {
+    const seen = load<i32>(findSlot$1(other, load<u32>(pairs)), 4);
+    if (seen != 0) store<i32>(pairs, seen, 4);
+  }
+  return n;
+}
+export const TAIL_MIN_ROWS$1: i32 = 10_000;
+export const GROWTH$1: f64 = 0.3;
+export function weightTails$1(n: i32, total: i32, maxBins: i32, pairs: usize): f64 {
+  const meanBinRows = <f64>total / maxBins;
+  let sum: f64 = 0, before = 0;
+  for (let i = 0; i < n; i++, pairs += 8) {
+    const count = load<i32>(pairs, 4), endDistance = min(before, total - before - count);
+    const factor = total > TAIL_MIN_ROWS$1 ? max<f64>(1, meanBinRows / (1 + GROWTH$1 * <f64>endDistance)) : 1;
+    store<f32>(pairs, <f32>(<f64>count * factor), 4);
+    sum += <f64>load<f32>(pairs, 4);
+    before += count;
+  }
+  return sum;
+}
+export function trees_cuts_6(count: i32, values: usize, zeros: i32, most: i32, cuts: usize, work: usize): i32 {
+  const pairs = work + 8192 + (<usize>count << 2), n = countValues$1(count, values, zeros, work, pairs);
+  for (let i: usize = 0; i < 1024; i += 4) store<f32>(cuts + i, f32.POSITIVE_INFINITY);
+  let total = 0;
+  for (let i = 0; i < n; i++) total += load<i32>(pairs + (<usize>i << 3), 4);
+  if (n == 1) return total < count + zeros ? 2 : 1;
+  let rest = weightTails$1(n, total, most, pairs), binWeight: f64 = 0, bins = most, cut = cuts;
+  for (let i = 0; i < n - 1; i++) {
+    const pair = pairs + (<usize>i << 3);
+    binWeight += <f64>load<f32>(pair, 4);
+    const isFull = binWeight * bins >= rest || <f64>load<f32>(pair, 12) * bins >= rest;
+    if (bins == 1 || (n > most && !isFull)) continue;
+    store<f32>(cut, between$1(load<f32>(pair), load<f32>(pair, 8)));
+    cut += 4;
+    rest -= binWeight;
+    binWeight = 0;
+    bins--;
+  }
+  return <i32>((cut - cuts) >>> 2) + 1;
+}
+export function searchCumulative$1(n: i32, ends: usize, target: f64): i32 {
+  let first = 0, last = n - 1;
+  while (first < last) {
+    const middle = (first + last) >> 1;
+    if (load<f64>(ends + (<usize>middle << 3)) > target) last = middle;
+    else first = middle + 1;
+  }
+  return first;
+}
+export function drawRows$1(job: usize, counts: usize, ends: usize, draws: i32): void {
+  const n = field$1(job, ROWS$2), totalWeight = ends ? load<f64>(ends + (<usize>(n - 1) << 3)) : <f64>n;
+  memory.fill(counts, 0, <usize>n << 2);
+  for (let i = ends ? draws : n; i > 0; i--) {
+    const target = uniform$1(job + RANDOM$1) * totalWeight, at = counts + (<usize>(ends ? searchCumulative$1(n, ends, target) : <i32>target) << 2);
+    store<i32>(at, load<i32>(at) + 1);
+  }
+}
+export const TREE_ROWS$1: usize = 40;
+export const TREE_TARGETS$1: usize = 44;
+export const TREE_WEIGHTS$1: usize = 48;
+export const TARGET_COUNT$1: usize = 172;
+export const TARGETS$1: usize = 168;
+export const POSITIONS$1: usize = 200;
+export const HAS_POSITIONS$1: usize = 204;
+export const TOTALS$1: usize = 84;
+export function sumNode$1(job: usize, lo: i32, m: i32): bool {
+  const K = field$1(job, CLASSES$1), totals = place$1(job, TOTALS$1);
+  const targets = place$1(job, TREE_TARGETS$1) + (<usize>lo << 2), weights = place$1(job, TREE_WEIGHTS$1) + (<usize>lo << 2);
+  const end = <usize>m << 2, first = m > 0 ? load<i32>(targets) : 0;
+  let W: f64 = 0, squares: f64 = 0, differs = false, top = first;
+  if (K > 0) for (let i: usize = 0; i < end; i += 4) store<f64>(totals + (<usize>load<i32>(targets + i) << 3), 0);
+  for (let i: usize = 0; i < end; i += 4) {
+    const y = load<i32>(targets + i), w = <f64>load<f32>(weights + i);
+    differs = differs || y != first;
+    W += w;
+    if (K == 0) {
+      squares += w * <f64>reinterpret<f32>(y);
+      continue;
+    }
+    const cell = totals + (<usize>y << 3), classWeight = load<f64>(cell);
+    squares += w * (classWeight + classWeight + w);
+    store<f64>(cell, classWeight + w);
+  }
+  if (K > 0) {
+    for (let i: usize = 0; i < end; i += 4) {
+      const y = load<i32>(targets + i);
+      if (load<f64>(totals + (<usize>y << 3)) > load<f64>(totals + (<usize>top << 3))) top = y;
+    }
+  }
+  store<f64>(job + WEIGHT$1, W);
+  store<f64>(job + SQUARES$1, squares);
+  store<i32>(job + TOP$1, top);
+  return differs;
+}
+export const STARTS$1: usize = 176;
+export const ZERO_BINS$1: usize = 184;
+export const ENTRIES$3: usize = 180;
+@inline
+export function seekColumn$1(at: usize, end: usize, column: u32): usize {
+  for (let bytes = end - at; bytes > 0; ) {
+    const half = bytes >> 3 << 2, isBefore = -usize(load<u32>(at + half) >> 8 < column);
+    at += bytes - half & isBefore;
+    bytes = half;
+  }
+  return at;
+}
+@inline
+export function findSparseBin$1(rowStart: usize, entries: usize, column: i32, zeroBin: u8): u8 {
+  const end = entries + (<usize>load<u32>(rowStart, 4) << 2), at = seekColumn$1(entries + (<usize>load<u32>(rowStart) << 2), end, column);
+  return at < end && load<u32>(at) >> 8 == <u32>column ? load<u8>(at) : zeroBin;
+}
+export const COLUMN_STARTS$1: usize = 188;
+export const COLUMN_ROWS$1: usize = 192;
+export const COLUMN_BINS$1: usize = 196;
+export function readSparseBins$1(job: usize, column: i32, lo: i32, m: i32): void {
+  const codes = place$1(job, CODES$1), zeroBin = load<u8>(place$1(job, ZERO_BINS$1) + column);
+  if (!field$1(job, HAS_POSITIONS$1)) {
+    const starts = place$1(job, STARTS$1), entries = place$1(job, ENTRIES$3), rows = place$1(job, TREE_ROWS$1) + (<usize>lo << 2);
+    for (let i: usize = 0; i < <usize>m; i++) {
+      store<u8>(codes + i, findSparseBin$1(starts + (<usize>load<u32>(rows + (i << 2)) << 2), entries, column, zeroBin));
+    }
+    return;
+  }
+  memory.fill(codes, zeroBin, m);
+  const start = place$1(job, COLUMN_STARTS$1) + (<usize>column << 2), last = load<u32>(start, 4);
+  for (let at: usize = load<u32>(start); at < last; at++) {
+    const row = <usize>load<u32>(place$1(job, COLUMN_ROWS$1) + (at << 2)), i = load<i32>(place$1(job, POSITIONS$1) + (row << 2)) - lo;
+    if (<u32>i < <u32>m) store<u8>(codes + i, load<u8>(place$1(job, COLUMN_BINS$1) + at));
+  }
+}
+export function readBins$2(job: usize, column: i32, lo: i32, m: i32): i32 {
+  const codes = place$1(job, CODES$1);
+  let minCode: u8 = 255, maxCode: u8 = 0;
+  if (place$1(job, STARTS$1)) {
+    readSparseBins$1(job, column, lo, m);
+    for (let i = 0; i < m; i++) {
+      const bin = load<u8>(codes + i);
+      minCode = min(minCode, bin);
+      maxCode = max(maxCode, bin);
+    }
+    return (<i32>minCode << 8) | maxCode;
+  }
+  const bins = place$1(job, BINS$2) + <usize>column * <usize>field$1(job, ROWS$2), rows = place$1(job, TREE_ROWS$1) + (<usize>lo << 2);
+  for (let i = 0; i < m; i++) {
+    const bin = load<u8>(bins + load<u32>(rows + (<usize>i << 2)));
+    store<u8>(codes + i, bin);
+    minCode = min(minCode, bin);
+    maxCode = max(maxCode, bin);
+  }
+  return (<i32>minCode << 8) | maxCode;
+}
+export function rankCategories$2(job: usize, m: i32, ranks: usize): void {
+  const codes = place$1(job, CODES$1), cells = place$1(job, CELLS$1), K = field$1(job, CLASSES$1), top = field$1(job, TOP$1);
+  const targets = place$1(job, TREE_TARGETS$1), weights = place$1(job, TREE_WEIGHTS$1);
+  memory.fill(cells, 0, 4096);
+  for (let i: usize = 0; i < <usize>m; i++) {
+    const cell = cells + (<usize>load<u8>(codes + i) << 4), w = <f64>load<f32>(weights + (i << 2));
+    const y = K > 0 ? <f64>i32(load<i32>(targets + (i << 2)) == top) : <f64>load<f32>(targets + (i << 2));
+    store<f64>(cell, load<f64>(cell) + w * y);
+    store<f64>(cell, load<f64>(cell, 8) + w, 8);
+  }
+  const order = cells + 4096;
+  let n: usize = 0;
+  for (let code = 0; code < MISSING$1; code++) {
+    const cell = cells + (<usize>code << 4), weight = load<f64>(cell, 8);
+    if (weight == 0) continue;
+    const mean = load<f64>(cell) / weight;
+    store<f64>(cell, mean);
+    let at = order + n++;
+    for (; at > order && load<f64>(cells + (<usize>load<u8>(at - 1) << 4)) > mean; at--) store<u8>(at, load<u8>(at - 1));
+    store<u8>(at, code);
+  }
+  memory.fill(ranks, <u8>MISSING$1, 256);
+  for (let i: usize = 0; i < n; i++) store<u8>(ranks + load<u8>(order + i), <u8>i);
+}
+export function forest_begin_5(job: usize, counts: usize, bag: usize, ends: usize, draws: i32): void {
+  const n = field$1(job, ROWS$2);
+  drawRows$1(job, counts, ends, draws);
+  const rows = place$1(job, TREE_ROWS$1), targets = place$1(job, TREE_TARGETS$1), weights = place$1(job, TREE_WEIGHTS$1);
+  const T = field$1(job, TARGET_COUNT$1), orderTarget = T > 0 ? <i32>(uniform$1(job + RANDOM$1) * <f64>T) : 0;
+  const labels = T > 0 ? place$1(job, TARGETS$1) + (<usize>orderTarget << 2) : place$1(job, DIRECTORY$1) + 12;
+  const labelBytes: usize = T > 0 ? <usize>T << 2 : 16;
+  const positions = place$1(job, POSITIONS$1);
+  if (positions) memory.fill(positions, 255, <usize>n << 2);
+  let m: usize = 0;
+  for (let i = 0; i < n; i++) {
+    const at = <usize>i << 2, times = load<i32>(counts + at), weight = load<f32>(place$1(job, WEIGHTS$1) + at);
+    if (times == 0 || !(weight > 0)) continue;
+    const byte = bag + (i >> 3);
+    store<u8>(byte, load<u8>(byte) | (<u8>1 << <u8>(i & 7)));
+    store<i32>(rows + m, i);
+    store<i32>(targets + m, load<i32>(labels + <usize>i * labelBytes));
+    store<f32>(weights + m, <f32>times * weight);
+    if (positions) store<i32>(positions + at, <i32>(m >>> 2));
+    m += 4;
+  }
+  store<i32>(job + HAS_POSITIONS$1, i32(positions != 0));
+  const entry = place$1(job, STACK$1);
+  store<i32>(entry, 0);
+  store<i32>(entry, 0, 4);
+  store<i32>(entry, <i32>(m >>> 2), 8);
+  store<i32>(entry, 0, 12);
+  store<i32>(job + OPEN$5, 1);
+  store<i32>(job + NODE_COUNT$1, 1);
+  store<i32>(job + WORD_COUNT$1, 0);
+  const rowCount = <i32>(m >>> 2), order = place$1(job, ORDER$1);
+  let hasTotals = false;
+  for (let i = 0; i < field$1(job, COLUMNS$1); i++) {
+    const column = load<i32>(order + (<usize>i << 2));
+    if (!isCategory$1(job, column)) continue;
+    if (!hasTotals) sumNode$1(job, 0, rowCount);
+    hasTotals = true;
+    readBins$2(job, column, 0, rowCount);
+    rankCategories$2(job, rowCount, ranksOf$1(job, column));
+  }
 }

@@ -118,3 +118,5 @@ export { sparse_rest_6 } from './6108e216';
 export { rank_pairs_12 } from './6108e216';
 export { rank_score_9 } from './6108e216';
 export { parse_named_ratings_19 } from './eda83ea8';
+export { trees_cuts_6 } from './eda83ea8';
+export { forest_begin_5 } from './eda83ea8';

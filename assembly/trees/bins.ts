@@ -3,7 +3,7 @@
 //   bin(x) = the number of cuts below x            so x ≤ cut_b where bin(x) ≤ b            255: x is missing
 //
 // Cuts are halfway between neighbouring values. If a column has too many distinct values, the cuts are at quantiles of
-// a sample; with many rows, the bins in both tails are smaller. The bin of a category is its index.
+// a sample; the bins in long tails are smaller. The bin of a category is its index.
 //
 //   kinds   an i32 per column: the number of bins, negative for a categorical column
 //   cuts    256 f32 per column, infinite after the last cut
@@ -158,23 +158,38 @@ function countValues(count: i32, values: usize, zeros: i32, work: usize, pairs: 
   return n;
 }
 
-/** Tails get smaller bins only above this many rows. With fewer rows, all bins are small anyway. */
-const TAIL_MIN_ROWS: i32 = 10_000;
-/** Growth of bin sizes in the tails: a bin that is r rows away from the nearer end holds 1 + GROWTH × r rows. */
+/** From this many rows on, a bin in a tail may hold one row. It holds one more for every TAIL_ROWS_STEP rows less. */
+const TAIL_ROWS: i32 = 10_000, TAIL_ROWS_STEP: f64 = 250;
+/** Growth of bin sizes in the tails: a bin that is r rows away from the nearer end holds GROWTH × r more rows. */
 const GROWTH: f64 = 0.3;
+/** Bins in the tails are no narrower than equal-width bins over this many interquartile ranges. */
+const TAIL_SPAN: f64 = 16;
+
+/** The value of the row with a rank, among the distinct values with their counts. */
+function findRankedValue(rank: i32, pairs: usize): f64 {
+  for (; rank >= load<i32>(pairs, 4); pairs += 8) rank -= load<i32>(pairs, 4);
+  return load<f32>(pairs);
+}
 
 /**
  * Replaces the counts of n distinct values by weights (f32), and returns their sum. Each bin later gets an equal share
- * of this sum. A value's weight is its count, scaled up in both tails, so that extreme values get their own bins. In
- * heavy-tailed columns, extreme values lie furthest apart.
+ * of this sum. A value's weight is its count, scaled up in the tails as far as the values there lie apart. So outliers
+ * get their own bins, but the last few timestamps do not: all later rows would share their noise.
  */
-function weightTails(n: i32, total: i32, maxBins: i32, pairs: usize): f64 {
-  const meanBinRows = <f64>total / maxBins;
+function weightTails(n: i32, total: i32, maxBins: i32, ignoresGaps: i32, pairs: usize): f64 {
+  const meanBinRows = <f64>total / maxBins, minRows = 1 + <f64>max(0, TAIL_ROWS - total) / TAIL_ROWS_STEP;
+  const span = TAIL_SPAN * (findRankedValue(total - 1 - (total >> 2), pairs) - findRankedValue(total >> 2, pairs));
   let sum: f64 = 0, before = 0;
   for (let i = 0; i < n; i++, pairs += 8) {
-    const count = load<i32>(pairs, 4), endDistance = min(before, total - before - count);
-    const factor = total > TAIL_MIN_ROWS ? max<f64>(1, meanBinRows / (1 + GROWTH * <f64>endDistance)) : 1;
-    store<f32>(pairs, <f32>(<f64>count * factor), 4);
+    const count = load<i32>(pairs, 4), after = total - before - count;
+    let factor = meanBinRows / (minRows + GROWTH * <f64>min(before, after));
+    if (ignoresGaps) factor = total > TAIL_ROWS ? factor : 1;
+    else if (factor > 1) {
+      const gap = abs(<f64>load<f32>(before < after ? pairs + 8 : pairs - 8) - <f64>load<f32>(pairs));
+      const limit = gap / span * <f64>total / <f64>count;
+      if (limit < factor) factor = limit;
+    }
+    store<f32>(pairs, <f32>(<f64>count * max<f64>(1, factor)), 4);
     sum += <f64>load<f32>(pairs, 4);
     before += count;
   }
@@ -185,14 +200,16 @@ function weightTails(n: i32, total: i32, maxBins: i32, pairs: usize): f64 {
  * Computes the cuts of a column with `count` values, which omit all its `zeros` or none. Returns the number of bins, at most
  * `most` ≤ 255, or 1 if there is nothing to split. A column with one distinct value and missing ones gets 2 bins; the
  * second stays empty. `values` is overwritten. work: 12 (count + 1) + 8192 bytes.
+ * ignoresGaps: refines both tails above TAIL_ROWS rows whatever their values, as checkpoints of earlier versions need.
  */
-export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, cuts: usize, work: usize): i32 {
+export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, ignoresGaps: i32, cuts: usize, work: usize): i32 {
   const pairs = work + 8192 + (<usize>count << 2), n = countValues(count, values, zeros, work, pairs);
   for (let i: usize = 0; i < 1024; i += 4) store<f32>(cuts + i, f32.POSITIVE_INFINITY);
   let total = 0;
   for (let i = 0; i < n; i++) total += load<i32>(pairs + (<usize>i << 3), 4);
+  if (n == 0) return 1;
   if (n == 1) return total < count + zeros ? 2 : 1;
-  let rest = weightTails(n, total, most, pairs), binWeight: f64 = 0, bins = most, cut = cuts;
+  let rest = weightTails(n, total, most, ignoresGaps, pairs), binWeight: f64 = 0, bins = most, cut = cuts;
   for (let i = 0; i < n - 1; i++) {
     const pair = pairs + (<usize>i << 3);
     binWeight += <f64>load<f32>(pair, 4);

@@ -138,6 +138,28 @@ function findNumericSplit(
 const NOISE_GAIN: f64 = 0.6366197723675814;
 const FREE_CATEGORIES: f64 = 5;
 
+/** With more categories than this, a radix sort on 16 bits of their means leaves the insertion sort little to do. */
+const RADIX_MIN_CATEGORIES: usize = 40;
+
+/** A stable counting sort of n codes, each by the byte at keys + 2 · code. counts: 256 bytes, which may wrap around. */
+function sortCodesByByte(n: usize, from: usize, keys: usize, to: usize, counts: usize): void {
+  memory.fill(counts, 0, 256);
+  for (let i: usize = 0; i < n; i++) {
+    const count = counts + load<u8>(keys + (<usize>load<u8>(from + i) << 1));
+    store<u8>(count, load<u8>(count) + 1);
+  }
+  for (let at = counts, sum: u32 = 0; at < counts + 256; at++) {
+    const count = load<u8>(at);
+    store<u8>(at, sum);
+    sum += count;
+  }
+  for (let i: usize = 0; i < n; i++) {
+    const code = load<u8>(from + i), next = counts + load<u8>(keys + (<usize>code << 1)), position = load<u8>(next);
+    store<u8>(to + position, code);
+    store<u8>(next, position + 1);
+  }
+}
+
 /**
  * Tries the splits of a categorical column, with categories sorted by mean. Missing values count as a category.
  * work: 2304 bytes.
@@ -146,18 +168,31 @@ function findCategoricalSplit(
   job: usize, column: i32, bins: i32, cells: usize, missing: i64, total: i64, smoothing: f64, bounds: i32, work: usize,
 ): void {
   const g = load<f64>(job), h = load<f64>(job, 8), order = work + 2048;
-  let n: usize = 0;
+  // No split gains more than a leaf for every category would.
+  let n: usize = 0, maxGain: f64 = 0;
   for (let code = 0; code <= MISSING; code++) {
     if (code == bins) code = MISSING;
     const cell = code == MISSING ? missing : load<i64>(cells + (<usize>code << 3));
     if (cell == 0) continue;
+    const G = g * <f64><i32>(cell >> 32), H = h * <f64><u32>cell, bits = reinterpret<i32>(<f32>(G / (H + smoothing)));
+    maxGain += G * G / H;
+    store<u16>(work + (<usize>code << 1), (bits ^ (bits >> 31 | i32.MIN_VALUE)) >>> 16);
+    store<u8>(order + n++, code);
+  }
+  const noiseGain = NOISE_GAIN * load<f64>(job, NOISE) * max(<f64>n - FREE_CATEGORIES, 0);
+  if (maxGain / ROUNDING_MARGIN - noiseGain < load<f64>(job, GAIN)) return;
+  if (n > RADIX_MIN_CATEGORIES) {
+    sortCodesByByte(n, order, work, work + 512, work + 768);
+    sortCodesByByte(n, work + 512, work + 1, order, work + 768);
+  }
+  for (let i: usize = 0; i < n; i++) {
+    const code = <i32>load<u8>(order + i), cell = code == MISSING ? missing : load<i64>(cells + (<usize>code << 3));
     const mean = g * <f64><i32>(cell >> 32) / (h * <f64><u32>cell + smoothing);
     store<f64>(work + (<usize>code << 3), mean);
-    let at = order + n++;
+    let at = order + i;
     for (; at > order && load<f64>(work + (<usize>load<u8>(at - 1) << 3)) > mean; at--) store<u8>(at, load<u8>(at - 1));
     store<u8>(at, <u8>code);
   }
-  const noiseGain = NOISE_GAIN * load<f64>(job, NOISE) * max(<f64>n - FREE_CATEGORIES, 0);
   let left: i64 = 0, best: usize = 0;
   for (let i: usize = 0; i + 1 < n; i++) {
     const code = <i32>load<u8>(order + i);

@@ -39,8 +39,8 @@ function drawRows(job: usize, counts: usize, ends: usize, draws: i32): void {
   }
 }
 
-/** Draws the rows of a tree, sets their bits in `bag`, and opens the tree's root. */
-export function forest_begin(job: usize, counts: usize, bag: usize, ends: usize, draws: i32): void {
+/** Draws the rows of a tree, sets their bits in `bag`, and opens the tree's root. classSeed: see rankCategories. */
+export function forest_begin(job: usize, counts: usize, bag: usize, ends: usize, draws: i32, classSeed: u32): void {
   const n = field(job, ROWS);
   drawRows(job, counts, ends, draws);
   const rows = fieldAddress(job, TREE_ROWS), targets = fieldAddress(job, TREE_TARGETS), weights = fieldAddress(job, TREE_WEIGHTS);
@@ -80,7 +80,7 @@ export function forest_begin(job: usize, counts: usize, bag: usize, ends: usize,
     if (!hasTotals) sumNode(job, 0, rowCount);
     hasTotals = true;
     readBins(job, column, 0, rowCount);
-    rankCategories(job, rowCount, columnRanks(job, column));
+    rankCategories(job, rowCount, classSeed, columnRanks(job, column));
   }
 }
 

@@ -5,6 +5,7 @@
 //
 // It is the decrease of the Gini impurity, or of the variance, plus a constant. Rows move from the right side to the
 // left bin by bin. Small nodes sort their rows; large ones fill a histogram. Missing values are tried on both sides.
+import { mix } from '../math';
 import { MISSING } from './bins';
 import {
   TOTALS, BIN, CELLS, CLASSES, CODES, COLUMN, MIN_WEIGHT, LEFT, MISSING_SIDE, TREE_TARGETS, TREE_WEIGHTS, SCORE, SORTED, SQUARES,
@@ -160,15 +161,17 @@ function scanCells(job: usize, column: i32, minCode: i32, last: i32, missing: us
 /**
  * Ranks categories by their labels over the first m rows, whose bins are in CODES: by the share of the most frequent
  * class, or by the mean. For two classes, and for numbers, the best subset is then a range of ranks (Fisher 1958).
- * ranks: 256 bytes.
+ * With more classes, one share leaves most categories tied. So unless `classSeed` is 0, it draws a random score for each
+ * class, and the mean score decides: categories with similar classes become neighbours. ranks: 256 bytes.
  */
-export function rankCategories(job: usize, m: i32, ranks: usize): void {
+export function rankCategories(job: usize, m: i32, classSeed: u32, ranks: usize): void {
   const codes = fieldAddress(job, CODES), cells = fieldAddress(job, CELLS), K = field(job, CLASSES), top = field(job, TOP);
   const targets = fieldAddress(job, TREE_TARGETS), weights = fieldAddress(job, TREE_WEIGHTS);
   memory.fill(cells, 0, 4096);
   for (let i: usize = 0; i < <usize>m; i++) {
     const cell = cells + (<usize>load<u8>(codes + i) << 4), w = <f64>load<f32>(weights + (i << 2));
-    const y = K > 0 ? <f64>i32(load<i32>(targets + (i << 2)) == top) : <f64>load<f32>(targets + (i << 2));
+    const label = load<i32>(targets + (i << 2));
+    const y = K == 0 ? <f64>reinterpret<f32>(label) : K > 2 && classSeed != 0 ? <f64>mix(classSeed, label) : <f64>i32(label == top);
     store<f64>(cell, load<f64>(cell) + w * y);
     store<f64>(cell, load<f64>(cell, 8) + w, 8);
   }

@@ -108,6 +108,8 @@ export type TrainJob = {
   readonly legacySplits?: true;
   /** Leave out columns with many categories: a resumed checkpoint lacks them, or a candidate of a search cannot take them. */
   readonly fewCategories?: true;
+  /** The job continues a checkpoint from before trees kept their rare categories. */
+  readonly dropsRareCategories?: true;
   /** Why this training fits no column offsets, although its model allows them. */
   readonly needsOrigin?: string | undefined;
   /** Standardise the columns of a table if their units differ: see standardize.ts. */

@@ -84,6 +84,9 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
     ...(resumed?.legacySplits && { legacySplits: true as const }),
     ...(resumed?.legacyWeights && { legacyWeights: true as const }),
     ...(resumed?.hasManyCategories === false && { fewCategories: true as const }),
+    ...(resumed?.states.some((state) => state.gradualTrees !== true) && {
+      dropsRareCategories: true as const,
+    }),
     ...(resumed?.hasOffsets === false && {
       needsOrigin: 'the checkpoint was created without offsets',
     }),

@@ -99,7 +99,10 @@ export async function readTrainingData(
     ...(job.legacyWeights && { weightRules: { ...model.weightRules, legacy: true } }),
     whole: model.whole === true,
     ids: model.ids,
-    manyCategories: job.fewCategories !== true && model.takesManyCategories?.(job.options),
+    manyCategories:
+      job.fewCategories !== true &&
+      model.takesManyCategories?.(job.options) &&
+      (job.dropsRareCategories ? ('recurring' as const) : true),
     needsOrigin: job.needsOrigin ?? explainOrigin(model, job.options),
     ...(job.spill !== undefined && { spill: { directory: job.spill } }),
     ...(spillPolicy !== undefined && {

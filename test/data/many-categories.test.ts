@@ -50,11 +50,13 @@ test('many categories: five rows per value make a category, in chunks of any siz
   }
 });
 
-test('many categories: other models leave them out, and trees keep 254 of those with few rows', async () => {
+test('many categories: other models leave them out, and trees keep those with few rows too', async () => {
   assert.equal(await countCategories(path, {}), { brand: 300 });
   const table = { categorical: ['rare'], drop: ['product', 'shop_id', 'zip', 'key'] };
   const counts = await countCategories(path, { coded: true, manyCategories: true, table });
-  assert.equal(counts, { brand: 300, rare: 254 });
+  assert.equal(counts, { brand: 300, rare: 2000 });
+  const resumed = await countCategories(path, { coded: true, manyCategories: 'recurring', table });
+  assert.equal(resumed, { brand: 300, rare: 254 });
 });
 
 test('many categories: a chunk may have more than 32,768 values, and a column keeps 65,536', async () => {

@@ -114,6 +114,7 @@ onEveryBuild(
         lab.output(values),
         zeros,
         255,
+        0,
         cuts,
         work,
       );

@@ -33,6 +33,7 @@ onEveryBuild(
           lab.output(values),
           zeros,
           most,
+          0,
           cuts,
           work,
         );
@@ -66,22 +67,36 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('many rows: the few smallest and largest values have bins of their own', (lab) => {
-  const column = Float32Array.from({ length: 20_000 }, (_, i) => (i * 7919) % 20_000).map(
-    (x) => x + 1,
-  );
-  const cuts = lab.output(1024);
-  const work = lab.output(12 * (column.length + 1) + 8192);
-  const bins = lab.kernels.trees_cuts(column.length, lab.output(column), 0, 255, cuts, work);
-  assert.ok(bins > 250, `${bins} bins`);
-  const found = lab.f32(cuts, bins - 1);
-  const sizes = Array.from(found, (cut, i) => Math.floor(cut) - Math.floor(found[i - 1] ?? 0));
-  const sizesOfBoth = [sizes, [...sizes, 20_000 - Math.floor(found.at(-1))].reverse()];
-  for (const own of sizesOfBoth) {
-    assert.ok(own[0]! <= 2 && own[5]! <= 10, `bins at an end: ${own.slice(0, 20).join()}`);
-  }
-  assert.ok(Math.max(...sizes) < (1.25 * 20_000) / 255, 'other bins are hardly larger for it');
-});
+onEveryBuild(
+  'many rows: outliers have bins of their own, and evenly spaced values do not',
+  (lab) => {
+    const rows = 20_000;
+    const measureBins = (toValue: (share: number) => number, ignoresGaps: number) => {
+      const column = Float32Array.from({ length: rows }, (_, i) =>
+        toValue((((i * 7919) % rows) + 0.5) / rows),
+      );
+      const [cuts, work] = [lab.output(1024), lab.output(12 * (rows + 1) + 8192)];
+      const bins = lab.kernels.trees_cuts(
+        rows,
+        lab.output(column),
+        0,
+        255,
+        ignoresGaps,
+        cuts,
+        work,
+      );
+      assert.ok(bins > 250, `${bins} bins`);
+      const ends = Array.from(lab.f32(cuts, bins), (cut) => column.filter((x) => x <= cut).length);
+      return ends.map((end, i) => end - (ends[i - 1] ?? 0));
+    };
+    for (const sizes of [measureBins((p) => Math.log(p / (1 - p)), 0), measureBins((p) => p, 1)]) {
+      for (const own of [sizes, sizes.toReversed()])
+        assert.ok(own[0]! <= 2 && own[5]! <= 10, `bins at an end: ${own.slice(0, 20).join()}`);
+      assert.ok(Math.max(...sizes) < (1.25 * rows) / 255, 'other bins are hardly larger for it');
+    }
+    assert.is(Math.min(...measureBins((p) => p, 0)), Math.floor(rows / 255));
+  },
+);
 
 type Case = {
   readonly n: number;
@@ -222,7 +237,7 @@ onEveryBuild('trees: a row of weight 3 is drawn as three rows are', (lab) => {
   const countDraws = (n: number, ends: number) => {
     const one = { n, K: 2, bins: 7, seed: 5 };
     const { at, counts, bag } = placeJob(lab, one, drawRows(one), createPrng(9, 1));
-    lab.kernels.forest_begin(at, counts, bag, ends, copies.length);
+    lab.kernels.forest_begin(at, counts, bag, ends, copies.length, 0);
     lab.check(`${n} rows`);
     return lab.i32(counts, n);
   };
@@ -242,7 +257,7 @@ onEveryBuild(
       lab.reset();
       const data = drawRows(one);
       const { at, own, tree, counts, bag } = placeJob(lab, one, data, createPrng(one.seed, 1));
-      lab.kernels.forest_begin(at, counts, bag, 0, 0);
+      lab.kernels.forest_begin(at, counts, bag, 0, 0, 0);
       const times = lab.i32(counts, n);
       assert.is(
         times.reduce((sum, x) => sum + x, 0),
@@ -333,7 +348,7 @@ onEveryBuild(
         fields.set([2, K, 2, 3], 1);
         fields.set([table, 2], 42);
       });
-      lab.kernels.forest_begin(job.at, job.counts, job.bag, 0, 0);
+      lab.kernels.forest_begin(job.at, job.counts, job.bag, 0, 0, 0);
       const times = [...lab.i32(job.counts, n)];
       assert.is(lab.kernels.forest_grow(job.at, 1 << 30), 0);
       lab.check(kind);

@@ -35,8 +35,11 @@ export type SamplesOptions = LoadOptions &
      * change is that missing cells of numeric columns are NaN.
      */
     readonly coded?: boolean | 'numbers' | undefined;
-    /** CSV: use columns with thousands of recurring values as categories (table/many-categories.ts). */
-    readonly manyCategories?: boolean | undefined;
+    /**
+     * CSV: use columns with thousands of recurring values as categories (table/many-categories.ts). `recurring`, for
+     * checkpoints of earlier versions: other coded columns keep only their 254 most frequent categories.
+     */
+    readonly manyCategories?: boolean | 'recurring' | undefined;
     /** Width and height that images of other sizes are scaled to; detected when absent. */
     readonly imageSize?: { readonly width: number; readonly height: number } | undefined;
     /** CSV: whether a column that names the rows is kept as their ids. */

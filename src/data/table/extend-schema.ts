@@ -41,9 +41,13 @@ function appendCategories(known: readonly string[], { texts }: ColumnStats, maxC
   return [...known, ...added.sort()];
 }
 
-function extendCategories(feature: FeatureColumn, column: ColumnStats): FeatureColumn {
+function extendCategories(
+  feature: FeatureColumn,
+  column: ColumnStats,
+  takesMany: boolean,
+): FeatureColumn {
   if (feature.kind === 'code') {
-    const limit = feature.categories.length > MAX_CODES ? CATEGORIES_MAX : MAX_CODES;
+    const limit = takesMany || feature.categories.length > MAX_CODES ? CATEGORIES_MAX : MAX_CODES;
     return { ...feature, categories: appendCategories(feature.categories, column, limit) };
   }
   if (feature.kind !== 'category') return feature;
@@ -106,12 +110,12 @@ function layOut(features: readonly FeatureColumn[]): FeatureColumn[] {
   });
 }
 
-/** Returns the extended schema. `codes`: see `Schema.missingValues`. */
+/** Returns the extended schema. `codes`: see `Schema.missingValues`. `takesMany`: a coded column may outgrow a byte. */
 export async function extendSchema(
   session: Session,
   probes: Probes,
   schema: Schema,
-  codes: readonly string[],
+  { codes, takesMany }: { readonly codes: readonly string[]; readonly takesMany: boolean },
 ): Promise<Schema> {
   const { fields } = matchSchema(probes[0], schema);
   const canGrow = (feature: FeatureColumn, i: number) =>
@@ -125,7 +129,8 @@ export async function extendSchema(
   const features: FeatureColumn[] = [];
   for (const [i, feature] of schema.features.entries()) {
     if (!canGrow(feature, i)) features.push(feature);
-    else if (feature.kind !== 'words') features.push(extendCategories(feature, columns[i]!));
+    else if (feature.kind !== 'words')
+      features.push(extendCategories(feature, columns[i]!, takesMany));
     else features.push(await extendWords(session, probes, feature, columns[i]!));
   }
   // Sparse rows of a table without names are not sorted, so its features must stay in the order of its fields.

@@ -201,7 +201,12 @@ export async function applySchema(
   const [first] = probes;
   const codes = [...(saved.missingValues ?? []), ...parseMissingCodes(table.missingValues)];
   const schema =
-    options.extend === true ? await extendSchema(session, probes, saved, codes) : saved;
+    options.extend === true
+      ? await extendSchema(session, probes, saved, {
+          codes,
+          takesMany: options.manyCategories === true,
+        })
+      : saved;
   const matched = matchSchema(first, schema);
   const profileOptions = { asTexts: [], distinctMax: chooseTextLimit(schema), codes };
   const profiled = dropNonDataRows(await profileTable(session, probes, profileOptions));

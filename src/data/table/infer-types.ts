@@ -183,7 +183,7 @@ export async function inferTable(
   }
   const { judged: types, locale, notes } = inferred;
   useOnlyTextColumn(profiled.columns, types, uses);
-  if (options.manyCategories === true)
+  if ((options.manyCategories ?? false) !== false)
     profiled = await admitManyCategories(session, probes, { profiled, types, uses, codes });
   const { columns } = profiled;
   const features = columns.filter(({ at }) => !isPredicted(at));

@@ -31,7 +31,7 @@ function keepMostFrequent(categories: readonly string[], { texts }: ColumnStats,
   return categories.filter((text) => top.has(text));
 }
 
-/** The categories that get a code. Target statistics need several rows per value; otherwise rare ones are omitted. */
+/** The categories that get a code. */
 export const selectCodedCategories = (
   categories: readonly string[],
   column: ColumnStats,
@@ -40,7 +40,9 @@ export const selectCodedCategories = (
   keepMostFrequent(
     categories,
     column,
-    manyCategories === true && hasRecurringValues(column) ? CATEGORIES_MAX : MAX_CODES,
+    manyCategories === true || (manyCategories === 'recurring' && hasRecurringValues(column))
+      ? CATEGORIES_MAX
+      : MAX_CODES,
   );
 
 /** True for a column that is left out for its many values, unless it is clear that they hardly recur. */

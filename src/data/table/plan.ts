@@ -64,7 +64,7 @@ type EncodingOptions = {
   readonly missing: TableOptions['missing'];
   /** Categories become numbers, and missing cells stay NaN: see CodeColumn. */
   readonly coded?: SamplesOptions['coded'] | undefined;
-  readonly manyCategories?: boolean | undefined;
+  readonly manyCategories?: SamplesOptions['manyCategories'];
   /** The numeric fields whose missing cells stay NaN. */
   readonly gaps: { has(field: number): boolean };
   /** The vocabulary of each text column, with the inverse document frequencies (`rarity`). */

@@ -206,7 +206,20 @@ const describeResumedState = ([state]: ResumeInfo['states']) => ({
   hasRawColumns: state !== undefined && state.centred !== true,
   hasRawLabels: state !== undefined && state.labelScaling !== true,
   hasShortWindows: state !== undefined && state.longWindows !== true,
+  hasLegacyTrees: state !== undefined && state.gradualTrees !== true,
 });
+
+/** The flags for new states. A resumed job keeps those of the version that began it. */
+function listVersionFlags(states: ResumeInfo['states']) {
+  const resumed = describeResumedState(states);
+  return {
+    occurring: !resumed.hasAllColumns,
+    centred: !resumed.hasRawColumns,
+    labelScaling: !resumed.hasRawLabels,
+    longWindows: !resumed.hasShortWindows,
+    gradualTrees: !resumed.hasLegacyTrees,
+  };
+}
 
 /**
  * Part files of large states. All hosts write them together while the run waits. Rank 0 then records their names in the
@@ -391,10 +404,6 @@ export async function openCheckpoint(
   if (world.rank > 0) return createFollowerCheckpoint(resumed, files);
   const partitions = defaultPartitionCount(world, minPartitions);
   const cancelWarning = warnIfNeverSaved(job, everyMs, hooks);
-  const occurring = !describeResumedState(states).hasAllColumns;
-  const centred = !describeResumedState(states).hasRawColumns;
-  const labelScaling = !describeResumedState(states).hasRawLabels;
-  const longWindows = !describeResumedState(states).hasShortWindows;
   return {
     checkpointer: createCheckpointer(resumed, files, {
       everyMs,
@@ -407,7 +416,7 @@ export async function openCheckpoint(
         cancelWarning();
         const written = new Date().toISOString();
         const launch = job.checkpoint.fresh ? job.launch?.id : undefined;
-        const flags = { occurring, centred, labelScaling, longWindows, launch };
+        const flags = { ...listVersionFlags(states), launch };
         writer.put(snapshot, { ...of, partitions, ...flags, written, files: partFiles });
       },
     }),

@@ -36,6 +36,8 @@ export type StateHeader = {
   readonly labelScaling?: boolean | undefined;
   /** True if the windows of lda may have more than 64 tokens for each word. Those of earlier versions do not. */
   readonly longWindows?: boolean | undefined;
+  /** True if trees have category blocks, and defaults that change gradually with size. Those of earlier versions do not. */
+  readonly gradualTrees?: boolean | undefined;
   readonly identity: Identity;
   readonly written: string;
   /** With --fresh: the id of the launch that wrote the state. */

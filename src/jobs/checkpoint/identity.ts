@@ -42,6 +42,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'cluster',
   'data',
   'heldBack',
+  'dropsRareCategories',
   'fewCategories',
   'legacySplits',
   'legacyWeights',

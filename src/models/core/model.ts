@@ -95,6 +95,8 @@ export type Checkpointer = {
   readonly hasRawLabels?: boolean | undefined;
   /** True if the state is of a version in which the windows of lda had 64 tokens for each word. It keeps them. */
   readonly hasShortWindows?: boolean | undefined;
+  /** True if the state is of a version whose trees had other bins, encodings and defaults. It keeps them. */
+  readonly hasLegacyTrees?: boolean | undefined;
   /** Called when a run of the job begins. `resume`: state from which it continues. */
   begin(program: string): {
     readonly resume?: Snapshot | undefined;

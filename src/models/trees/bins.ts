@@ -170,6 +170,9 @@ export const binnedBytes = (
     partitions: 1,
   });
 
+/** Addresses of binned rows as lists of entries, and of each column's zero bin: assembly/trees/sparse.ts. */
+export type SparseBins = Readonly<Record<'starts' | 'entries' | 'usual', number>>;
+
 /** Addresses of the binned rows. */
 export type BinnedRows = Awaited<ReturnType<typeof binRows>>;
 

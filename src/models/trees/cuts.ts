@@ -30,6 +30,10 @@ export type CutOptions = {
   readonly trainingRows: number;
   /** With sample weights: the rows that the cuts are computed from. */
   readonly resampled?: Resampled | undefined;
+  /** The columns that hold points in time. */
+  readonly timeColumns?: readonly number[];
+  /** See trees_cuts. */
+  readonly ignoresGaps?: boolean;
 };
 
 type Context = PushContext<CutOptions, RowReader>;
@@ -238,6 +242,19 @@ function collectValues(ctx: Context): void {
   ctx.allToAll({ sends, receives });
 }
 
+/**
+ * All later rows fall into the last bin of a time column. So this share of the bins is merged into it: one session or
+ * one unusual week must not decide the future.
+ */
+const mergedTimeShare = 1 / 64;
+
+/** Returns the new number of bins. */
+function widenLastBin({ arena }: Context, cuts: number, bins: number): number {
+  const kept = bins - Math.round(mergedTimeShare * bins);
+  arena.f32.fill(Infinity, cuts / 4 + kept - 1, cuts / 4 + bins);
+  return kept;
+}
+
 function cutColumns(ctx: Context): void {
   const { arena, kernels, options, hosts } = ctx;
   const { columns } = ctx.data as Samples;
@@ -255,6 +272,7 @@ function cutColumns(ctx: Context): void {
   const sample = countSample(ctx);
   const binsMax = maxBins({ columns, rows: options.resampled?.repeated ?? options.trainingRows });
   const categories = new Map(options.categories);
+  const ignoresGaps = Number(options.ignoresGaps === true);
   totals.forEach((count, i) => {
     ctx.poll();
     let to = values;
@@ -265,7 +283,8 @@ function cutColumns(ctx: Context): void {
       to += bytes;
     }
     const cuts = ctx.buffer('cuts') + (first + i) * cutBytes;
-    const bins = kernels.trees_cuts(count, values, sample - count, binsMax, cuts, work);
+    let bins = kernels.trees_cuts(count, values, sample - count, binsMax, ignoresGaps, cuts, work);
+    if (options.timeColumns?.includes(first + i)) bins = widenLastBin(ctx, cuts, bins);
     const codes = categories.get(first + i);
     arena.i32[ctx.buffer('kinds') / 4 + first + i] =
       codes === undefined ? bins : -Math.max(codes, bins);

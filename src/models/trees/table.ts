@@ -1,7 +1,8 @@
 // The table on which trees are grown: binned, weighted, with the columns that splits may use.
 import { collective } from '../../base/collective.ts';
+import { isDateName } from '../../data/table/names.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { MAX_CODES } from '../../engine/dataset/schema.ts';
+import { MAX_CODES, type FeatureColumn } from '../../engine/dataset/schema.ts';
 import { tensorAddress } from '../core/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { scanHosts } from '../core/parallel/host-scan.ts';
@@ -57,6 +58,9 @@ export function locateWarmStartTrees(from: TrainedModel | undefined): WarmStartT
   return { trees, nodes: tensorLength('nodes'), words: tensorLength('words'), at };
 }
 
+const isTime = ({ kind, name, part }: FeatureColumn): boolean =>
+  part === undefined && (kind === 'date' || (kind === 'number' && isDateName(name)));
+
 type TableOptions = {
   /** Number of columns that are interleaved in memory: see assembly/trees/bins.ts. */
   readonly width: number;
@@ -96,6 +100,9 @@ export async function buildBinnedTable(
     width,
     levels,
     sparse: choices.every(Boolean),
+    ...(session.keeping?.hasLegacyTrees === true
+      ? { ignoresGaps: true }
+      : { timeColumns: features.filter(isTime).map(({ to }) => to) }),
     trainingRows: heldFrom ?? data.rows,
     rowWeights: rowWeights === undefined ? 0 : storeFloats(session.host.arena, weigh(rowWeights)),
     // The bins of a column with more categories are rewritten by target-encoding/encoder.ts.

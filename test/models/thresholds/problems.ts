@@ -103,3 +103,25 @@ export const drawRatings = (rows: number): Problem =>
     const [user, item] = [prng.below(4000), prng.below(2000)];
     return `${user} ${item} ${round(3 + Math.cos(user ** 2 - item ** 2) + 0.5 * drawNormal(prng))}`;
   });
+
+/** The target of a row. `effect` belongs to its store; like `x` and `noise`, it is standard normal. */
+export type StoreTarget = (
+  row: Readonly<Record<'store' | 'effect' | 'x' | 'noise', number>>,
+) => number | string;
+
+/** A categorical column, a number and the label `y`. The test rows are of the first 250 stores. */
+export function drawStores(
+  {
+    stores,
+    rowsEach = 40,
+    seed = 1,
+  }: { readonly stores: number; readonly rowsEach?: number; readonly seed?: number },
+  target: StoreTarget,
+): Problem {
+  const formatRow = (prng: Prng, row: number) => {
+    const store = row < 0 ? -row % 250 : Math.floor(row / rowsEach);
+    const [effect, x] = [drawNormal(createPrng(2 + seed, store)), round(drawNormal(prng))];
+    return `s${store},${x},${target({ store, effect, x, noise: drawNormal(prng) })}`;
+  };
+  return createProblem({ rows: stores * rowsEach, testRows: 4000 }, formatRow, 'store,x,y\n');
+}

@@ -2,5 +2,10 @@
 import { linearThresholds } from './linear.ts';
 import { otherThresholds } from './others.ts';
 import type { Threshold } from './threshold.ts';
+import { treeThresholds } from './trees.ts';
 
-export const thresholds: readonly Threshold[] = [...linearThresholds, ...otherThresholds];
+export const thresholds: readonly Threshold[] = [
+  ...linearThresholds,
+  ...treeThresholds,
+  ...otherThresholds,
+];

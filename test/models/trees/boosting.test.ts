@@ -155,7 +155,9 @@ test('a small table says itself how many trees it is worth, and all of its rows 
   const found = await new BoostingRegressor({ threads: 1 }).fit(rows, 'y');
   const trees = found.summary.passes;
   assert.ok(trees < 60, `${trees} turns`);
-  const plain = { threads: 1, trees, earlyStopping: 'no' } as const;
+  // With this much noise, the coarse trees validate best.
+  const coarse = { depth: 5, leaves: 16, minLeaf: 20 };
+  const plain = { threads: 1, trees, earlyStopping: 'no', ...coarse } as const;
   const same = await new BoostingRegressor(plain).fit(rows, 'y');
   assert.equal(await found.predict(rows), await same.predict(rows));
 });

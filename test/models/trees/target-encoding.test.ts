@@ -29,7 +29,7 @@ const prng = createPrng(5);
 const spell = (n: number) =>
   `x${Array.from(String(n), (digit) => 'bcdfghjklm'[Number(digit)]).join('')}x`;
 
-/** `amount` and `kind` follow the item. `coin` is random, and so is `mood`, which is the same for all rows of a query. */
+/** `amount` and `kind` follow the item, and `crossed` does only together with x. `coin` is random, and so is `mood`, which is the same for all rows of a query. */
 function makeRows(count: number, items = 1100) {
   const moods = Array.from({ length: count }, () => prng.below(2));
   return Array.from({ length: count }, (_, row) => {
@@ -49,6 +49,7 @@ function makeRows(count: number, items = 1100) {
       coin: prng.below(2),
       noise: prng.uniform() * 12 ** 0.5,
       mood: moods[query]!,
+      crossed: (item % 2 === 0) === x > 0.5 ? 4 * x + 3 : 4 * x,
     };
   });
 }
@@ -110,30 +111,32 @@ for (const model of ['boosting', 'random-forest']) {
 
 // With about six rows per category, a leak would lower each of these errors by a tenth or more.
 test('boosting: random labels do not leak into training rows, held-out rows or trials', async () => {
-  for (const options of [
-    '--held-out 0.3',
-    '',
-    `--validation ${other}`,
-    '--early-stopping no --depth 2',
-  ]) {
+  for (const options of ['--held-out 0.3', '', `--validation ${other}`]) {
     const { objective } = await train(toLine('boosting', 'coin', `--trees 25 ${options}`));
     assert.ok(objective > 0.68, `${options}: ${objective}`);
   }
+  // Categories of two rows are in no block, so only their statistics could lower the training loss.
+  const pairs = write(
+    'pairs.csv',
+    rows.map((row, i) => ({ ...row, item: spell(i >> 1) })),
+  );
+  const options = '--trees 25 --early-stopping no --depth 2 --categorical item';
+  assert.ok((await train(toLine('boosting', 'coin', options, pairs))).objective > 0.68);
 });
 
 test('boosting: the rows of a group do not leak into each other', async () => {
   const byQuery = rows.map((row, i) => ({
     ...row,
-    item: spell(2 * Math.floor(i / 10) + (i % 2)),
-    grade: (i % 2) ^ row.mood,
+    item: spell(i >> 1),
+    grade: ((i >> 1) % 2) ^ row.mood,
   }));
   const line = toLine(
     'boosting',
     'grade',
-    '--task ranking --group query --trees 10 --depth 2',
+    '--task ranking --group query --trees 10 --depth 2 --categorical item',
     write('groups.csv', byQuery),
   );
-  // An item occurs in one group only, and determines the grade. With a leak, 1 − NDCG would be 0.
+  // An item occurs in two rows of one group, and determines the grade. With a leak, 1 − NDCG would be 0.
   for (const options of ['', ' --held-out 0.3'])
     assert.ok((await train(line + options)).objective > 0.15);
 });
@@ -278,6 +281,91 @@ test('target encoding: a warm start keeps the old trees, and learns new categori
   const [before, after] = [await measureError(first), await measureError(second)];
   assert.ok(after < 0.9 * before, `${before}, then ${after}`);
   await checkExports(second, 'warm', probe, Array.from(await second.predict(probe)));
+});
+
+/** 400 items, so that the trees split on two category blocks. */
+const frequentRows = makeRows(9000, 400);
+const frequent = write('frequent.csv', frequentRows);
+
+for (const options of ['', '--text note', '--interactions item,x --held-out 0.2']) {
+  (options === '' ? test : longTest)(
+    `category blocks: threads, hosts and checkpoints give the same model (${options})`,
+    async () => {
+      const line = toLine(
+        'boosting',
+        'crossed',
+        `--trees 8 --depth 4 --learning-rate 0.5 --partitions 4 ${options}`,
+        frequent,
+      );
+      const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
+      // Without the interaction, half the squared error is 1.125.
+      assert.ok(done.objective < 0.3, `${done.objective}`);
+      assert.is((await train(line, [2])).modelHash, done.modelHash);
+      assert.is(
+        (await resumeTraining(line, { threads: [2, 1, 1] }, states[2]!)).modelHash,
+        done.modelHash,
+      );
+    },
+  );
+}
+
+test('category blocks: interaction constraints hold', async () => {
+  const line = toLine(
+    'boosting',
+    'crossed',
+    '--trees 8 --learning-rate 0.5 --interactions x',
+    frequent,
+  );
+  assert.ok((await train(line)).objective > 1);
+});
+
+test('category blocks: exports and single rows agree, also after a warm start beyond 254 categories', async () => {
+  const fit = (list: readonly Row[], options: object = {}) =>
+    new P.BoostingRegressor({ ...few, depth: 4, learningRate: 0.5, ...options }).fit(
+      toFeatures(list),
+      list.map(({ crossed }) => crossed),
+    );
+  const models = {
+    blocks: await fit(frequentRows),
+    grown: await fit(frequentRows, { warmStart: await fit(makeRows(4000, 200)) }),
+  };
+  const probe = toFeatures(makeRows(200, 450));
+  for (const [name, model] of Object.entries(models)) {
+    const numbers = Array.from(await model.predict(probe));
+    assertNear(
+      probe.map((row) => model.predictOne(row)),
+      numbers,
+      name,
+    );
+    await checkExports(model, name, probe, numbers);
+    for (const row of toFeatures(frequentRows.slice(0, 100)))
+      model.predictOne(row, { strict: true });
+  }
+});
+
+test('target encoding: 40 and 300 classes are told apart', async () => {
+  for (const [classes, estimator, minAccuracy] of [
+    [40, new P.Boosting({ threads: 1, trees: 3 }), 0.98],
+    // Only 254 clusters fit a byte.
+    [300, new P.RandomForest({ threads: 1, trees: 5, tries: 1 }), 0.8],
+  ] as const) {
+    const list = Array.from({ length: 6000 }, (_, i) => ({
+      item: spell(i % 600),
+      kind: spell(i % classes),
+    }));
+    const { accuracy } = await (await estimator.fit(list, 'kind')).score(list.slice(0, 600));
+    assert.ok(accuracy > minAccuracy, `${classes} classes: ${accuracy}`);
+  }
+});
+
+test('strict: rare categories are known, and new ones are not', async () => {
+  const list = Array.from({ length: 700 }, (_, i) => ({ item: spell(i % 350), y: prng.uniform() }));
+  const model = await new P.RandomForestRegressor({ ...few, table: { categorical: ['item'] } }).fit(
+    list,
+    'y',
+  );
+  for (const row of list) model.predictOne(row, { strict: true });
+  assert.throws(() => model.predictOne({ item: spell(350) }, { strict: true }), /must be one of/);
 });
 
 test.run();

@@ -73,6 +73,14 @@ function createFiller(ctx: WorkerContext, terms: number): HistogramExchange['con
     });
     if (open >= 0) close(open);
     for (const part of segments.keys()) if (!isWritten[part]!) close(part);
+    if (options.blockRows === undefined) return;
+    segments.forEach((segment, part) => {
+      for (const shard of shards)
+        fillSparseColumns(ctx, [segment], {
+          columns: shard,
+          cells: locate(shard, part, segments.length),
+        });
+    });
   }
 
   return options.sparse === undefined ? fillDense : (segments) => segments.forEach(fillSparse);

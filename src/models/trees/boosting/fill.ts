@@ -1,6 +1,8 @@
 // Fills the histogram of a node from its rows.
+import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { call } from '../../core/parallel/call.ts';
+import type { SparseBins } from '../bins.ts';
 import type { ColumnSlice } from './layout.ts';
 import { chunkRows, type Segment } from './segments.ts';
 import type { GroupContext } from './worker-group.ts';
@@ -30,17 +32,16 @@ function forEachChunk(
   }
 }
 
-/** Writes some columns of the histogram of sparse rows to `cells`. */
-export function fillSparseColumns(
+type Destination = { readonly columns: Range; readonly cells: number };
+
+function fillFromEntries(
   ctx: FillContext,
   segments: readonly Segment[],
-  {
-    columns: { first, last, bytes },
-    cells,
-  }: { readonly columns: ColumnSlice; readonly cells: number },
+  { columns: { first, last }, cells, starts, entries, usual }: Destination & SparseBins,
 ): void {
   const { arena, kernels, options } = ctx;
-  const { starts, entries, usual } = options.sparse!;
+  if (first >= last) return;
+  const bytes = options.offsets[last]! - options.offsets[first]!;
   const [offsets, total] = [options.offsetsAt, ctx.state.spare];
   arena.wipe(cells, bytes);
   arena.wipe(total, 8);
@@ -61,6 +62,21 @@ export function fillSparseColumns(
     });
   }
   kernels.sparse_rest(last - first, offsets + 4 * first, usual + first, cells, total);
+}
+
+/** Writes those of some columns of a histogram that are stored as sparse rows. `cells`: the address of the first column. */
+export function fillSparseColumns(
+  ctx: FillContext,
+  segments: readonly Segment[],
+  { columns: { first, last }, cells }: Destination,
+): void {
+  const { sparse, blockRows, offsets } = ctx.options;
+  const middle = Math.max(first, Math.min(last, (ctx.data as Samples).columns));
+  if (sparse)
+    fillFromEntries(ctx, segments, { ...sparse, columns: { first, last: middle }, cells });
+  if (blockRows === undefined) return;
+  const to = cells + offsets[middle]! - offsets[first]!;
+  fillFromEntries(ctx, segments, { ...blockRows, columns: { first: middle, last }, cells: to });
 }
 
 /** Adds dense rows to the worker's padded histogram. */
@@ -88,5 +104,6 @@ export function addDenseRows(ctx: FillContext, segment: Segment): void {
 export function packColumns(ctx: FillContext, { first, last }: ColumnSlice, cells: number): void {
   const { offsetsAt, paddedCells } = ctx.options;
   const padded = ctx.state.padded + first * paddedCells * 8;
-  ctx.kernels.boost_pack(last - first, offsetsAt + 4 * first, paddedCells, padded, cells);
+  const count = Math.min(last, (ctx.data as Samples).columns) - first;
+  if (count > 0) ctx.kernels.boost_pack(count, offsetsAt + 4 * first, paddedCells, padded, cells);
 }

@@ -5,6 +5,7 @@
 // splits, so they build the same trees without a schedule.
 import { upTo } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { orderAddress } from './fill.ts';
 import { writeTree } from './forest.ts';
 import type { GrowSteps, RoundParams } from './phases.ts';
@@ -48,9 +49,11 @@ function releaseHistogram({ free }: Grower, node: Node): void {
 
 /** Address and row stride of a column's bins. For sparse rows, first unpacks the bins of the given rows. */
 function locateBins(ctx: WorkerContext, column: number, count: number, rows: number) {
-  const { width, bins, columnBins, sparse } = ctx.options;
+  const { width, bins, columnBins } = ctx.options;
+  const isBlock = column >= (ctx.data as Samples).columns;
+  const sparse = isBlock ? ctx.options.blockRows : ctx.options.sparse;
   const n = ctx.state.rows;
-  if (columnBins !== 0) return { bins: columnBins + column * n, stride: 1 };
+  if (columnBins !== 0 && !isBlock) return { bins: columnBins + column * n, stride: 1 };
   if (sparse === undefined) {
     return {
       bins: bins + Math.floor(column / width) * n * width + (column % width),

@@ -2,6 +2,7 @@
 // a group of one. No worker waits for another, so small trees grow several times as fast.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Context } from '../../../engine/program/program.ts';
+import { createGrowerCache } from './block-rounds.ts';
 import { locateGrownTree } from './forest.ts';
 import { createGrower, growTrees } from './grow.ts';
 import type { Phase, RoundParams } from './phases.ts';
@@ -112,20 +113,17 @@ function createKernelGrower(ctx: WorkerContext): (k: number, round: RoundParams)
   };
 }
 
-/** A group of one worker, which has all rows. */
-export type LocalGrower = ReturnType<typeof createLocalGrower>;
+type Member = { readonly worker: number; readonly state: WorkerState };
 
-export function createLocalGrower(
-  ctx: Context<BoostOptions>,
-  { worker, state }: { readonly worker: number; readonly state: WorkerState },
-) {
+/** A group of one worker, which has all rows. */
+function createLocalGroup(ctx: Context<BoostOptions>, { worker, state }: Member): WorkerContext {
   const { arena, kernels, options, data, seed, partitions, hosts } = ctx;
   const addresses = new Map(
     Object.entries(localGrowerBuffers(ctx)).map(([name, bytes]) => {
       return [name, ctx.buffer(name) + worker * bytes];
     }),
   );
-  const group: WorkerContext = {
+  return {
     arena,
     kernels,
     options,
@@ -145,13 +143,22 @@ export function createLocalGrower(
     allGather: () => {},
     allReduce: ({ length, terms, into }) => arena.copy(into, terms as number, length * 8),
   };
-  const growOne = growsInKernel(group) ? createKernelGrower(group) : createSteppedGrower(group);
+}
+
+export type LocalGrower = ReturnType<typeof createLocalGrower>;
+
+export function createLocalGrower(ctx: Context<BoostOptions>, member: Member) {
+  const [group, { partitions }] = [createLocalGroup(ctx, member), ctx];
+  const getGrower = createGrowerCache(ctx, (roundCtx) => {
+    const roundGroup = createLocalGroup(roundCtx, member);
+    return (growsInKernel(roundGroup) ? createKernelGrower : createSteppedGrower)(roundGroup);
+  });
   return {
     /** Carries out a phase for all partitions. */
     run: (phase: Phase): void => runWorkerPhase(group, phase, { first: 0, last: partitions }),
     /** Grows trees, one after the other. */
     grow({ first, last, ...round }: Omit<TreesWork, 'kind'>): void {
-      for (let k = first; k < last; k++) growOne(k, round);
+      for (let k = first; k < last; k++) getGrower(round)(k, round);
     },
   };
 }

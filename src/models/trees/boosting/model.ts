@@ -25,16 +25,14 @@ import { trainIntervalBounds } from './interval-bounds.ts';
 import { resolveLossName } from './loss.ts';
 import { options, type Options } from './options.ts';
 import { chooseGroupWidth, prepareBoosting } from './prepare.ts';
-import { chooseShape, countLeaves } from './shape.ts';
+import { chooseShape } from './shape.ts';
 import { createTrainer } from './trainer.ts';
-import { listTrialShapes, tunesRounds, tuneTrees } from './trials.ts';
+import { tunesRounds, tuneTrees } from './trials.ts';
 import { countOutputs, isFasterOnOneHost } from './worker-group.ts';
 
 /** 1 if rank 0 should train alone, because the table is small. */
 function preferSingleHost(data: Samples, given: Options, hosts: number): number | undefined {
-  const { depth } = chooseShape(data, given);
-  const values = countCells(data);
-  const shape = { depth, leaves: countLeaves(data, given.leaves, depth), values, hosts };
+  const shape = { ...chooseShape(data, given), values: countCells(data), hosts };
   return hosts > 1 && isFasterOnOneHost(data, shape) ? 1 : undefined;
 }
 
@@ -113,12 +111,11 @@ export const boosting = defineModel({
   sampleWeights: treeWeights,
   train: withFeatureStats(async (session, request) => {
     const { seed } = request;
-    const { given, data, facts, encoder, own, tunes } = await prepareBoosting(session, request);
+    const { given, data, facts, encoder, own, trials } = await prepareBoosting(session, request);
     const trainerFor = (trialSession: Session) =>
       createTrainer(trialSession, { ...request, data }, encoder);
     const grow = trainerFor(session);
-    const trees = { usual: own, alternatives: listTrialShapes(data, given, own) };
-    const best = tunes ? await tuneTrees(session, trainerFor, trees) : undefined;
+    const best = trials && (await tuneTrees(session, trainerFor, { usual: own, ...trials }));
     const {
       run,
       passes: rounds,

@@ -17,6 +17,8 @@ import { classWeightOption, weightsOption } from '../../core/sample-weights.ts';
  * first choose the number and shape of the trees.
  */
 export const smallRows = 10_000;
+/** Up to this many rows, a trial still chooses the default number of rounds. Both limits fade out up to twice their size. */
+export const largeRows = 100_000;
 /** `usual`: default number of rounds. `found`: maximum number of rounds when a trial training chooses it. */
 export const rounds = { usual: 200, found: 500 };
 /** Default shape of trees. Regression trees use all columns: a sample would often lack the decisive column. */
@@ -27,6 +29,8 @@ export const smallDepth = 5;
 export const columnSampling = { columns: 6, least: 0.2, most: 0.6 };
 /** A second depth to try. Shapes are tried only if rows × columns × classes ≤ `maxTrialCells`, so trials take seconds. */
 export const [trialDepth, maxTrialCells] = [8, 500_000];
+/** Coarser trees to try for regression. */
+export const coarseShape = { leaves: 16, rowsPerLeaf: 20 };
 /**
  * Default minimum weight of a leaf. It is lower with many classes: a row weighs 2p (1 − p), and the class probability
  * p is then small, so leaves of a few rows would never reach the usual minimum.
@@ -70,7 +74,7 @@ export const options = {
     min: 1,
     max: 30,
     defaultText:
-      `${defaultShape.depth}; with up to 10,000 rows, ${smallDepth} or ${trialDepth}, ` +
+      `${defaultShape.depth}; on small data sets ${smallDepth} to ${trialDepth}, ` +
       'whichever validates better',
   }),
   leaves: integer(
@@ -84,7 +88,7 @@ export const options = {
   minLeaf: number('minimum sum of Hessians in a leaf; 1 per row for squared loss', {
     above: 0,
     max: 1e9,
-    defaultText: `${defaultMinLeaf.usual}; for ${defaultMinLeaf.classes} or more classes ${defaultMinLeaf.ofMany}; with --loss poisson or tweedie that of a typical row`,
+    defaultText: `${defaultMinLeaf.usual}, falling to ${defaultMinLeaf.ofMany} from ${defaultMinLeaf.classes / 2} to ${defaultMinLeaf.classes} classes; for regression ${coarseShape.rowsPerLeaf} if that validates better; with --loss poisson or tweedie that of a typical row`,
   }),
   lambda: number('L2 regularization of leaf values', {
     min: 0,
@@ -96,7 +100,7 @@ export const options = {
     above: 0,
     max: 1,
     defaultText:
-      `${defaultShape.columnSample}; for classification with up to 10,000 rows and no ` +
+      `${defaultShape.columnSample}; for classification on small data sets without ` +
       `--depth, about ${columnSampling.columns} features (a fraction of ` +
       `${columnSampling.least} to ${columnSampling.most}), or all if that validates better`,
   }),
@@ -109,7 +113,7 @@ export const options = {
     max: 0.9,
   }),
   earlyStopping: choice(
-    'auto: with up to 10,000 rows, first choose the number of rounds on a 20% validation set',
+    'auto: unless the data set is large, first choose the number of rounds on a 20% validation set',
     ['auto', 'no'],
   ),
   patience: integer('early stopping: rounds without improvement on the validation set', {

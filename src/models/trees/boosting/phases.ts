@@ -12,6 +12,8 @@ export type RoundParams = {
   /** The ratio Var(gradient) / hessian of a row. */
   readonly noise: number;
   readonly offset: number;
+  /** True if the trees may split on category blocks. */
+  readonly hasBlocks?: boolean;
   /** For quantiles: the range of the residuals of all rows. */
   readonly residuals?: readonly [min: number, max: number];
 };

@@ -17,9 +17,9 @@ import { parseInteractions, parseMonotone } from './constraints.ts';
 import { computeInitialScores, computeMeanExposure } from './initial-scores.ts';
 import { createHistogramLayout } from './layout.ts';
 import { checkLoss, inferLink, lossMetadata, chooseLoss, addLossUnit, type Loss } from './loss.ts';
-import { rounds, type options, type Options } from './options.ts';
-import { chooseLeafLimits, chooseShape, countLeaves } from './shape.ts';
-import { tunesRounds } from './trials.ts';
+import type { options, Options } from './options.ts';
+import { chooseLeafLimits, chooseShape, selectRamp } from './shape.ts';
+import { countMaxRounds, planTrials, tunesRounds } from './trials.ts';
 import { countOutputs, type BoostOptions } from './worker-group.ts';
 
 /** Maximum number of interleaved columns: a cache line. */
@@ -94,10 +94,12 @@ export async function prepareBoosting(
     top: task === 'ranking' ? given.top : undefined,
   });
   const width = chooseGroupWidth(data.columns);
-  const shape = chooseShape(request.data, given);
+  const isLegacy = session.keeping?.hasLegacyTrees === true;
+  const shape = chooseShape(request.data, given, selectRamp(isLegacy));
   const stopBy = stopMetric(given.stopBy, task);
-  const tunes = holdout.held === 0 && from === undefined && tunesRounds(given, request.data);
-  const turns = Math.min(given.trees ?? rounds[tunes ? 'found' : 'usual'], passes);
+  const tunes =
+    holdout.held === 0 && from === undefined && tunesRounds(given, request.data, isLegacy);
+  const turns = Math.min(countMaxRounds(given, request.data, tunes), passes);
   const table = await buildBinnedTable(session, data, {
     ...given,
     ...holdout,
@@ -114,7 +116,7 @@ export async function prepareBoosting(
   const facts = createFacts(data, given, loss);
   const isRobust = loss.kind === 'huber' || loss.kind === 'quantile';
   const encoding = { binned, width, seed: request.seed, from, groups, exposures, isRobust };
-  const encoder = await createTargetEncoder(session, data, encoding);
+  const encoder = await createTargetEncoder(session, data, { ...encoding, hasBlocks: true });
   const boostOptions: BoostOptions = {
     ...binned,
     outputs: facts.outputs,
@@ -123,14 +125,13 @@ export async function prepareBoosting(
     bounds,
     width,
     ...shape,
-    ...chooseLeafLimits(data, given, loss),
+    ...chooseLeafLimits(data, given, { loss, isLegacy }),
     sample,
     patience,
     turns,
     rate: given.learningRate,
     ...holdout,
     stopBy,
-    leaves: countLeaves(data, given.leaves, shape.depth),
     columns: columns.length > 0 ? columns : [0],
     ...createHistogramLayout(arena, binned.kinds, data.columns),
     signs: parseMonotone(data, given),
@@ -140,12 +141,7 @@ export async function prepareBoosting(
     exposure: exposures === undefined ? 1 : await computeMeanExposure(session, data, exposures),
     first: locateWarmStartTrees(from),
   };
-  return {
-    given,
-    data,
-    facts,
-    encoder,
-    own: boostOptions,
-    tunes: tunes && boostOptions.turns > boostOptions.patience,
-  };
+  const hasTrials = tunes && turns > patience;
+  const trials = hasTrials ? planTrials(data, given, { usual: boostOptions, isLegacy }) : undefined;
+  return { given, data, facts, encoder, own: boostOptions, trials };
 }

@@ -21,6 +21,13 @@ import {
   type ScheduleSteps,
 } from '../../core/parallel/phases.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
+import {
+  createGrowerCache,
+  firstBlockPlan,
+  listBlockBuffers,
+  planBlockRound,
+  type BlockPlan,
+} from './block-rounds.ts';
 import { createLocalGrower, type LocalGrower, type TreesWork } from './local-grower.ts';
 import {
   addTrees,
@@ -68,6 +75,7 @@ type State = {
   /** The best round so far. `score` is the loss or the negated metric; `objective` is always the loss. */
   best: { readonly turn: number; readonly score: number; readonly objective: number };
   forest: ForestSizes;
+  blocks?: BlockPlan;
   /** Constant added to regression scores, and the total weight of all rows. */
   readonly offset: number;
   readonly weight: number;
@@ -232,7 +240,9 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const { turn, offset } = state;
   const scales = yield* computeScales(ctx, state);
   const isLast = turn === turns || !state.grows || (turn > 0 && ctx.ending);
-  const round = { turn, offset, scales, noise: estimateNoise(ctx, state) };
+  const plan = ctx.options.withBlocks && (state.blocks ?? firstBlockPlan);
+  const hasBlocks = plan?.round === turn;
+  const round = { turn, offset, scales, hasBlocks, noise: estimateNoise(ctx, state) };
   const stops = () => isLast || (held > 0 && turn - state.best.turn >= patience);
   // The trees share the clock of the gradients, unless the evaluation of the round must come first.
   const grows =
@@ -245,8 +255,9 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   if (stops()) return true;
   if (!grows) yield* growAll(ctx, round);
   const { sizes, grew } = addTrees(ctx, state.forest);
+  if (hasBlocks) state.blocks = planBlockRound(ctx, plan, [state.forest.nodes, sizes.nodes]);
   state.forest = sizes;
-  state.grows = grew || sample < 1;
+  state.grows = grew || sample < 1 || (plan !== undefined && !hasBlocks);
   state.turn += 1;
   return false;
 }
@@ -284,6 +295,7 @@ function buffers(setup: Setup<BoostOptions>) {
     { name: 'order', bytes: scores },
     { name: 'prior', bytes: options.outputs * 4 },
     ...growerBuffers(setup),
+    ...listBlockBuffers(setup),
     { name: 'sums', bytes: partitions * cells },
     { name: 'total', bytes: cells },
     ...forestBuffers(options),
@@ -291,11 +303,13 @@ function buffers(setup: Setup<BoostOptions>) {
   ];
 }
 
-type GrowerContext = PushContext<BoostOptions, WorkerState & { grower: Grower | undefined }>;
+type GrowerCache = ((round: RoundParams) => Grower) | undefined;
+type GrowerContext = PushContext<BoostOptions, WorkerState & { getGrower: GrowerCache }>;
 
 /** Grows a round's trees together with the other workers, in as many stages of this push as that takes. */
 function growTogether(ctx: GrowerContext, work: PartitionTask<RoundParams>): void {
-  const grower = (ctx.state.grower ??= createGrower(ctx, rowRange(ctx, work)));
+  ctx.state.getGrower ??= createGrowerCache(ctx, (own) => createGrower(own, rowRange(ctx, work)));
+  const grower = ctx.state.getGrower(work);
   const steps = growTrees(grower, { first: 0, last: ctx.options.outputs }, work);
   const resume = () => {
     if (steps.next().done !== true) ctx.afterCollectives(resume);
@@ -315,8 +329,8 @@ export const boostGrow = defineProgram({
     const localGrower = isGrower
       ? createLocalGrower(ctx, { worker: ctx.worker, state })
       : undefined;
-    const grower = undefined as Grower | undefined;
-    return { ...state, localGrower, grower, held: new Map() as HeldRows };
+    const getGrower = undefined as GrowerCache;
+    return { ...state, localGrower, getGrower, held: new Map() as HeldRows };
   },
   push(ctx, work: Work): HoldoutReply {
     if (work.kind === 'holdout') return evaluateHeldRows(ctx, work);

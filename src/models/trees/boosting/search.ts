@@ -56,6 +56,25 @@ function createColumnLister({ options, seed }: GroupContext, { first, last }: Ra
   };
 }
 
+/**
+ * If boost_find has split on a category block, sends the bins without rows in the node to the heavier child, whose value
+ * is closer to the node's. `cells`: the address of column `first` in the node's histogram.
+ */
+function routeEmptyBins(
+  { arena: { f64, i32 }, data, options: { offsets } }: GroupContext,
+  { job, first, cells }: Readonly<Record<'job' | 'first' | 'cells', number>>,
+): void {
+  const [weight, leftWeight, found] = [f64[job / 8 + 8]!, f64[job / 8 + 10]!, i32[job / 4 + 22]!];
+  const [column, set] = [first + found, job / 4 + 26];
+  if (found < 0 || column < (data as Samples).columns || 2 * leftWeight <= weight) return;
+  const at = (cells + offsets[column]! - offsets[first]!) / 4;
+  const bins = (offsets[column + 1]! - offsets[column]!) / 8 - 1;
+  for (let bin = 0; bin < bins; bin++) {
+    if ((i32[at + 2 * bin]! | i32[at + 2 * bin + 1]!) === 0)
+      i32[set + (bin >> 5)]! |= 1 << (bin & 31);
+  }
+}
+
 /** Returns the best split of each node of the searches, in their order. All workers get the same. */
 export type SplitSearch = (
   round: RoundParams,
@@ -84,7 +103,7 @@ export function createSplitSearch(ctx: WorkerContext): SplitSearch {
     if (columns !== listed) i32.set((listed = columns), list / 4);
     f64.set(bounds, job / 8 + 4);
     const [count, cells] = [columns.length, locate(histogram)];
-    return kernels.boost_find(
+    const score = kernels.boost_find(
       count,
       list,
       kinds,
@@ -96,6 +115,8 @@ export function createSplitSearch(ctx: WorkerContext): SplitSearch {
       job,
       work,
     );
+    routeEmptyBins(ctx, { job, first, cells });
+    return score;
   };
   return function* ({ turn, scales, noise }, searches) {
     yield exchange.contribute(searches.map(({ segment }) => segment));

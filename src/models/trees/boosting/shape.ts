@@ -12,34 +12,62 @@ import {
 } from './options.ts';
 import type { BoostOptions } from './worker-group.ts';
 
-/** Depth of the trees, and the share of the columns that each tree samples. */
+/** Gives how far a size is on its way from `limit` (0) to twice that (1). Defaults move with it, so none of them jumps. */
+export type Ramp = (size: number, limit: number) => number;
+
+const rampLinearly: Ramp = (size, limit) => Math.min(1, Math.max(0, size / limit - 1));
+
+/** Checkpoints of earlier versions continue with defaults that switch at the limit. */
+export const selectRamp = (isLegacy: boolean): Ramp =>
+  isLegacy ? (size, limit) => Number(size > limit) : rampLinearly;
+
+export const interpolate = (from: number, to: number, share: number): number =>
+  (1 - share) * from + share * to;
+
+/** The limits of a tree with about this many leaves, and as few levels as they need. */
+export const fitTreeSize = ({ rows }: Samples, leaves: number) => ({
+  depth: Math.ceil(Math.log2(Math.round(leaves))),
+  leaves: Math.min(Math.round(leaves), rows + 1),
+});
+
+/** The size of the trees, and the share of the columns that each tree samples. */
 export function chooseShape(
   data: Samples,
   { task, leaves, depth, columnSample }: Options,
-): Pick<BoostOptions, 'depth' | 'columnSample'> {
-  const [rows, { columns }] = [countEffectiveRows(data), data];
-  // With --leaves, keep the usual depth: a shallower tree might not have room for that many leaves.
-  const isSmall = rows <= smallRows && task !== 'ranking' && leaves === 0;
-  const samples = isSmall && depth === undefined && task === 'classification';
-  const share = Math.min(
-    columnSampling.most,
-    Math.max(columnSampling.least, columnSampling.columns / columns),
+  ramp = rampLinearly,
+): Pick<BoostOptions, 'depth' | 'leaves' | 'columnSample'> {
+  if (task === 'ranking' || leaves > 0 || depth !== undefined) {
+    const levels = depth ?? defaultShape.depth;
+    return {
+      depth: levels,
+      leaves: Math.min(leaves || Infinity, 2 ** levels, data.rows + 1),
+      columnSample: columnSample ?? defaultShape.columnSample,
+    };
+  }
+  const size = ramp(countEffectiveRows(data), smallRows);
+  const { columns, least, most } = columnSampling;
+  const share = Math.min(most, Math.max(least, columns / data.columns));
+  const sampled = interpolate(
+    share,
+    defaultShape.columnSample,
+    task === 'classification' ? size : 1,
   );
   return {
-    depth: depth ?? (isSmall ? smallDepth : defaultShape.depth),
-    columnSample: columnSample ?? (samples ? share : defaultShape.columnSample),
+    ...fitTreeSize(data, interpolate(2 ** smallDepth, 2 ** defaultShape.depth, size)),
+    columnSample: columnSample ?? sampled,
   };
 }
 
-/** The most leaves that a tree can have. `leaves`: the option. */
-export const countLeaves = ({ rows }: Samples, leaves: number, depth: number): number =>
-  Math.min(leaves || Infinity, 2 ** depth, rows + 1);
-
 /** The penalty on leaf values, and the minimum weight of a leaf. */
-export function chooseLeafLimits({ classes, weights }: Samples, userOptions: Options, loss: Loss) {
+export function chooseLeafLimits(
+  { classes, weights }: Samples,
+  userOptions: Options,
+  { loss, isLegacy }: { readonly loss: Loss; readonly isLegacy: boolean },
+) {
   const row = getRowCurvature(loss);
-  const rows =
-    classes.length < defaultMinLeaf.classes ? defaultMinLeaf.usual : defaultMinLeaf.ofMany;
+  const { usual, ofMany, classes: many } = defaultMinLeaf;
+  const share = rampLinearly(classes.length, many / 2);
+  const rows = interpolate(usual, ofMany, isLegacy ? Math.floor(share) : share);
   const minLeaf =
     userOptions.minLeaf === undefined ? rows * row : userOptions.minLeaf / (weights?.unit ?? 1);
   return { lambda: userOptions.lambda ?? row, minLeaf };

@@ -5,6 +5,7 @@ import type { Session, TrainRequest } from '../../core/model.ts';
 import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
 import { treeTensors } from '../stored.ts';
 import type { TargetEncoder } from '../target-encoding/encoder.ts';
+import { addBlockOptions } from './block-rounds.ts';
 import { boostGrow } from './program.ts';
 import { type BoostOptions, boostStepNs } from './worker-group.ts';
 import { planHoldout } from '../../core/inner-splits.ts';
@@ -43,9 +44,12 @@ export const createTrainer =
     const stepNs = boostStepNs({ data, options });
     const onEvent =
       loss === undefined ? session.onEvent.bind(session) : renameObjective(session, loss);
-    const runOptions = { data, seed, partitions, options, stepNs, onEvent };
     // Runs differ in their held-out rows, whose labels must stay out of the statistics.
     const encoded = await encoder?.encode(options);
+    const extended = encoded?.blocks
+      ? addBlockOptions(session.host.arena, options, encoded.blocks)
+      : options;
+    const runOptions = { data, seed, partitions, options: extended, stepNs, onEvent };
     const result = await run(session, boostGrow, runOptions);
     const results = viewBufferF64(session, result, 'results');
     const [trees = 0, nodes = 0, words = 0, passes = 0, offset = 0, objective = 0] = results;

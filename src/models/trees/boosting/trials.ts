@@ -1,33 +1,95 @@
-// Trial trainings on part of the rows, which choose the number and shape of the trees.
+// Trial trainings on part of the rows, which choose the number and shape of the trees. Large tables gain little from
+// them and pay most, so the trials fade out with size: their candidates, and then their result, approach the defaults.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
 import { countEffectiveRows } from '../../core/sample-weights.ts';
-import { maxTrialCells, smallRows, trialDepth, type Options } from './options.ts';
+import {
+  coarseShape,
+  largeRows,
+  maxTrialCells,
+  rounds,
+  smallRows,
+  trialDepth,
+  type Options,
+} from './options.ts';
+import { fitTreeSize, interpolate, selectRamp } from './shape.ts';
 import type { createTrainer } from './trainer.ts';
 import type { BoostOptions } from './worker-group.ts';
 
-/** True if a trial training chooses the number of trees: for small tables, or if a metric decides when to stop. */
-export const tunesRounds = (
-  { earlyStopping, stopBy, task }: Pick<Options, 'earlyStopping' | 'stopBy' | 'task'>,
-  data: Pick<Samples, 'rows' | 'weights'>,
-): boolean =>
-  earlyStopping === 'auto' &&
-  task !== 'ranking' &&
-  (countEffectiveRows(data) <= smallRows || stopBy !== 'loss');
+type RoundOptions = Pick<Options, 'earlyStopping' | 'stopBy' | 'task' | 'trees'>;
+type Size = Pick<Samples, 'rows' | 'weights'>;
 
-/** Alternative shape options for the trials. They are tried in turn, each applied to the best options so far. */
-export function listTrialShapes(
-  { rows, columns, classes }: Samples,
-  { depth, leaves, columnSample }: Options,
-  baseOptions: BoostOptions,
-): readonly Partial<BoostOptions>[] {
-  if (rows * columns * Math.max(1, classes.length) > maxTrialCells) return [];
-  const deeper = { depth: trialDepth, leaves: Math.min(2 ** trialDepth, rows + 1) };
-  return [
-    ...(depth === undefined && leaves === 0 ? [deeper] : []),
-    ...(columnSample === undefined && baseOptions.columnSample < 1 ? [{ columnSample: 1 }] : []),
-  ];
+/** How far the number of rounds moves from a trial's choice (0) to the maximum (1). `--trees` takes over sooner. */
+function measureFade({ stopBy, trees }: RoundOptions, data: Size, isLegacy: boolean): number {
+  if (stopBy !== 'loss') return 0;
+  const limit = trees === undefined && !isLegacy ? largeRows : smallRows;
+  return selectRamp(isLegacy)(countEffectiveRows(data), limit);
 }
+
+/** True if a trial training has a say in the number of trees. */
+export const tunesRounds = (options: RoundOptions, data: Size, isLegacy = false): boolean =>
+  options.earlyStopping === 'auto' &&
+  options.task !== 'ranking' &&
+  measureFade(options, data, isLegacy) < 1;
+
+/** 0 for a small table, up to 1 for one whose trials must be cheap. A `--stop-by` metric asks for thorough ones. */
+const measureSize = ({ stopBy }: RoundOptions, data: Size): number =>
+  stopBy === 'loss' ? selectRamp(false)(countEffectiveRows(data), smallRows) : 0;
+
+export const countMaxRounds = (options: RoundOptions, data: Size, tunes: boolean): number =>
+  options.trees ??
+  Math.round(interpolate(rounds.found, rounds.usual, tunes ? measureSize(options, data) : 1));
+
+type TrialPlan = {
+  /** Other shapes. They are tried in turn, each applied to the best options so far. */
+  readonly alternatives: readonly Partial<BoostOptions>[];
+  /** A last shape, for noisy targets. Without other alternatives it is tried only if the first trial overfits. */
+  readonly coarse: Partial<BoostOptions> | undefined;
+  /** A round of a trial stands for this many rounds, and has that multiple of the learning rate. */
+  readonly speedup: number;
+  /** See `measureFade`. */
+  readonly fade: number;
+};
+
+/** The learning rate up to which trials are sped up, and the largest speedup. */
+const [maxTrialRate, maxSpeedup] = [0.3, 3];
+
+export function planTrials(
+  data: Samples,
+  given: Options,
+  { usual, isLegacy }: { readonly usual: BoostOptions; readonly isLegacy: boolean },
+): TrialPlan {
+  const size = measureSize(given, data);
+  const cells = data.rows * data.columns * Math.max(1, data.classes.length);
+  const cost = Math.max(size, selectRamp(isLegacy)(cells, maxTrialCells));
+  const deeper = fitTreeSize(data, interpolate(2 ** trialDepth, usual.leaves, cost));
+  const wider = { columnSample: interpolate(1, usual.columnSample, cost) };
+  const isSizeOpen = given.depth === undefined && given.leaves === 0;
+  const alternatives = [
+    ...(isSizeOpen ? [deeper] : []),
+    ...(given.columnSample === undefined && usual.columnSample < 1 ? [wider] : []),
+  ];
+  const fade = measureFade(given, data, isLegacy);
+  const triesCoarse =
+    given.task === 'regression' && isSizeOpen && given.minLeaf === undefined && !isLegacy;
+  const coarse = {
+    depth: usual.depth,
+    leaves: Math.min(usual.leaves, Math.round(interpolate(coarseShape.leaves, usual.leaves, fade))),
+    minLeaf: usual.minLeaf * interpolate(coarseShape.rowsPerLeaf, 1, fade),
+  };
+  const fastest = Math.max(1, Math.min(maxSpeedup, maxTrialRate / usual.rate));
+  return {
+    alternatives: cost < 1 ? alternatives : [],
+    speedup: interpolate(1, fastest, size),
+    coarse: triesCoarse ? coarse : undefined,
+    fade,
+  };
+}
+
+/** A trial overfits if its best round is within this share of the maximum. */
+const overfitShare = 0.95;
+/** Coarse trees win a near tie: they hold up better on later rows and new groups, which a random holdout lacks. */
+const coarseTolerance = 0.005;
 
 /** Finds the number and shape of trees with the lowest loss on 20 % held-out rows. Also returns that loss. */
 export async function tuneTrees(
@@ -36,24 +98,38 @@ export async function tuneTrees(
   {
     usual: baseOptions,
     alternatives,
-  }: Readonly<{ usual: BoostOptions; alternatives: readonly Partial<BoostOptions>[] }>,
+    coarse,
+    speedup,
+    fade,
+  }: TrialPlan & { readonly usual: BoostOptions },
 ): Promise<{ readonly options: BoostOptions; readonly objective: number }> {
   const { arena } = session.host;
+  const { turns, patience, rate } = baseOptions;
   const runTrial = async (candidate: BoostOptions, trialSession: Session) => {
     const mark = arena.mark();
-    const tried = { ...candidate, turns: baseOptions.turns, held: 0.2 };
-    const { passes: rounds, objective } = await trainerFor(trialSession)(tried, 'heldOutLoss');
+    const tried = {
+      ...candidate,
+      turns: Math.ceil(turns / speedup),
+      patience: Math.ceil(patience / Math.sqrt(speedup)),
+      rate: rate * speedup,
+      held: 0.2,
+    };
+    const { passes, objective } = await trainerFor(trialSession)(tried, 'heldOutLoss');
     arena.release(mark);
-    return { options: { ...candidate, turns: rounds }, objective };
+    const chosen = interpolate(Math.min(turns, passes * speedup), turns, fade);
+    return { options: { ...candidate, turns: Math.round(chosen) }, objective };
   };
   const first = await runTrial(baseOptions, session);
   let best = first;
-  for (const change of alternatives) {
+  const triesCoarse =
+    coarse !== undefined && (alternatives.length > 0 || first.options.turns < overfitShare * turns);
+  for (const change of triesCoarse ? [...alternatives, coarse] : alternatives) {
     const trial = await runTrial(
       { ...best.options, ...change },
       { ...session, keeping: undefined },
     );
-    if (trial.objective < best.objective) best = trial;
+    const tolerance = change === coarse ? coarseTolerance : 0;
+    if (trial.objective < (1 + tolerance) * best.objective) best = trial;
   }
   // Checkpoints are looked up by run number. Skip one number, so that a checkpoint with trees of the usual shape is
   // never resumed with a different shape.

@@ -5,7 +5,7 @@ import { maxBy } from '../../../base/lists.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import type { MergeableName } from '../../metrics/mergeable.ts';
-import type { BinnedRows } from '../bins.ts';
+import type { BinnedRows, SparseBins } from '../bins.ts';
 import type { Groups } from '../groups.ts';
 import { locateWorker } from '../shards.ts';
 import type { WarmStartTrees } from '../table.ts';
@@ -53,6 +53,10 @@ export type BoostOptions = BinnedRows &
     readonly exposure: number;
     /** Trees of a warm start's model; they are kept unchanged. */
     readonly first: WarmStartTrees | undefined;
+    /** The options that differ in rounds with category blocks: block-rounds.ts. */
+    readonly withBlocks?: Partial<BoostOptions>;
+    /** In those rounds: the bins of the blocks, whose columns follow the features. */
+    readonly blockRows?: SparseBins;
   };
 
 /** Trees per round: one, or one for each of more than two classes. */
@@ -114,7 +118,8 @@ export const kernelHistogramCount = (input: Pick<GroupContext, 'options'>): numb
 
 /** True if a single worker grows each tree in one kernel call: see local-grower.ts. */
 export function growsInKernel(input: SizingInput): boolean {
-  const { loss, together } = input.options;
+  const { loss, together, blockRows } = input.options;
+  if (blockRows !== undefined) return false;
   if (!input.isLocal || loss.kind === 'quantile' || together !== undefined) return false;
   return (
     leafLimit(input) === Infinity ||
@@ -281,9 +286,8 @@ export function roundsPerBatch(setup: Setup<BoostOptions>): number {
 }
 
 /** Buffers for growing trees: one set for all workers together, or one for each worker that grows trees alone. */
-export function growerBuffers(setup: Setup<BoostOptions>) {
+export function growerBuffers(setup: Setup<BoostOptions>, isLocal = growsLocally(setup)) {
   const { hosts } = setup;
-  const isLocal = growsLocally(setup);
   const bytes = isLocal
     ? localGrowerBuffers(setup)
     : groupBuffers(setup, {

@@ -40,7 +40,7 @@ export function startWorker({ arena, data, options, seed }: Context<BoostOptions
     draws: encodeHoldout(options, seed, (data as Samples).first),
     spare: arena.allocate(Math.max(rows * 4 + 64, ranks, workBytes)),
     /** For sparse rows: address of a buffer for one column's bins, indexed by row. */
-    codes: options.sparse === undefined ? 0 : arena.allocate(rows + 16),
+    codes: (options.sparse ?? options.withBlocks) === undefined ? 0 : arena.allocate(rows + 16),
     /** For dense rows: address of the padded histogram in which they are added up. It is zero between two fills. */
     padded: options.sparse === undefined ? allocateCleared(arena, paddedBytes) : 0,
   };

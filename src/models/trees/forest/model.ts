@@ -126,7 +126,8 @@ const createTrainer =
   };
 
 /** Above `tuningMinTrees` trees, small trial forests are grown first: `trialTrees` trees on at most `maxTrialRows` rows. */
-const [tuningMinTrees, trialTrees, maxTrialRows] = [30, 12, 10_000];
+export const [tuningMinTrees, maxTrialRows] = [30, 10_000];
+const trialTrees = 12;
 
 type Shape = Pick<GrowOptions, 'tries' | 'minLeaf'>;
 
@@ -325,6 +326,7 @@ export const randomForest = defineModel({
       ...draws,
       first,
       hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
+      ...(session.keeping?.hasLegacyTrees === true && { ranksByTopClass: true }),
       minLeaf: chooseMinLeaf(data, userOptions.minLeaf, isNumber),
       several,
       trees: treeCount,

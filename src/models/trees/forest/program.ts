@@ -43,6 +43,8 @@ export type GrowOptions = BinnedRows & {
   readonly tries: number;
   /** True if splits may be sets of categories. */
   readonly hasSets: boolean;
+  /** For checkpoints of earlier versions: see rankCategories in assembly/trees/split.ts. */
+  readonly ranksByTopClass?: true;
   /** Columns that splits choose from. */
   readonly columns: readonly number[];
   readonly first: WarmStartTrees | undefined;
@@ -227,7 +229,8 @@ function growTree(ctx: PushContext<GrowOptions, State>, grower: Grower, tree: nu
   i32.set(options.columns, readAddress(arena, job + 64) / 4);
   const { bootstrap, groupBags } = options;
   const ends = groupBags ? fillGroupBag(arena, groupBags, { tree, bag }) : (bootstrap?.ends ?? 0);
-  kernels.forest_begin(job, counts, bag, ends, bootstrap?.count ?? groupBags?.rows ?? 0);
+  const classSeed = options.ranksByTopClass ? 0 : prng.uint32();
+  kernels.forest_begin(job, counts, bag, ends, bootstrap?.count ?? groupBags?.rows ?? 0, classSeed);
   for (;;) {
     const open = kernels.forest_grow(job, cellBudget);
     grown = { nodes: i32[job / 4 + 25]!, words: i32[job / 4 + 26]! };

@@ -2,23 +2,31 @@
 // statistics (statistics.ts). A training row gets the statistics of the other folds, and a held-out row those of the
 // training rows, so no row's bin depends on its own label.
 //
-// With one statistic the bins are ordered, and trees split at thresholds. With one for each class or target, the bins
+// With one statistic the bins are usually ordered, and trees split at thresholds. Otherwise the bins
 // are frequent categories and clusters of rare ones, and trees split them into sets. The model stores each category's
-// bin (../encodings.ts).
+// bin (../encodings.ts). Boosting also splits on the categories themselves: blocks.ts.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { MAX_CODES } from '../../../engine/dataset/schema.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { findTensor } from '../../core/axes.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
+import { countWeights } from '../../core/sample-weights.ts';
 import { visitSample } from '../../core/visit-sample.ts';
 import { toBinIndex, type Encoding } from '../encodings.ts';
 import type { Groups } from '../groups.ts';
 import { locateWarmStartTrees } from '../table.ts';
 import { declareColumn, overwriteColumn, writeStrided, type BinnedTable } from './binned-column.ts';
+import { buildCategoryBlocks, type CategoryBlocks } from './blocks.ts';
 import { readResponses, type ResponseOptions } from './responses.ts';
 import { findSparseValue, type TrainingBins } from './rows.ts';
-import { computePrior, fitBinTable, foldCount, type Categories } from './statistics.ts';
+import {
+  areBinsOrdered,
+  computePrior,
+  fitBinTable,
+  foldCount,
+  type Categories,
+} from './statistics.ts';
 import { attachEncodings, viewEncodings } from './tensor.ts';
 import {
   encodeHoldout,
@@ -31,6 +39,8 @@ import {
 type EncoderOptions = BinnedTable &
   ResponseOptions & {
     readonly seed: number;
+    /** True to keep the categories' identity too: blocks.ts. */
+    readonly hasBlocks?: boolean;
     /** The model of a warm start. Its trees keep their encodings. */
     readonly from: TrainedModel | undefined;
     /** The rows of a group stay in one fold. */
@@ -93,6 +103,7 @@ function lookUpBins(table: Uint8Array, codes: Uint32Array, folds: Uint8Array): U
 export type EncodedColumns = {
   readonly facts: { readonly targetEncoded: true };
   readonly trainingBins: TrainingBins;
+  readonly blocks: CategoryBlocks | undefined;
   /** Points the new splits on these columns to their encodings, in place. Returns the tensor of the encodings. */
   redirectSplits(trees: readonly Tensor[]): readonly Tensor[];
 };
@@ -102,22 +113,32 @@ function redirectSplits(
   tensors: readonly Tensor[],
   {
     added,
+    blocks,
     features,
     from,
   }: Pick<EncoderOptions, 'from'> & {
     readonly added: readonly Encoding[];
+    readonly blocks: CategoryBlocks | undefined;
     readonly features: number;
   },
 ): readonly Tensor[] {
   const earlier = from ? viewEncodings(arena, from) : [];
-  const targets = Int32Array.from({ length: features }, (_, column) => column);
-  added.forEach(({ column }, j) => (targets[column] = features + earlier.length + j));
   const { at, shape } = findTensor({ tensors }, 'nodes')!;
-  const nodes = arena.i32.subarray(at / 4, at / 4 + 4 * shape[0]!);
-  for (let node = locateWarmStartTrees(from)?.nodes ?? 0; node < shape[0]!; node++) {
-    if (nodes[4 * node]! >= 0) nodes[4 * node] = targets[nodes[4 * node]!]!;
-  }
-  return attachEncodings(arena, [], [...earlier, ...added]);
+  const first = locateWarmStartTrees(from)?.nodes ?? 0;
+  const nodes = arena.i32.subarray(at / 4 + 4 * first, at / 4 + 4 * shape[0]!);
+  const isSplit = new Uint8Array(features + (blocks?.encodings.length ?? 0));
+  for (let i = 0; i < nodes.length; i += 4) if (nodes[i]! >= 0) isSplit[nodes[i]!] = 1;
+  const [targets, encodings] = [Int32Array.from(isSplit.keys()), [...earlier]];
+  const append = (column: number, encoding: Encoding) => {
+    targets[column] = features + encodings.length;
+    encodings.push(encoding);
+  };
+  blocks?.encodings.forEach((encoding, j) => {
+    if (isSplit[features + j] === 1) append(features + j, encoding);
+  });
+  for (const encoding of added) append(encoding.column, encoding);
+  for (let i = 0; i < nodes.length; i += 4) if (nodes[i]! >= 0) nodes[i] = targets[nodes[i]!]!;
+  return attachEncodings(arena, [], encodings);
 }
 
 export type TargetEncoder = {
@@ -137,9 +158,12 @@ export async function createTargetEncoder(
   } = session;
   const columns = await readColumns(session, data);
   if (columns.length === 0) return undefined;
-  const responses = readResponses(arena, data, options);
-  for (const { column } of columns)
-    declareColumn(arena, options.binned, column, responses.dimensions === 1);
+  const isLegacy = session.keeping?.hasLegacyTrees === true;
+  const categories = Math.max(...columns.map(({ count }) => count));
+  const responses = readResponses(arena, data, { ...options, categories, isLegacy });
+  const style = isLegacy ? 'legacy' : options.hasBlocks === true ? 'blocks' : 'alone';
+  for (const column of columns)
+    declareColumn(arena, options.binned, column.column, areBinsOrdered(responses, column, style));
   const rowCount = countLocalRows(data);
   const trainingBins = {
     at: arena.allocate(rowCount * columns.length + 16),
@@ -154,7 +178,7 @@ export async function createTargetEncoder(
       const prior = await computePrior(world, rows);
       const added: Encoding[] = [];
       for (const [j, { column, codes, count }] of columns.entries()) {
-        const table = await fitBinTable(world, { ...rows, ...prior }, { codes, count });
+        const table = await fitBinTable(world, { ...rows, ...prior, style }, { codes, count });
         const bins = Uint8Array.from(
           { length: count },
           (_, code) => table[code * (foldCount + 1) + foldCount]!,
@@ -168,10 +192,21 @@ export async function createTargetEncoder(
         });
         added.push({ column, bins });
       }
-      const model = { added, features: data.columns, from: options.from };
+      const [features, { folds }] = [data.columns, rows];
+      const blocks =
+        style === 'blocks'
+          ? await buildCategoryBlocks(arena, world, {
+              columns,
+              features,
+              folds,
+              weights: countWeights(arena, data),
+            })
+          : undefined;
+      const model = { added, blocks, features, from: options.from };
       return {
         facts: { targetEncoded: true },
         trainingBins,
+        blocks,
         redirectSplits: (trees) => redirectSplits(arena, trees, model),
       };
     },

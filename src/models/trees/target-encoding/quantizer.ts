@@ -14,13 +14,14 @@ type Cell = {
   /** The weighted squared error along `axis`; 0 if the cell cannot be split. */
   error: number;
   readonly axis: number;
-  readonly mean: number;
+  /** Points above it go to the second child. */
+  threshold: number;
   children: readonly [Cell, Cell] | undefined;
   bin: number;
 };
 
 function createCell({ values, weights, dimensions }: Points, members: readonly number[]): Cell {
-  let best = { error: 0, axis: 0, mean: 0 };
+  let best = { error: 0, axis: 0, threshold: 0 };
   for (let axis = 0; axis < dimensions; axis++) {
     let [total, sum, error] = [0, 0, 0];
     for (const point of members) {
@@ -30,9 +31,29 @@ function createCell({ values, weights, dimensions }: Points, members: readonly n
     const mean = sum / total;
     for (const point of members)
       error += weights[point]! * (values[point * dimensions + axis]! - mean) ** 2;
-    if (error > best.error) best = { error, axis, mean };
+    if (error > best.error) best = { error, axis, threshold: mean };
   }
   return { members, ...best, children: undefined, bin: 0 };
+}
+
+const lloydSteps = 8;
+
+/**
+ * Moves a cell's threshold halfway between the means of its sides (2-means). The share of one of many classes has a
+ * mean near 0, where a single mislabelled row would put a category on the wrong side.
+ */
+function refineThreshold({ values, weights, dimensions }: Points, cell: Cell): void {
+  for (let step = 0; step < lloydSteps; step++) {
+    const [sums, totals] = [new Float64Array(2), new Float64Array(2)];
+    for (const point of cell.members) {
+      const x = values[point * dimensions + cell.axis]!;
+      const side = Number(x > cell.threshold);
+      sums[side]! += weights[point]! * x;
+      totals[side]! += weights[point]!;
+    }
+    if (totals.includes(0)) return;
+    cell.threshold = (sums[0]! / totals[0]! + sums[1]! / totals[1]!) / 2;
+  }
 }
 
 /** Cells with less than this share of the first cell's error differ only by rounding. */
@@ -43,8 +64,8 @@ export type Quantizer = {
   findBin(point: Float64Array): number;
 };
 
-/** Fits at most `maxBins` bins to the points with a positive weight. */
-export function fitQuantizer(points: Points, maxBins: number): Quantizer {
+/** Fits at most `maxBins` bins to the points with a positive weight. `refines`: see `refineThreshold`. */
+export function fitQuantizer(points: Points, maxBins: number, refines = false): Quantizer {
   const { values, weights, dimensions } = points;
   const root = createCell(
     points,
@@ -55,9 +76,10 @@ export function fitQuantizer(points: Points, maxBins: number): Quantizer {
   while (leaves.length < maxBins) {
     const cell = leaves.reduce((worst, leaf) => (leaf.error > worst.error ? leaf : worst));
     if (cell.error <= minError) break;
+    if (refines) refineThreshold(points, cell);
     const sides: [number[], number[]] = [[], []];
     for (const point of cell.members)
-      sides[values[point * dimensions + cell.axis]! > cell.mean ? 1 : 0].push(point);
+      sides[values[point * dimensions + cell.axis]! > cell.threshold ? 1 : 0].push(point);
     cell.error = 0;
     if (sides[0].length === 0 || sides[1].length === 0) continue;
     cell.children = [createCell(points, sides[0]), createCell(points, sides[1])];
@@ -69,7 +91,7 @@ export function fitQuantizer(points: Points, maxBins: number): Quantizer {
     findBin(point) {
       let cell = root;
       while (cell.children !== undefined)
-        cell = cell.children[point[cell.axis]! > cell.mean ? 1 : 0];
+        cell = cell.children[point[cell.axis]! > cell.threshold ? 1 : 0];
       return cell.bin;
     },
   };

@@ -1,16 +1,19 @@
 // The values whose means are a category's target statistics: a number, or the indicators of the classes.
+import { createPrng } from '../../../base/prng.ts';
 import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { countWeights } from '../../core/sample-weights.ts';
 import { readLabels } from '../../core/read-labels.ts';
 
-/** With more classes and targets than this, several share a statistic. It bounds the memory per category. */
-const dimensionsMax = 16;
+/** Limits of the number of statistics: of a category, and of all categories together. They bound the memory. */
+export const dimensionLimits = { min: 16, max: 256, total: 2 ** 20 };
 /** For losses that resist outliers, labels are clipped at this many spreads from their median. */
 const clippedSpreads = 5;
 
 export type Responses = {
+  /** The number of classes and targets, and of the statistics that represent them. */
+  readonly outputs: number;
   readonly dimensions: number;
   /** The weights of this host's rows; undefined if all are 1. */
   readonly weights: Float64Array | undefined;
@@ -51,7 +54,29 @@ function readLabelColumn(
   return { values, classes: data.classes.length, scale: 1 };
 }
 
-export function readResponses(arena: Arena, data: Samples, options: ResponseOptions): Responses {
+/**
+ * Returns a function that adds an output's value to the statistics from `at` on. The first outputs have an axis each.
+ * The others get random directions, which are almost orthogonal, so no two outputs are confused.
+ */
+function createProjection(outputs: number, dimensions: number, isLegacy: boolean) {
+  const prng = createPrng(0);
+  const directions = Float64Array.from(
+    { length: (outputs - dimensions) * dimensions },
+    () => (2 * prng.below(2) - 1) / Math.sqrt(dimensions),
+  );
+  return (output: number, value: number, sums: Float64Array, at: number): void => {
+    const from = (output - dimensions) * dimensions;
+    if (from < 0 || isLegacy) sums[at + (output % dimensions)]! += value;
+    else for (let k = 0; k < dimensions; k++) sums[at + k]! += value * directions[from + k]!;
+  };
+}
+
+/** `categories`: the most that a column has. `isLegacy`: for a checkpoint in which outputs share 16 statistics. */
+export function readResponses(
+  arena: Arena,
+  data: Samples,
+  options: ResponseOptions & { readonly categories: number; readonly isLegacy: boolean },
+): Responses {
   const columns = data.targets?.map((target) =>
     readTarget(arena, target, countLocalRows(data)),
   ) ?? [readLabelColumn(arena, data, options)];
@@ -62,9 +87,13 @@ export function readResponses(arena: Arena, data: Samples, options: ResponseOpti
     outputs += classes > 2 ? classes : 1;
     return first;
   });
-  const dimensions = Math.min(outputs, dimensionsMax);
+  const { min, max, total } = dimensionLimits;
+  const fitting = options.isLegacy ? min : Math.max(min, Math.floor(total / options.categories));
+  const dimensions = Math.min(outputs, max, fitting);
+  const project = createProjection(outputs, dimensions, options.isLegacy);
   const [counts, { exposures }] = [countWeights(arena, data), options];
   return {
+    outputs,
     dimensions,
     weights: exposures
       ? Float64Array.from(exposures, (exposure, row) => exposure * (counts?.[row] ?? 1))
@@ -72,8 +101,8 @@ export function readResponses(arena: Arena, data: Samples, options: ResponseOpti
     add(row, factor, sums, at) {
       for (let t = 0; t < columns.length; t++) {
         const { values, classes, scale } = columns[t]!;
-        if (classes > 2) sums[at + ((firsts[t]! + values[row]!) % dimensions)]! += factor;
-        else sums[at + (firsts[t]! % dimensions)]! += (factor * values[row]!) / scale;
+        if (classes > 2) project(firsts[t]! + values[row]!, factor, sums, at);
+        else project(firsts[t]!, (factor * values[row]!) / scale, sums, at);
       }
     },
   };

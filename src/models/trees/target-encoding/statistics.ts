@@ -95,20 +95,79 @@ function estimateSmoothing(sums: Float64Array, { means, variance, rowWeight }: P
   return rowWeight * Math.min(Math.max(rows, smoothingRange[0]), smoothingRange[1]);
 }
 
+const minOrderedBins = 16;
+
+/**
+ * The number of bins of a single statistic. Bins that are much finer than its standard error tell the trees only a row's
+ * category and fold, which they then overfit. B bins lose about 2.7 / B² of the variance between the categories; this
+ * B makes that a quarter of the statistic's own error variance.
+ */
+function countOrderedBins(sums: Float64Array, { variance, rowWeight }: Prior): number {
+  let [between, total, categories] = [0, 0, 0];
+  for (let all = 2 * foldCount; all < sums.length; all += 2 * (foldCount + 1)) {
+    if (sums[all] === 0) continue;
+    between += sums[all + 1]! ** 2 / sums[all]!;
+    total += sums[all]!;
+    categories += 1;
+  }
+  const within = Math.max(0, variance * total - between);
+  // The F statistic of a one-way analysis of variance.
+  const ratio = (between / within) * (total / rowWeight / categories - 1);
+  return Math.min(MAX_CODES, Math.max(minOrderedBins, Math.round(Math.sqrt(11 * ratio)) || 0));
+}
+
 /**
  * With several statistics, the bins are unordered, and splits into sets of many small bins overfit. So the rare
  * categories form few clusters, and the frequent ones, by rows and by share of the weight, get a bin each.
  */
-const [clusterCount, frequentRows, frequentShare] = [32, 50, 1 / 1000];
+const [minClusters, frequentRows, frequentShare] = [32, 50, 1 / 1000];
+/** Every class needs a cluster for its own categories, and some are mixed. */
+const clustersPerOutput = 1.5;
 
-/** The categories with a bin of their own, the most frequent first. */
-function selectFrequent(weights: Float64Array, { rowWeight }: Prior): readonly number[] {
+/**
+ * `blocks`: the trees also have category blocks. `alone`: they have only these bins. `legacy`: the bins of a checkpoint
+ * of an earlier version.
+ */
+export type BinStyle = 'blocks' | 'alone' | 'legacy';
+
+/**
+ * The most bins for a single statistic: one for each category that does not fit a byte. So the statistic takes over
+ * gradually from the categories themselves.
+ */
+const countOverflow = ({ count }: Categories): number => Math.min(MAX_CODES, count - MAX_CODES);
+
+/** True if all bins are ranges of a single statistic. Otherwise some are categories, or clusters. */
+export const areBinsOrdered = (
+  { dimensions }: Responses,
+  column: Categories,
+  style: BinStyle,
+): boolean => dimensions === 1 && (style !== 'alone' || countOverflow(column) === MAX_CODES);
+
+type Fit = Rows & Prior & { readonly style: BinStyle };
+
+/** The number of bins that the statistics are quantized to. */
+function countSharedBins(sums: Float64Array, fit: Fit, column: Categories): number {
+  const { dimensions, outputs } = fit.responses;
+  if (fit.style === 'legacy') return dimensions === 1 ? MAX_CODES : minClusters;
+  if (dimensions > 1)
+    return Math.min(MAX_CODES, Math.max(minClusters, Math.ceil(clustersPerOutput * outputs)));
+  if (fit.style === 'alone') return countOverflow(column);
+  return Math.ceil((countOrderedBins(sums, fit) * countOverflow(column)) / MAX_CODES);
+}
+
+/** At most `limit` categories that get a bin of their own, the most frequent first. */
+function selectFrequent(
+  weights: Float64Array,
+  { rowWeight, responses }: Fit,
+  limit: number,
+): readonly number[] {
   const total = weights.reduce((sum, weight) => sum + weight, 0);
-  const minWeight = Math.max(frequentRows * rowWeight, frequentShare * total);
+  const minWeight =
+    responses.dimensions === 1 ? 0 : Math.max(frequentRows * rowWeight, frequentShare * total);
   return Array.from(weights.keys())
     .filter((code) => weights[code]! > minWeight)
     .sort((a, b) => weights[b]! - weights[a]!)
-    .slice(0, MAX_CODES - clusterCount);
+    .slice(0, limit);
 }
 
 /**
@@ -117,7 +176,7 @@ function selectFrequent(weights: Float64Array, { rowWeight }: Prior): readonly n
  */
 export async function fitBinTable(
   world: World,
-  rows: Rows & Prior,
+  rows: Fit,
   column: Categories,
 ): Promise<Uint8Array> {
   const sums = await sumResponses(world, rows, column);
@@ -142,12 +201,13 @@ export async function fitBinTable(
   const values = new Float64Array(column.count * dimensions);
   for (let code = 0; code < column.count; code++)
     values.set(computePoint(code, foldCount), code * dimensions);
-  const frequent = dimensions === 1 ? [] : selectFrequent(weights, rows);
+  const shared = countSharedBins(sums, rows, column);
+  const frequent = areBinsOrdered(rows.responses, column, rows.style)
+    ? []
+    : selectFrequent(weights, rows, MAX_CODES - shared);
   for (const code of frequent) weights[code] = 0;
-  const quantizer = fitQuantizer(
-    { values, weights, dimensions },
-    dimensions === 1 ? MAX_CODES : clusterCount,
-  );
+  const refines = dimensions > 1 && rows.style !== 'legacy';
+  const quantizer = fitQuantizer({ values, weights, dimensions }, shared, refines);
   const bins = new Uint8Array(column.count * (foldCount + 1));
   for (let code = 0, at = 0; code < column.count; code++) {
     for (let fold = 0; fold <= foldCount; fold++)

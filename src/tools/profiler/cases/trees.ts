@@ -49,7 +49,7 @@ function forestJob(lab: KernelLab, rows: number) {
     2,
   ];
   const job = lab.integers(64, (i) => fields[i] ?? 0);
-  lab.kernels.forest_begin(job, list(), lab.allocate(rows), 0, 0);
+  lab.kernels.forest_begin(job, list(), lab.allocate(rows), 0, 0, 0);
   const again = lab.snapshot([job, 256], [stack, 16]);
   return { job, budget: 2 ** 31 - 1, again, steps: rows };
 }
