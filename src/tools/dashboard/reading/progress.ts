@@ -72,7 +72,7 @@ export function listMetrics(steps: readonly Step[]): readonly string[] {
   return [...counts.keys()].sort((a, b) => rank(a) - rank(b));
 }
 
-const lossCurves = ['trainLoss', 'heldOutLoss'];
+export const lossCurves = ['trainLoss', 'heldOutLoss'];
 
 /** The metrics to draw for `name`. If a run has a validation set, its loss is drawn as two curves. */
 export function listDrawnMetrics(steps: readonly Step[], name: string): readonly string[] {

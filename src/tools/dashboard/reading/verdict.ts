@@ -6,6 +6,7 @@ import {
   isHigherBetter,
   isConvergenceMetric,
   listMetrics,
+  listTrials,
   computeTrend,
   type Trend,
 } from './progress.ts';
@@ -228,7 +229,9 @@ export function buildVerdict(run: Run, silence?: Silence): Verdict {
   const bottleneck = (past ? undefined : silentSentence(run)) ?? describeDelay(run, past);
   if (end?.done !== undefined) {
     const details = { result: resultSentence(run), bottleneck };
-    return { state: 'done', progress: endSentence(end.done, run.at, trend), ...details };
+    // If trials chose the number of rounds, a falling training loss is no reason for more.
+    const finalTrend = listTrials(run.steps).length > 0 ? undefined : trend;
+    return { state: 'done', progress: endSentence(end.done, run.at, finalTrend), ...details };
   }
   if (end !== undefined) return faultSentences(end);
   if (silence) return { state: silence, progress: goneSentence(run, silence, trend), bottleneck };

@@ -6,6 +6,7 @@ import {
   listDrawnMetrics,
   listMetrics,
   listTrials,
+  lossCurves,
   selectCurrentSteps,
   type Step,
 } from '../../reading/progress.ts';
@@ -65,7 +66,7 @@ export function objectivePanel(onChange: () => void) {
       const offered = axes.filter((one) => one !== 'pass' || hasPasses);
       const axis = against.setOptions(offered, (one) => `by ${one}`)!;
       const several = runs.length > 1;
-      const trials = several ? [] : listTrialCurves(steps, axis);
+      const trials = several || !lossCurves.includes(name) ? [] : listTrialCurves(steps, axis);
       const isInTrials = trials.length > 0 && name === 'heldOutLoss';
       const drawn = several ? [name] : isInTrials ? [] : listDrawnMetrics(steps, name);
       const rawCurves = runs.flatMap((one, i) =>
