@@ -87,7 +87,7 @@ export const treeThresholds: readonly Threshold[] = [
     isLong: limit > smallRows,
     measure: (rows: number) => measureLoss('boosting', 'rmse', drawNumbers(rows)),
   })),
-  ...[smallRows, 2 * smallRows].map((limit) => ({
+  ...[smallRows, 1.5 * smallRows].map((limit) => ({
     name: `boosting, ${limit} rows of two classes: --trees is a maximum, or exact`,
     limit,
     isLong: limit > smallRows,

@@ -19,11 +19,12 @@ import type { BoostOptions } from './worker-group.ts';
 type RoundOptions = Pick<Options, 'earlyStopping' | 'stopBy' | 'task' | 'trees'>;
 type Size = Pick<Samples, 'rows' | 'weights'>;
 
-/** How far the number of rounds moves from a trial's choice (0) to the maximum (1). `--trees` takes over sooner. */
+/** How far the number of rounds moves from a trial's choice (0) to the maximum (1). `--trees` takes over sooner, and twice as fast. */
 function measureFade({ stopBy, trees }: RoundOptions, data: Size, isLegacy: boolean): number {
   if (stopBy !== 'loss') return 0;
-  const limit = trees === undefined && !isLegacy ? largeRows : smallRows;
-  return selectRamp(isLegacy)(countEffectiveRows(data), limit);
+  const [ramp, rows] = [selectRamp(isLegacy), countEffectiveRows(data)];
+  if (trees === undefined && !isLegacy) return ramp(rows, largeRows);
+  return Math.min(1, 2 * ramp(rows, smallRows));
 }
 
 /** True if a trial training has a say in the number of trees. */
