@@ -95,11 +95,12 @@ export function paddedNorm(bytes: usize, x: usize): f32 {
   return hsum(f32x4.add(low, high));
 }
 
-/** ‖x − y‖² of two padded f32 vectors. */
-export function paddedDistance(bytes: usize, x: usize, y: usize): f32 {
+/** ‖s (x − y)‖² of padded f32 vectors. */
+export function paddedDistance(bytes: usize, s: usize, x: usize, y: usize): f32 {
   let low = f32x4.splat(0), high = low;
-  for (const end = x + (bytes << 1); x < end; x += 32, y += 32) {
-    const a = f32x4.sub(v128.load(x), v128.load(y)), b = f32x4.sub(v128.load(x, 16), v128.load(y, 16));
+  for (const end = x + (bytes << 1); x < end; x += 32, y += 32, s += 32) {
+    const a = f32x4.mul(f32x4.sub(v128.load(x), v128.load(y)), v128.load(s));
+    const b = f32x4.mul(f32x4.sub(v128.load(x, 16), v128.load(y, 16)), v128.load(s, 16));
     low = f32x4.add(low, f32x4.mul(a, a));
     high = f32x4.add(high, f32x4.mul(b, b));
   }

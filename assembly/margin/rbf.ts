@@ -4,7 +4,27 @@
 //
 // φ(x)·φ(x′) approximates k(x, x′) (Williams and Seeger 2001), so a linear SVM on φ approximates the kernel SVM.
 import { exp4 } from '../math';
-import { squaredNorm } from '../models/near-distance';
+import { ROUNDING, squaredNorm } from '../models/near-distance';
+import { hsum, madd } from '../simd';
+
+/** Above this γ (‖x‖² + ‖l‖²), cancellation in ‖x‖² + ‖l‖² − 2 x·l would change a kernel value by more than about 1e-5. */
+const MAX_SCALED_NORMS: f32 = 64;
+/** Kernel values below exp(−NEGLIGIBLE) need no precision. */
+const NEGLIGIBLE: f32 = 16;
+
+/** ‖x − y‖² from the differences, which do not cancel. */
+function sumSquaredDifferences(d: i32, x: usize, y: usize): f32 {
+  let sums = f32x4.splat(0), j: usize = 0;
+  for (; j < <usize>(d & ~3) << 2; j += 16) {
+    const difference = f32x4.sub(v128.load(x + j), v128.load(y + j));
+    sums = madd(difference, difference, sums);
+  }
+  for (; j < <usize>d << 2; j += 4) {
+    const difference = f32x4.sub(v128.load32_zero(x + j), v128.load32_zero(y + j));
+    sums = madd(difference, difference, sums);
+  }
+  return hsum(sums);
+}
 
 /** out_i ← ‖x_i‖² for `count` rows of d f32. */
 export function rows_squares(count: i32, d: i32, rows: usize, out: usize): void {
@@ -16,13 +36,25 @@ export function rows_squares(count: i32, d: i32, rows: usize, out: usize): void 
  * a multiple of 4. Rows of z have rowBytes bytes, and are 0 from column m on.
  */
 export function rows_likeness(
-  count: i32, d: i32, m: i32, gamma: f32, rows: usize, norms: usize, rowBytes: usize, z: usize,
+  count: i32, d: i32, m: i32, gamma: f32, rows: usize, landmarks: usize, norms: usize, rowBytes: usize, z: usize,
 ): void {
   const by = f32x4.splat(-gamma), two = f32x4.splat(2), zero = f32x4.splat(0);
+  const maxNorms = f32x4.splat(MAX_SCALED_NORMS / gamma), reach = f32x4.splat(NEGLIGIBLE / gamma);
+  const error = f32x4.splat(<f32>(d + 8) * ROUNDING);
   for (let i = 0; i < count; i++, rows += <usize>d << 2, z += rowBytes) {
     const rowNorm = f32x4.splat(squaredNorm(d, rows));
     for (let j: usize = 0; j < <usize>m << 2; j += 16) {
-      const distance = f32x4.sub(f32x4.add(rowNorm, v128.load(norms + j)), f32x4.mul(two, v128.load(z + j)));
+      const squares = f32x4.add(rowNorm, v128.load(norms + j));
+      let distance = f32x4.sub(squares, f32x4.mul(two, v128.load(z + j)));
+      let lanes = i32x4.bitmask(v128.and(f32x4.gt(squares, maxNorms), f32x4.lt(distance, madd(error, squares, reach))));
+      if (lanes) {
+        v128.store(z + j, distance);
+        for (; lanes; lanes &= lanes - 1) {
+          const at = j + (<usize>ctz(lanes) << 2);
+          if (at < <usize>m << 2) store<f32>(z + at, sumSquaredDifferences(d, rows, landmarks + at * <usize>d));
+        }
+        distance = v128.load(z + j);
+      }
       v128.store(z + j, exp4(f32x4.mul(by, f32x4.max(zero, distance))));
     }
     for (let j = <usize>m << 2; j < rowBytes; j += 4) store<f32>(z + j, 0);

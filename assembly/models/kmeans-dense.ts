@@ -1,15 +1,16 @@
-// K-means on dense rows. A row's centre is the one with the least ‖y − c‖² in f32, the first of equal ones. y and c are
-// the row and the centre minus the data's mean m, with column j scaled by s_j. Two filters skip nearly all of these
-// distances, and neither changes the result:
+// K-means on dense rows. A row's centre is the one with the least ‖s (x − c)‖² in f32, the first of equal ones; s scales
+// the columns. Two filters skip nearly all of these distances, and neither changes the result:
 //
 //   bounds     Centres form groups. Each row keeps a lower bound for its distance to each group, which falls by the
 //              distance that the group's centres move (Yinyang k-means, Ding et al. 2015)
-//   products   For the remaining groups, quantized products (../linalg/quantized.ts) give a lower bound for each centre
+//   products   For the remaining groups, quantized products (../linalg/quantized.ts) give a lower bound for each centre.
+//              Their error grows with the norms, so they subtract the data's mean m. Distances do not: outliers can
+//              move m so far that x − m loses the digits of x
 //
-//   packed centres   norms, steps (f32 for each centre, padded to 8) │ drifts (f32 for each group) │ panels │ c
+//   packed centres   norms, steps (f32 for each centre, padded to 8) │ drifts (f32 for each group) │ panels │ c │ s │ m
 import { loadValue, loadValues4, STORAGE_F32, STORAGE_U8 } from '../data';
 import {
-  boundProducts, clearPadding, multiplyPanels, normDiscount, paddedDistance, paddedNorm, productError,
+  boundProducts, multiplyPanels, normDiscount, paddedDistance, paddedNorm, productError,
   quantizationStep, quantize, quantizedBytes, storeInPanels, sumError,
 } from '../linalg/quantized';
 import { high64, low64 } from '../simd';
@@ -31,30 +32,32 @@ function countGroupCentres(K: i32, groups: i32): i32 {
   return ((K + 7 >> 3) + groups - 1) / groups << 3;
 }
 
-// @ts-ignore: decorator
-@inline
-function standardize8(low: v128, high: v128, scales: v128, s: usize, m: usize, to: usize): void {
-  const first = f32x4.mul(f32x4.sub(f32x4.mul(scales, low), v128.load(m)), v128.load(s));
-  const second = f32x4.mul(f32x4.sub(f32x4.mul(scales, high), v128.load(m, 16)), v128.load(s, 16));
-  v128.store(to, first);
-  v128.store(to, second, 16);
-}
-
-/** Writes s (scale · x − m) as a padded vector. */
-function standardizeRow(storage: i32, d: i32, scale: f32, x: usize, s: usize, m: usize, to: usize): void {
-  const scales = f32x4.splat(scale), end = <usize>(d & -8) << 2;
+/** Writes scale · x as a padded vector. */
+function padRow(storage: i32, d: i32, scale: f32, x: usize, to: usize): void {
+  const scales = f32x4.splat(scale), end = <usize>(d & -8);
   if (storage == STORAGE_U8) {
-    for (let at: usize = 0, from = x; at < end; at += 32, from += 8) {
-      standardize8(loadValues4(STORAGE_U8, from, 0), loadValues4(STORAGE_U8, from, 4), scales, s + at, m + at, to + at);
+    for (let from = x; from < x + end; from += 8, to += 32) {
+      v128.store(to, f32x4.mul(scales, loadValues4(STORAGE_U8, from, 0)));
+      v128.store(to, f32x4.mul(scales, loadValues4(STORAGE_U8, from, 4)), 16);
     }
   } else {
-    for (let at: usize = 0; at < end; at += 32) standardize8(v128.load(x + at), v128.load(x + at, 16), scales, s + at, m + at, to + at);
+    for (let from = x; from < x + (end << 2); from += 32, to += 32) {
+      v128.store(to, f32x4.mul(scales, v128.load(from)));
+      v128.store(to, f32x4.mul(scales, v128.load(from, 16)), 16);
+    }
   }
-  let j = end >> 2;
-  for (; j < <usize>d; j++) {
-    store<f32>(to + (j << 2), (scale * loadValue(storage, x, j) - load<f32>(m + (j << 2))) * load<f32>(s + (j << 2)));
+  if (!(d & 7)) return;
+  v128.store(to, f32x4.splat(0));
+  v128.store(to, f32x4.splat(0), 16);
+  for (let j = end; j < <usize>d; j++, to += 4) store<f32>(to, scale * loadValue(storage, x, j));
+}
+
+/** Writes s (x − m). All vectors are padded, and m follows s. */
+function standardize(bytes: usize, s: usize, x: usize, to: usize): void {
+  for (let m = s + 2 * bytes, end = m; s < end; s += 32, m += 32, x += 32, to += 32) {
+    v128.store(to, f32x4.mul(f32x4.sub(v128.load(x), v128.load(m)), v128.load(s)));
+    v128.store(to, f32x4.mul(f32x4.sub(v128.load(x, 16), v128.load(m, 16)), v128.load(s, 16)), 16);
   }
-  clearPadding(d, to);
 }
 
 /**
@@ -68,17 +71,21 @@ export function kmeans_pack(
   const steps = packed + width, drifts = steps + width, panels = drifts + (MAX_GROUPS << 2), vector = work + 2 * bytes;
   memory.fill(steps, 0, panels + (width >> 2) * bytes - steps);
   for (let at = packed; at < steps; at += 4) store<f32>(at, Infinity);
-  for (let k = 0, c = panels + (width >> 2) * bytes; k < K; k++, c += 2 * bytes, centres += <usize>d << 2) {
-    standardizeRow(STORAGE_F32, d, 1, centres, s, m, work);
+  const copies = panels + (width >> 2) * bytes, scales = copies + <usize>K * 2 * bytes;
+  padRow(STORAGE_F32, d, 1, s, scales);
+  padRow(STORAGE_F32, d, 1, m, scales + 2 * bytes);
+  for (let k = 0, c = copies; k < K; k++, c += 2 * bytes, centres += <usize>d << 2) {
+    padRow(STORAGE_F32, d, 1, centres, work);
     if (hasPrevious) {
       const drift = drifts + (<usize>(k / groupSize) << 2);
-      store<f32>(drift, max(load<f32>(drift), sqrt(paddedDistance(bytes, work, c)) * (1 + sumError(bytes))));
+      store<f32>(drift, max(load<f32>(drift), sqrt(paddedDistance(bytes, scales, work, c)) * (1 + sumError(bytes))));
     }
     memory.copy(c, work, 2 * bytes);
-    const norm = paddedNorm(bytes, c), step = quantizationStep(norm);
+    standardize(bytes, scales, c, work);
+    const norm = paddedNorm(bytes, work), step = quantizationStep(norm);
     store<f32>(packed + (<usize>k << 2), normDiscount(bytes) * norm);
     store<f32>(steps + (<usize>k << 2), step);
-    quantize(bytes, step, c, vector);
+    quantize(bytes, step, work, vector);
     storeInPanels(bytes, vector, k, panels);
   }
 }
@@ -99,6 +106,9 @@ class Search {
   steps: usize;
   panels: usize;
   centres: usize;
+  scales: usize;
+  /** Scratch for a standardized row. */
+  standardized: usize;
   /** Addresses of the block's rows that each group must search: MAX_BLOCK_ROWS for each group, and their ends. */
   lists: usize;
   listEnds: usize;
@@ -106,7 +116,7 @@ class Search {
 }
 const SEARCH_BYTES: usize = 64;
 
-/** A row of a block. It is followed by the quantized row, and by y. */
+/** A row of a block. It is followed by the quantized row, and by the padded row. */
 @unmanaged
 class Row {
   norm: f32;
@@ -149,7 +159,7 @@ function lowerBound(search: Search, row: Row, group: i32, square: f32): void {
 function tryCentre(search: Search, row: Row, k: i32): void {
   const bytes = search.bytes, index = search.offset + k;
   if (index == row.nearest || k >= search.K) return;
-  let other = index, distance = paddedDistance(bytes, locateQuantizedRow(row) + bytes, search.centres + <usize>k * 2 * bytes);
+  let other = index, distance = paddedDistance(bytes, search.scales, locateQuantizedRow(row) + bytes, search.centres + <usize>k * 2 * bytes);
   if (distance < row.near || (distance == row.near && index < row.nearest)) {
     const previous = row.near;
     other = row.nearest;
@@ -298,7 +308,8 @@ function enlistRow(search: Search, row: Row, norm: f32, selected: u64): void {
   const bytes = search.bytes, step = quantizationStep(norm);
   row.norm = normDiscount(bytes) * norm;
   row.doubleStep = 2 * step;
-  quantize(bytes, step, locateQuantizedRow(row) + bytes, locateQuantizedRow(row));
+  standardize(bytes, search.scales, locateQuantizedRow(row) + bytes, search.standardized);
+  quantize(bytes, step, search.standardized, locateQuantizedRow(row));
   for (; selected; selected &= selected - 1) {
     const at = <usize>ctz(selected) << 2, end = load<usize>(search.listEnds + at);
     store<Row>(end, row);
@@ -321,7 +332,9 @@ function createSearch(K: i32, d: i32, groups: i32, first: i32, packed: usize, wo
   search.steps = packed + width;
   search.panels = packed + 2 * width + (MAX_GROUPS << 2);
   search.centres = search.panels + (width >> 2) * bytes;
-  search.listEnds = work + SEARCH_BYTES;
+  search.scales = search.centres + <usize>K * 2 * bytes;
+  search.standardized = work + SEARCH_BYTES;
+  search.listEnds = search.standardized + 2 * bytes;
   search.lists = search.listEnds + (MAX_GROUPS << 2);
   search.products = search.lists + (MAX_GROUPS * MAX_BLOCK_ROWS << 2);
   for (let group: usize = 0; group < <usize>groups; group++) {
@@ -363,12 +376,13 @@ function addDense(storage: i32, d: i32, scale: f32, c: f64, x: usize, sums: usiz
 /**
  * Like kmeans_assign, for dense rows and the centres of kmeans_pack.
  *
+ *   norms       ‖s (x − m)‖², f64
  *   lower       `groups` f32 for each row: lower bounds for the distance to each group's centres, except the nearest
  *   hasBounds   1 if `lower` and `nearest` are those of the previous centres
  *   work        as in src/models/core/work-sizes.ts
  */
 export function kmeans_assign_dense(
-  storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, groups: i32, s: usize, m: usize, packed: usize,
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, groups: i32, packed: usize,
   norms: usize, weights: usize, first: i32, hasBounds: i32, near: usize, lower: usize, nearest: usize, sums: usize,
   work: usize,
 ): void {
@@ -379,15 +393,15 @@ export function kmeans_assign_dense(
   for (let at: usize = 0; at < end; ) {
     let free = block;
     for (; at < end && free < blockEnd; at += 4) {
-      const row = changetype<Row>(free), y = locateQuantizedRow(row) + bytes;
-      standardizeRow(storage, d, scale, load<usize>(directory + (at << 2)), s, m, y);
+      const row = changetype<Row>(free), x = locateQuantizedRow(row) + bytes;
+      padRow(storage, d, scale, load<usize>(directory + (at << 2)), x);
       row.at = at;
       row.bounds = lower + at * <usize>groups;
       row.nearest = hasBounds || first > 0 ? load<i32>(nearest + at) : -1;
       row.near = first > 0 ? load<f32>(near + at) : f32.MAX_VALUE;
       let selected: u64 = 0;
       if (hasBounds) {
-        row.near = paddedDistance(bytes, y, search.centres + <usize>row.nearest * 2 * bytes);
+        row.near = paddedDistance(bytes, search.scales, x, search.centres + <usize>row.nearest * 2 * bytes);
         selected = selectGroups(search, row, drifts);
       } else if (isDirect) for (let k = 0; k < K; k++) tryCentre(search, row, k);
       else selected = u64.MAX_VALUE >> <u64>(64 - groups);
@@ -402,9 +416,8 @@ export function kmeans_assign_dense(
     for (let row = block; row < free; row += stride) storeResult(changetype<Row>(row), near, nearest);
   }
   for (let at: usize = 0; at < end; at += 4) {
-    const cost = first < 0 ? load<f64>(norms + (at << 1)) : <f64>load<f32>(near + at);
     const c: f64 = weights ? load<f64>(weights + (at << 1)) : 1;
-    store<f64>(sums, load<f64>(sums) + c * cost);
+    store<f64>(sums, load<f64>(sums) + c * <f64>load<f32>(near + at));
     if (first >= 0) continue;
     const to = sums + 8 + (<usize>load<i32>(nearest + at) * <usize>(d + 1) << 3);
     addDense(storage, d, scale, c, load<usize>(directory + (at << 2)), to);

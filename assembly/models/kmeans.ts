@@ -1,79 +1,133 @@
-// K-means: finds the nearest centre of each row. In all distances, column j is scaled by a factor s_j.
+// K-means on rows with few nonzero values; kmeans-dense.ts is faster for others. In all distances, column j is scaled
+// by a factor s_j.
 //
-//   ‖s (x − c)‖² = ‖s (x − m)‖² − 2 z      z = Σ_j s_j² (c_j − m_j) (x_j − (c_j + m_j)/2)      m: any point
+//   ‖s (x − c)‖² = ‖s x‖² + ‖s c‖² − 2 Σ_j s_j² x_j c_j
 //
-// So the nearest centre has the largest score z. The scores are computed as in softmax.ts: w has a column for each
-// centre, and its last row is the part of z that does not depend on x. Taking the data's mean as m avoids
-// cancellation.
+// In f32 this cancels if x is much nearer to c than to 0. So it only gives lower bounds, which select candidates. Their
+// distances are computed in f64.
 //
-// These kernels loop over the nonzero values of a row. kmeans-dense.ts is faster unless most values are 0.
+//   w   d rows with a column for each centre (f32) │ a row of ‖s c‖² (f32) │ the same in f64, two rows
 import { addRow, openRow, rowColumns, rowValues } from '../data';
 import { computeScores } from './row-products';
-import { scoreClass } from './softmax';
 
-/** Rounding error of a squared distance, relative to ‖s (x − m)‖². The distance bounds allow for it. */
-const ROUNDING: f32 = 4e-6;
+/** Rounding error of a squared distance per nonzero value, relative to ‖s x‖² + ‖s c‖². */
+const ROUNDING: f32 = 6e-8;
+/** Largest relative difference of two squared distances that count as equal. */
+const MAX_TIE: f32 = 1e-4;
 
-/** Converts K centres to the score weights w. Each centre, s and m have d f32. */
-export function kmeans_weights(K: i32, d: i32, rowBytes: usize, s: usize, m: usize, centres: usize, w: usize): void {
+/** Writes K centres of d f32 as w. */
+export function kmeans_weights(K: i32, d: i32, rowBytes: usize, s: usize, centres: usize, w: usize): void {
   for (let k: usize = 0; k < <usize>K << 2; k += 4) {
-    let sum: f64 = 0, row = w + k;
-    for (let j: usize = 0; j < <usize>d << 2; j += 4, centres += 4, row += rowBytes) {
-      const scale = <f64>load<f32>(s + j), c = <f64>load<f32>(centres), mean = <f64>load<f32>(m + j);
-      const x = scale * scale * (c - mean);
-      store<f32>(row, <f32>x);
-      sum += 0.5 * x * (c + mean);
+    let norm: f64 = 0, cell = w + k;
+    for (let j: usize = 0; j < <usize>d << 2; j += 4, centres += 4, cell += rowBytes) {
+      const c = load<f32>(centres), scaled = <f64>load<f32>(s + j) * <f64>c;
+      store<f32>(cell, c);
+      norm += scaled * scaled;
     }
-    store<f32>(row, <f32>-sum);
+    store<f32>(cell, <f32>norm);
+    store<f64>(cell + rowBytes + k, norm);
+  }
+}
+
+/** ‖s (x − c)‖² for centre k: the sum over the row's columns, plus the rest of the centre's norm. */
+function measureDistance(n: i32, columns: usize, values: usize, d: i32, s: usize, w: usize, rowBytes: usize, k: i32): f32 {
+  const centre = w + (<usize>k << 2);
+  // The lanes hold c − x and c.
+  let sums = f64x2.splat(0);
+  for (const end = columns + (<usize>n << 2); columns < end; columns += 4, values += 4) {
+    const j = <usize>load<u32>(columns);
+    const pair = f32x4.sub(v128.load32_splat(centre + j * rowBytes), v128.load32_zero(values));
+    const scaled = f64x2.mul(f64x2.promote_low_f32x4(pair), f64x2.promote_low_f32x4(v128.load32_splat(s + (j << 2))));
+    sums = f64x2.add(sums, f64x2.mul(scaled, scaled));
+  }
+  const rest = load<f64>(w + <usize>(d + 1) * rowBytes + (<usize>k << 3)) - f64x2.extract_lane(sums, 1);
+  return <f32>(f64x2.extract_lane(sums, 0) + (rest > 0 ? rest : 0));
+}
+
+/** Writes a lower bound for the squared distance to each centre. `out` is followed by n f32 of scratch. */
+function boundDistances(
+  n: i32, columns: usize, values: usize, d: i32, s: usize, w: usize, rowBytes: usize, error: f32, out: usize,
+): void {
+  const factors = out + rowBytes, norms = w + <usize>d * rowBytes;
+  let norm: f32 = 0;
+  for (let at: usize = 0; at < <usize>n << 2; at += 4) {
+    const scale = load<f32>(s + (<usize>load<u32>(columns + at) << 2)), x = scale * load<f32>(values + at);
+    store<f32>(factors + at, scale * x);
+    norm += x * x;
+  }
+  computeScores<f32>(n, columns, factors, w, rowBytes, 0, out);
+  for (let at: usize = 0; at < rowBytes; at += 16) {
+    const squares = f32x4.mul(f32x4.splat(1 - error), f32x4.add(f32x4.splat(norm), v128.load(norms + at)));
+    const products = v128.load(out + at);
+    v128.store(out + at, f32x4.pmax(f32x4.splat(0), f32x4.sub(squares, f32x4.add(products, products))));
   }
 }
 
 /**
  * Finds the nearest of K centres for each row.
  *
- *   norms     ‖s (x − m)‖², f64
  *   near      the squared distance to the nearest centre, f32
  *   lower     a lower bound of the distance to any other centre, f32
  *   moved     the largest distance that a centre has moved since the last call, or infinity if unknown. A row
  *             keeps its centre if that is nearer than lower − moved (Hamerly 2010)
- *   sums      1 + K (d + 1) f64, accumulated: Σ norms, then for each centre the sum of its rows and their count
+ *   sums      1 + K (d + 1) f64, accumulated: Σ near, then for each centre the sum of its rows and their count
  *   weights   row weights for `sums` (f64), or 0 for weights of 1
  *   first     −1, or the index of the first centre if these centres extend an earlier set. In that case only
  *             Σ near is added to `sums`
- *   work      2 · (d + 16) · 4 + rowBytes bytes
+ *   work      rowBytes + 4 d + 2 · (d + 16) · 4 bytes
  */
 export function kmeans_assign(
-  storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: usize, w: usize, norms: usize,
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: usize, w: usize, s: usize,
   weights: usize, first: i32, moved: f32, near: usize, lower: usize, nearest: usize, sums: usize, work: usize,
 ): void {
-  const pairs = work + rowBytes, bias = w + <usize>d * rowBytes;
+  const pairs = work + rowBytes + (<usize>d << 2), offset = max(first, 0);
   for (let i: usize = 0; i < <usize>count << 2; i += 4, directory += 16) {
-    const n = openRow(storage, directory, d, scale, pairs), exact = load<f64>(norms + (i << 1)), norm = <f32>exact;
+    const n = openRow(storage, directory, d, scale, pairs);
     const columns = rowColumns(storage, directory, pairs), values = rowValues(storage, directory, d, pairs);
-    let best = load<i32>(nearest + i), minDistance = first > 0 ? load<f32>(near + i) : f32.MAX_VALUE, bound: f32 = 0;
-    if (moved < f32.MAX_VALUE) {
-      minDistance = max<f32>(norm - 2 * scoreClass(n, columns, values, w + (<usize>best << 2), rowBytes, d), 0);
-      bound = load<f32>(lower + i) - moved;
-    }
-    if (bound <= 0 || minDistance + ROUNDING * norm >= bound * bound) {
-      let second: f32 = f32.MAX_VALUE;
-      if (first <= 0) minDistance = second;
-      computeScores<f32>(n, columns, values, w, rowBytes, bias, work);
+    const hasBound = moved < f32.MAX_VALUE, previous = hasBound ? load<i32>(nearest + i) : -1;
+    const previousDistance: f32 = hasBound ? measureDistance(n, columns, values, d, s, w, rowBytes, previous) : 0;
+    let best = previous, minDistance = previousDistance, bound: f32 = hasBound ? load<f32>(lower + i) - moved : 0;
+    if (bound <= 0 || minDistance * (1 + 2 * MAX_TIE) >= bound * bound) {
+      // Texts are often equally far from many centres. Measuring all of these would be slow.
+      const error = <f32>(n + 12) * ROUNDING, tie: f32 = 1 - min<f32>(4 * error, MAX_TIE);
+      boundDistances(n, columns, values, d, s, w, rowBytes, error, work);
+      let likeliest = 0, least = f32.MAX_VALUE, second = least;
       for (let k = 0; k < K; k++) {
-        const distance = norm - 2 * load<f32>(work + (<usize>k << 2));
-        if (distance >= second) continue;
-        second = max(distance, minDistance);
-        if (distance < minDistance) best = max(first, 0) + k;
-        minDistance = min(distance, minDistance);
+        const square = load<f32>(work + (<usize>k << 2));
+        if (square >= second) continue;
+        second = square < least ? least : square;
+        if (square >= least) continue;
+        least = square;
+        likeliest = k;
       }
-      minDistance = max<f32>(minDistance, 0);
-      bound = sqrt<f32>(max<f32>(second - ROUNDING * norm, 0));
+      best = first > 0 ? load<i32>(nearest + i) : 0;
+      minDistance = first > 0 ? load<f32>(near + i) : f32.MAX_VALUE;
+      let runnerUp = f32.MAX_VALUE;
+      // The centre with the least bound comes first, and nearly always rules out the others.
+      for (let turn = -1; turn < K; turn++) {
+        if (turn == likeliest) continue;
+        const k = turn < 0 ? likeliest : turn;
+        let square = load<f32>(work + (<usize>k << 2));
+        if (square < tie * minDistance) {
+          const distance = k == previous ? previousDistance : measureDistance(n, columns, values, d, s, w, rowBytes, k);
+          square = distance < minDistance ? minDistance : distance;
+          if (distance < minDistance) {
+            best = offset + k;
+            minDistance = distance;
+          }
+        }
+        if (square < runnerUp) runnerUp = square;
+        if (turn >= 0 || second < tie * minDistance) continue;
+        runnerUp = second;
+        break;
+      }
+      bound = sqrt<f32>(runnerUp * (1 - error));
     }
     store<f32>(near + i, minDistance);
     store<f32>(lower + i, bound);
     store<i32>(nearest + i, best);
     const c: f64 = weights ? load<f64>(weights + (i << 1)) : 1;
-    store<f64>(sums, load<f64>(sums) + c * (first < 0 ? exact : <f64>minDistance));
+    store<f64>(sums, load<f64>(sums) + c * <f64>minDistance);
     if (first < 0) addRow(n, columns, values, c, sums + 8 + (<usize>best * <usize>(d + 1) << 3), d);
   }
 }
@@ -82,20 +136,20 @@ export function kmeans_assign(
  * next ← the mean of each centre's rows, from the sums of kmeans_assign; a centre without rows stays. The largest
  * distance that a centre moves is appended to `next`. Returns the inertia of the old centres.
  */
-export function kmeans_step(K: i32, d: i32, s: usize, m: usize, centres: usize, sums: usize, next: usize): f64 {
-  let inertia = load<f64>(sums), maxSquare: f64 = 0;
+export function kmeans_step(K: i32, d: i32, s: usize, centres: usize, sums: usize, next: usize): f64 {
+  const inertia = load<f64>(sums);
+  let maxSquare: f64 = 0;
   for (let k = 0; k < K; k++, sums += 8) {
     const rows = load<f64>(sums + (<usize>(d + 1) << 3));
     let square: f64 = 0;
     for (let j: usize = 0; j < <usize>d << 2; j += 4, centres += 4, next += 4) {
-      const scale = <f64>load<f32>(s + j), c = <f64>load<f32>(centres), mean = <f64>load<f32>(m + j);
+      const scale = <f64>load<f32>(s + j), c = <f64>load<f32>(centres);
       const sum = load<f64>(sums += 8), to = <f32>(rows > 0 ? sum / rows : c);
-      inertia -= scale * scale * (c - mean) * (2 * sum - rows * (c + mean));
       square += scale * scale * (<f64>to - c) * (<f64>to - c);
       store<f32>(next, to);
     }
     maxSquare = max(maxSquare, square);
   }
   store<f32>(next, <f32>sqrt(maxSquare));
-  return max<f64>(inertia, 0);
+  return inertia;
 }

@@ -16,17 +16,6 @@ import { addGradient, computeScores } from './row-products';
 const BLOCK_ROWS: i32 = 128;
 const MIN_GEMM_ROWS: i32 = 16;
 
-/** The score of one class. `column` is the address of the class's column in w, whose row d is the bias. */
-// @ts-ignore: decorator
-@inline
-export function scoreClass(n: i32, columns: usize, values: usize, column: usize, rowBytes: usize, d: i32): f32 {
-  let score = load<f32>(column + <usize>d * rowBytes);
-  for (let j: usize = 0; j < <usize>n << 2; j += 4) {
-    score += load<f32>(values + j) * load<f32>(column + <usize>load<u32>(columns + j) * rowBytes);
-  }
-  return score;
-}
-
 /** z ← softmax(z) over K of Kp lanes; the padding becomes 0. Returns ln Σ e^z − z[y], for y ≥ 0. */
 // @ts-ignore: decorator
 @inline

@@ -62,7 +62,7 @@ function open(lab: Lab, { d, K, groups, isBytes = false, apart = 4 }: Case) {
     const from = lab.input(Float32Array.from(centres.flat()));
     lab.kernels.kmeans_pack(many, d, sets, hasBounds, s, m, from, packed, work);
     const data = [isBytes ? 0 : 1, count, directory, d, scale] as const;
-    const input = [many, sets, s, m, packed, norms, lab.input(weights), first, hasBounds] as const;
+    const input = [many, sets, packed, norms, lab.input(weights), first, hasBounds] as const;
     lab.kernels.kmeans_assign_dense(...data, ...input, near, lower, nearest, sums, work);
     lab.check('assign');
     return lab.f64(sums, 1 + K * (d + 1));

@@ -35,24 +35,24 @@ function open(lab: Lab, storage: (typeof storages)[number]) {
   const norms = lab.output(count * 8);
   const [near, lower] = [lab.output(count * 4), lab.output(count * 4)];
   const nearest = lab.output(new Int32Array(count));
-  const work = lab.output(rowBytes + 2 * (columns + 16) * 4);
+  const work = lab.output(rowBytes + 4 * columns + 2 * (columns + 16) * 4);
   const shared = [code, count, directory, columns, scale] as const;
   lab.kernels.rows_distances(...shared, s, m, norms, work);
   const assign = (centres: Float32Array, first: number, moved: number, sums: number) => {
     const many = centres.length / columns;
-    const w = lab.output(new Float32Array(((columns + 1) * rowBytes) / 4));
-    lab.kernels.kmeans_weights(many, columns, rowBytes, s, m, lab.input(centres), w);
+    const w = lab.output(new Float32Array(((columns + 3) * rowBytes) / 4));
+    lab.kernels.kmeans_weights(many, columns, rowBytes, s, lab.input(centres), w);
     const own = [near, lower, nearest, sums, work] as const;
-    lab.kernels.kmeans_assign(...shared, many, rowBytes, w, norms, 0, first, moved, ...own);
+    lab.kernels.kmeans_assign(...shared, many, rowBytes, w, s, 0, first, moved, ...own);
     return lab.f64(sums, 1)[0]!;
   };
-  return { s, m, norms, near, lower, nearest, assign };
+  return { s, norms, near, lower, nearest, assign };
 }
 
 for (const storage of storages) {
   onEveryBuild(`kmeans: rows go to their nearest centres, ${storage}`, (lab) => {
     const centres = drawCentres(K, 5);
-    const { s, m, norms, near, lower, nearest, assign } = open(lab, storage);
+    const { s, norms, near, lower, nearest, assign } = open(lab, storage);
     allClose(
       lab.f64(norms, count),
       X.map((x) => square(x, mean)),
@@ -85,8 +85,8 @@ for (const storage of storages) {
     }
     const next = lab.output((K * columns + 1) * 4);
     const place = lab.input(centres);
-    const inertia = lab.kernels.kmeans_step(K, columns, s, m, place, sums, next);
-    close(inertia, total, 1e-9, 'inertia');
+    const inertia = lab.kernels.kmeans_step(K, columns, s, place, sums, next);
+    close(inertia, total, 2 ** -22 * total, 'inertia');
     const again = lab.output(new Float64Array(cells));
     assign(centres, -1, 0, again);
     allClose(lab.f64(again, cells), lab.f64(sums, cells), 1e-9, 'nothing moved: rows stay');
@@ -138,12 +138,42 @@ for (const storage of storages) {
   });
 }
 
+onEveryBuild(
+  'kmeans: sparse rows far from 0 tell centres apart whose products are equal in f32',
+  (lab) => {
+    const values = Float32Array.from({ length: 8 }, (_, i) => 50_000.25 + ((3 * i) % 8));
+    const [index, at] = [lab.input(Int32Array.of(1)), lab.input(values)];
+    const directory = lab.input(
+      Int32Array.from([...values.keys()].flatMap((i) => [index, at + 4 * i, 1, 0])),
+    );
+    const centres = lab.input(
+      Float32Array.from([...values.keys()].flatMap((k) => [0.5, 50_000 + k])),
+    );
+    const [s, w] = [lab.input(Float32Array.of(1, 1)), lab.output(5 * rowBytes)];
+    const [near, lower, nearest] = [lab.output(32), lab.output(32), lab.output(32)];
+    const outputs = [
+      near,
+      lower,
+      nearest,
+      lab.output(new Float64Array(25)),
+      lab.output(rowBytes + 152),
+    ] as const;
+    lab.kernels.kmeans_weights(8, 2, rowBytes, s, centres, w);
+    for (const moved of [unknown, 0]) {
+      lab.kernels.kmeans_assign(2, 8, directory, 2, 1, 8, rowBytes, w, s, 0, -1, moved, ...outputs);
+      same(lab.i32(nearest, 8), [0, 3, 6, 1, 4, 7, 2, 5], 'nearest');
+      same(lab.f32(near, 8), new Float32Array(8).fill(0.25 ** 2 + 0.5 ** 2), 'near');
+    }
+    lab.check('far');
+  },
+);
+
 onEveryBuild('kmeans: centres go to the means of their rows; one without rows stays', (lab) => {
-  const [s, m] = [lab.input(Float32Array.of(1, 1)), lab.input(Float32Array.of(0, 0))];
+  const s = lab.input(Float32Array.of(1, 1));
   const centres = lab.input(Float32Array.of(0, 0, 7, 8));
   const sums = lab.input(Float64Array.of(50, 6, 8, 2, 0, 0, 0));
   const next = lab.output(20);
-  assert.is(lab.kernels.kmeans_step(2, 2, s, m, centres, sums, next), 50);
+  assert.is(lab.kernels.kmeans_step(2, 2, s, centres, sums, next), 50);
   same(lab.f32(next, 5), [3, 4, 7, 8, 5], 'centres, and how far one went');
   lab.check('step');
 });

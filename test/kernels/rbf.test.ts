@@ -3,15 +3,18 @@ import { test } from 'uvu';
 import { allClose, noise, onEveryBuild } from '../helpers/lab.ts';
 
 onEveryBuild('rows_likeness: exp(−γ ‖x − l‖²) from products, 0 in the padding', (lab) => {
-  for (const [d, m] of [
-    [1, 3],
-    [5, 4],
-    [7, 9],
+  for (const [d, m, offset] of [
+    [1, 3, 0],
+    [5, 4, 0],
+    [7, 9, 0],
+    // Far from 0, the products cancel.
+    [2, 5, 100],
+    [9, 6, 10_000],
   ] as const) {
     lab.reset();
     const [count, gamma] = [6, 0.7];
-    const rows = Float32Array.from(noise(count * d, 1));
-    const points = Float32Array.from(noise(m * d, 2));
+    const rows = Float32Array.from(noise(count * d, 1), (x) => x + offset);
+    const points = Float32Array.from(noise(m * d, 2), (x) => x + offset);
     const of = (all: Float32Array, i: number) => all.subarray(i * d, (i + 1) * d);
     const stride = (m + 3) & ~3;
     const products = new Float32Array(count * stride).fill(NaN);
@@ -27,7 +30,17 @@ onEveryBuild('rows_likeness: exp(−γ ‖x − l‖²) from products, 0 in the 
     const norms = lab.output(stride * 4);
     lab.kernels.rows_squares(m, d, lab.input(points), norms);
     const z = lab.output(products);
-    lab.kernels.rows_likeness(count, d, m, gamma, lab.input(rows), norms, stride * 4, z);
+    lab.kernels.rows_likeness(
+      count,
+      d,
+      m,
+      gamma,
+      lab.input(rows),
+      lab.input(points),
+      norms,
+      stride * 4,
+      z,
+    );
     lab.check(`${d} columns, ${m} points`);
     allClose(lab.f32(z, count * stride), want, 1e-5, `${d} columns, ${m} points`);
   }

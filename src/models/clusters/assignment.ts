@@ -39,8 +39,6 @@ type AssignmentContext = Pick<Context<AssignmentOptions>, 'kernels' | 'options' 
 
 /** A loop over the nonzero bytes of a row is faster while density · (clusters + `overhead`) is below `limit`. */
 const sparseBytes = { overhead: 24, limit: 16 } as const;
-/** Up to these sizes, quantizing a row costs more than the distances that it saves. */
-const tiny = { columns: 4, clusters: 64 } as const;
 /** Most bytes of the bounds of all rows. They also take at most half as much memory as the rows. */
 const maxBoundBytes = 2 ** 28;
 
@@ -49,8 +47,7 @@ export function planAssignment(data: Samples, options: AssignmentOptions): Assig
   const { clusters, density, passes, batchSize } = options;
   const isBlank =
     storage === 'u8' && density * (clusters + sparseBytes.overhead) < sparseBytes.limit;
-  const isTiny = columns <= tiny.columns && clusters <= tiny.clusters;
-  const isDense = storage !== 'csr' && !isBlank && !isTiny;
+  const isDense = storage !== 'csr' && !isBlank;
   if (!isDense || spill !== undefined || passes === 1 || batchSize > 0) {
     return { columns, isDense, groups: 1 };
   }
@@ -67,14 +64,14 @@ const paddedBytes = (centres: number) => align(centres * 4, 16);
 
 /** Bytes of the buffer `w`, which holds the centres in the form that the kernel reads. */
 export const packedBytes = ({ columns, isDense }: AssignmentShape, centres: number): number =>
-  isDense ? packedCentreBytes(centres, columns) : (columns + 1) * paddedBytes(centres);
+  isDense ? packedCentreBytes(centres, columns) : (columns + 3) * paddedBytes(centres);
 
 /** Bytes of the buffer `packing`, the work memory of `packCentres`. */
 export const packingBytes = ({ columns, isDense }: AssignmentShape): number =>
   isDense ? 6 * (columns + 8) : 0;
 
 export const assignmentWorkBytes = ({ columns, isDense }: AssignmentShape, centres: number) =>
-  isDense ? assignWorkBytes(columns) : paddedBytes(centres);
+  isDense ? assignWorkBytes(columns) : paddedBytes(centres) + paddedBytes(columns);
 
 /** Seeding keeps no bounds, so its centres form a single group. */
 const countGroups = ({ groups }: AssignmentShape, { first }: AssignArgs) =>
@@ -90,7 +87,7 @@ export function packCentres(
   const [s, m] = ctx.options.places;
   const [d, packed] = [shape.columns, ctx.buffer('w')];
   if (!shape.isDense) {
-    ctx.kernels.kmeans_weights(K, d, paddedBytes(K), s, m, from, packed);
+    ctx.kernels.kmeans_weights(K, d, paddedBytes(K), s, from, packed);
     return;
   }
   const sizes = { K, d, groups: countGroups(shape, args), hasPrevious: Number(moved < Infinity) };
@@ -104,7 +101,7 @@ export function assignRows(
   args: AssignArgs,
 ): void {
   const { centres: K, first = -1, moved = Infinity } = args;
-  const [s, m] = ctx.options.places;
+  const [s] = ctx.options.places;
   const packed = ctx.buffer('w');
   each(args, ([storage, count, directory, d, scale], at, weights) => {
     call(ctx, ctx.shape.isDense ? 'kmeans_assign_dense' : 'kmeans_assign', {
@@ -116,7 +113,6 @@ export function assignRows(
       K,
       groups: countGroups(ctx.shape, args),
       s,
-      m,
       packed,
       w: packed,
       rowBytes: paddedBytes(K),

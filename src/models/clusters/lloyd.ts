@@ -132,7 +132,7 @@ type CentreSet = ReturnType<typeof createCentreSet>;
 function createCentreSet(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
   const { arena, kernels, options } = ctx;
   const { columns, clusters, cells } = shape;
-  const [scales, means, initialCentres] = options.places;
+  const [scales, , initialCentres] = options.places;
   const centres = ctx.buffer('centres');
   const next = ctx.buffer('next');
   const runningSums = ctx.buffer('counted');
@@ -141,7 +141,7 @@ function createCentreSet(ctx: Ctx, rows: AllRows<Maps>, shape: Shape) {
     arena.copy(to, from, count * columns * 4);
   /** Writes the means from `sums` to `next`; returns the inertia of the current centres. */
   const step = (sums: number) =>
-    kernels.kmeans_step(clusters, columns, scales, means, centres, sums, next);
+    kernels.kmeans_step(clusters, columns, scales, centres, sums, next);
 
   function* assign(from: number, args: AssignArgs): ScheduleSteps<MapCall, void, number> {
     packCentres(ctx, shape, { from, ...args });

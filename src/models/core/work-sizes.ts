@@ -56,13 +56,13 @@ export const maxCentreGroups = 64;
 export const packedCentreBytes = (centres: number, d: number): number =>
   padToPanels(centres) * (8 + quantizedBytes(d)) +
   4 * maxCentreGroups +
-  centres * 2 * quantizedBytes(d);
+  (centres + 2) * 2 * quantizedBytes(d);
 
-/** Work memory of kmeans_assign_dense: a list of rows for each group, 4 × 128 products, and a block of rows. */
+/** Work memory of kmeans_assign_dense: a row, a list of rows for each group, 4 × 128 products, and a block of rows. */
 export function assignWorkBytes(d: number): number {
   const [bytes, maxRows] = [quantizedBytes(d), 128];
   const rows = bytes > 512 ? maxRows / 4 : maxRows;
-  return 64 + 4 * maxCentreGroups * (1 + maxRows) + 2128 + rows * (32 + 3 * bytes);
+  return 64 + 2 * bytes + 4 * maxCentreGroups * (1 + maxRows) + 2128 + rows * (32 + 3 * bytes);
 }
 
 /** Work memory of near_find for `count` rows: the most that any of its searches needs. */

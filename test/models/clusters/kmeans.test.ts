@@ -69,6 +69,13 @@ test('data far from 0 keeps its clusters', async () => {
   assert.ok(model.summary.objective < 600 * 3 * 0.4, `${model.summary.objective}`);
 });
 
+test('tight groups far apart, and outliers that move the mean, cost no precision', async () => {
+  const groups = drawRows(800, 4, 20_000);
+  for (const clusters of [12, 70]) await checkFixedPoint(groups, { clusters });
+  const outlier = [1e11, 0, 0];
+  await checkFixedPoint([...drawRows(400, 4, 5), outlier], { clusters: 9, standardize: false });
+});
+
 test('bytes, floats and sparse rows have one result', async () => {
   const prng = createPrng(4);
   const X = Array.from({ length: 400 }, (_, i) =>

@@ -21,19 +21,21 @@ export const distances: TimingCases = {
     args(lab, elements) {
       const data = lab.dense(elements, 2);
       const { count: rows, d } = data;
+      const [s, w] = [lab.floats(d, () => 1), lab.allocate(4 * K * (d + 3))];
+      lab.kernels.kmeans_weights(K, d, 4 * K, s, lab.floats(K * d), w);
       return {
         ...data,
         K,
         rowBytes: 4 * K,
-        w: lab.floats(K * (d + 1)),
-        norms: lab.doubles(rows, () => d / 12),
+        w,
+        s,
         first: -1,
         moved: unboundedShift,
         near: lab.allocate(4 * rows),
         lower: lab.allocate(4 * rows),
         nearest: lab.allocate(4 * rows),
         sums: lab.allocate(8 * (1 + K * (d + 1))),
-        work: lab.allocate(4 * K + 8 * (d + 16)),
+        work: lab.allocate(4 * K + 12 * (d + 16)),
       };
     },
   },
@@ -65,8 +67,6 @@ export const distances: TimingCases = {
         ...data,
         K,
         groups: 1,
-        s,
-        m,
         packed,
         norms,
         first: -1,

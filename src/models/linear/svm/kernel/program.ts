@@ -71,6 +71,7 @@ export const whitenPoints = defineProgram<Points, PartitionWork, null>({
       m: count,
       gamma,
       rows: points,
+      landmarks: points,
       norms: at('norms'),
       rowBytes,
       z: at('likeness'),
@@ -121,7 +122,7 @@ export const rbfRows = defineProgram<RowsOptions, PartitionWork, WorkBuffers>({
   },
   push(ctx, { partition }) {
     const { arena, options, state } = ctx;
-    const { count: m, gamma, norms, panels, turned } = options;
+    const { count: m, points: landmarks, gamma, norms, panels, turned } = options;
     const d = (ctx.data as Samples).columns;
     const rowBytes = rbfStride(m) * 4;
     const { rows, near, product } = state;
@@ -140,7 +141,7 @@ export const rbfRows = defineProgram<RowsOptions, PartitionWork, WorkBuffers>({
         C: near,
         work: product,
       });
-      call(ctx, 'rows_likeness', { count, d, m, gamma, rows, norms, rowBytes, z: near });
+      call(ctx, 'rows_likeness', { count, d, m, gamma, rows, landmarks, norms, rowBytes, z: near });
       const to = ctx.buffer('features') + first * rowBytes;
       if (turned === 0) {
         arena.copy(to, near, count * rowBytes);
