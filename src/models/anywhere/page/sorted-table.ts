@@ -2,6 +2,8 @@
 import { h } from '../../../base/page/dom.ts';
 
 export type Column = {
+  /** Identifies the column in code. Its `name` is for display, and need not be unique. */
+  readonly id?: 'probability';
   readonly name: string;
   readonly class?: string;
   text(row: number): string;
@@ -30,17 +32,17 @@ function sortRows(values: NonNullable<Column['values']>, direction: Direction): 
   });
 }
 
-/** Builds a sortable table whose first column holds the row headers. `sortColumn`: the initial sort column. */
+/** Builds a sortable table whose first column holds the row headers. `sortId`: the initial sort column. */
 export function createSortedTable(
   columns: readonly Column[],
   {
     rows,
-    sortColumn,
+    sortId,
     pageSize,
     ariaLabel,
   }: {
     readonly rows: number;
-    readonly sortColumn: Column | undefined;
+    readonly sortId: Column['id'];
     readonly pageSize: number;
     readonly ariaLabel: string;
   },
@@ -78,8 +80,9 @@ export function createSortedTable(
     header.firstElementChild?.addEventListener('click', () => sortBy(i)),
   );
   more.addEventListener('click', appendPage);
-  if (sortColumn === undefined) appendPage();
-  else sortBy(columns.indexOf(sortColumn));
+  const sortIndex = columns.findIndex(({ id }) => id !== undefined && id === sortId);
+  if (sortIndex < 0) appendPage();
+  else sortBy(sortIndex);
   const table = h('table', {}, h('thead', {}, h('tr', {}, ...headers)), body);
   const scrolls = { class: 'scrolls', tabindex: 0, role: 'group', 'aria-label': ariaLabel };
   return { parts: [h('div', scrolls, table), more], order: () => order };

@@ -132,6 +132,7 @@ function createPredictionColumns(
     ...(hasProbabilities
       ? [
           {
+            id: 'probability' as const,
             // The saved CSV keeps the header that programs read.
             name: probabilityHeader.replace(/^chance/, 'probability'),
             class: 'number',
@@ -195,8 +196,7 @@ export async function showPredictions(
   const headers = predictionHeaders(table, view, view.label);
   const { parts, order } = createSortedTable(columns, {
     rows: table.rows.length,
-    sortColumn:
-      view.positiveClass < 0 ? undefined : columns.find(({ name }) => name === headers[1]),
+    sortId: view.positiveClass < 0 ? undefined : 'probability',
     pageSize: view.pageSize,
     ariaLabel: 'Predictions',
   });
