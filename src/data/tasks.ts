@@ -149,7 +149,7 @@ export type ProbeTask = FileFormatOptions & {
 
 /** Probes a table whose cells have types. `table`: a program's batches, which stand in place of a file. */
 export type TypedProbeTask = Omit<ProbeTask, 'kind'> &
-  Pick<TypedSource, 'sources' | 'keepsWrappers'> & {
+  Pick<TypedSource, 'sources' | 'keepsWrappers' | 'knownColumns'> & {
     readonly kind: 'typed';
     readonly typedFormat: TypedSource['format'];
     readonly table?: ColumnTable | undefined;
@@ -193,6 +193,8 @@ export type Wrapped = {
   readonly part?: { readonly probe: Probe; readonly sources: readonly ColumnSource[] };
   /** For the wrapping `json`: do not decode Extended JSON. */
   readonly keepsWrappers?: boolean | undefined;
+  /** Columns of a model or of an earlier file. They decide whether a list of integers is a vector or holds tags. */
+  readonly knownColumns?: readonly string[] | undefined;
   /** A table whose labels are in a file of their own, a line each. */
   readonly beside?: {
     readonly data: Probe;

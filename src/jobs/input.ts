@@ -1,5 +1,6 @@
 // Reads a job's input into a host's memory. The pool of loader threads exists only while the input is read.
 import { hasWrapperColumn } from '../data/cells/extended-json.ts';
+import { hasItemColumn } from '../data/cells/integer-tags.ts';
 import { unreachable } from '../base/assert.ts';
 import type { Corpus, Dataset, Ratings, Samples, Labelling } from '../engine/dataset/dataset.ts';
 import { parseMissingCodes } from '../data/table/codes.ts';
@@ -115,6 +116,7 @@ export function createReadOptions({
     delimiter,
     header,
     namesWrappers: hasWrapperColumn([JSON.stringify(named)]),
+    keepsPositions: hasItemColumn([JSON.stringify(named)]),
     ...opening,
     signal: hooks.signal,
     remote: hooks.remote,

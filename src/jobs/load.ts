@@ -87,6 +87,7 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
     ...(resumed?.states.some((state) => state.gradualTrees !== true) && {
       dropsRareCategories: true as const,
     }),
+    ...(resumed?.hasIntegerTags === false && { positionalLists: true as const }),
     ...(resumed?.hasOffsets === false && {
       needsOrigin: 'the checkpoint was created without offsets',
     }),

@@ -1,6 +1,7 @@
 // Reads the data of a training in the form that its model needs.
 import { defaultPartitionCount, type World } from '../base/world.ts';
 import { hasWrapperColumn } from '../data/cells/extended-json.ts';
+import { hasItemColumn } from '../data/cells/integer-tags.ts';
 import { createFileOnlySamples, type Dataset, type Samples } from '../engine/dataset/dataset.ts';
 import type {
   Model,
@@ -44,17 +45,20 @@ export function selectTableOptions(
   };
 }
 
-/** Keeps the wrappers of Extended JSON if an option of the model or of the split names a column after one. */
-function keepNamedWrappers(
+/** Keeps the wrappers of Extended JSON, or the positions in lists, if an option of the model or split names one. */
+function keepNamedColumns(
   input: TrainJob['input'],
-  { options, apart }: TrainJob,
+  { options, apart, positionalLists }: TrainJob,
 ): TrainJob['input'] {
   const names = Object.values({ ...options, ...apart }).filter(
     (value) => typeof value === 'string',
   );
-  return hasWrapperColumn(names)
-    ? { ...input, opening: { ...input.opening, namesWrappers: true } }
-    : input;
+  const opening = {
+    ...input.opening,
+    ...(hasWrapperColumn(names) && { namesWrappers: true }),
+    ...((positionalLists ?? hasItemColumn(names)) && { keepsPositions: true }),
+  };
+  return { ...input, opening };
 }
 
 /** How to read repeated user-item pairs: events are summed, and the latest explicit rating wins. */
@@ -92,7 +96,7 @@ export async function readTrainingData(
     hooks,
     world,
     partitions: job.partitions ?? defaultPartitionCount(world, model.partitions),
-    input: keepNamedWrappers(job.input, job),
+    input: keepNamedColumns(job.input, job),
     ...(isSplitByGroup && { group: apart.group, groupRole: 'split' as const }),
     ...tableOptions,
     ...selectRowColumns(model, job.options),

@@ -1,4 +1,5 @@
 // Lists in cells: vectors and tags, in every form. Files and single rows must agree.
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
@@ -6,6 +7,7 @@ import { formatCsvRow } from '../../src/data/convert/tables/cells.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 import type { Row } from '../../src/models/anywhere/cells.ts';
 import { createRowEncoder } from '../../src/models/anywhere/rows.ts';
+import { packageFolder } from '../helpers/command.ts';
 import {
   captureLoadError,
   loadPlainSamples,
@@ -124,6 +126,58 @@ for (const coded of [false, true]) {
       assert.equal(encode(trained, values), indicators);
   });
 }
+
+const ids = [17, 3, 40];
+const idLists = upTo(16).map((i) => ids.filter((_, k) => (i >> k) & 1));
+const idFiles = {
+  JSON: () => writeJson(idLists),
+  CSV: () => writeCsv(idLists.map((list) => `{${list.join()}}`)),
+  Parquet: () => join(packageFolder, 'test/testdata/parquet/tags.parquet'),
+};
+
+for (const [format, write] of Object.entries(idFiles)) {
+  test(`integer lists of varying length are tags: ${format}`, async () => {
+    const trained = await load(write());
+    assert.equal(trained.columnNames, ['x: 17', 'x: 3', 'x: 40']);
+    assert.equal([toDenseRows(trained), encode(trained, idLists)], [indicators, indicators]);
+    for (const other of Object.values(idFiles))
+      assert.equal(await apply(trained, other()), indicators);
+    // The model or the first file decides, where the lists alone would be vectors.
+    const single = writeJson([
+      [40, 17],
+      [17, 40],
+    ]);
+    assert.equal((await apply(trained, single))[0], [1, 0, 1]);
+    assert.equal(
+      toDenseRows(await loadPlainSamples(host, [write(), single], {})).at(-1),
+      [1, 0, 1],
+    );
+  });
+}
+
+test('many integer tags are words', async () => {
+  const lists = upTo(900).map((i) => upTo(1 + (i % 7)).map((k) => (i + 11 * k) % 150));
+  const trained = await load(writeJson(lists));
+  assert.equal([trained.schema!.features[0]!.kind, trained.columns], ['words', 150]);
+  assert.equal(encode(trained, lists.slice(0, 9)), toDenseRows(trained).slice(0, 9));
+});
+
+test('integer lists stay vectors if they have one length, repeats or unique values', async () => {
+  const kinds = [
+    (i: number) => [i % 3, 3 + (i % 4)],
+    (i: number) => upTo(2 + (i % 3)).map((k) => (i + k) % 2),
+    (i: number) => upTo(1 + (i % 3)).map((k) => 100 * ((7 * i) % 41) + k),
+  ];
+  for (const create of kinds)
+    assert.is((await load(writeJson(upTo(40).map(create)))).columnNames[0], 'x.0');
+});
+
+test('a model that read integer lists by position still does', async () => {
+  const trained = await load(writeJson(idLists), { keepsPositions: true, coded: true });
+  assert.equal(toDenseRows(trained)[7], ids);
+  for (const write of [idFiles.JSON, idFiles.Parquet])
+    assert.equal(await apply(trained, write()), toDenseRows(trained));
+});
 
 test('a model of choices in a CSV file takes lists', async () => {
   const trained = await load(writeCsv(tagLists.map((list) => list.join(';'))));

@@ -4,7 +4,7 @@
 //     (3,[0,2],[0.5,1])   {type: 0, size: 3, indices, values}       Spark's sparse vectors; type 1 is dense
 //     {1:0.5,3:1}/3                                                 pgvector's sparse vectors, counted from 1
 //
-// A list of strings stays one cell, whose items are joined by `TAG_SEPARATOR`.
+// A list of strings stays one cell, whose items are joined by `TAG_SEPARATOR`. So does a list of IDs: integer-tags.ts.
 import { SystemError } from '../../base/errors.ts';
 import type { Fields } from './extended-json.ts';
 import { PLAIN_NUMBER } from './numbers.ts';

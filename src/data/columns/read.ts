@@ -1,4 +1,5 @@
 // Opens a typed table on a loader thread, and reads a chunk of it as the fields of the table.
+import { nameTagColumn, selectListCells } from '../cells/integer-tags.ts';
 import { openBytes, type ByteSource } from '../../base/files/bytes.ts';
 import { toDamagedFileError } from '../convert/errors.ts';
 import type { ColumnReader, RowChunk, TypedSource } from './source.ts';
@@ -12,6 +13,7 @@ export type FieldRows = {
 };
 
 function createBatchReader(names: readonly string[]): ColumnReader {
+  const listCells = selectListCells(names);
   return {
     headings: names,
     width: names.length,
@@ -22,7 +24,8 @@ function createBatchReader(names: readonly string[]): ColumnReader {
       const byName = new Map(batch.names.map((name, i) => [name, batch.columns[i]]));
       const [from, to] = [first - stored!.first, last - stored!.first];
       const columns = names.map((name, i) => {
-        const column = isUsed(i) ? byName.get(name) : undefined;
+        const tags = listCells.has(name) ? byName.get(nameTagColumn(name)) : undefined;
+        const column = isUsed(i) ? (tags ?? byName.get(name)) : undefined;
         return column && sliceColumn(simplifyColumn(column), from, to);
       });
       yield { rows: last - first, columns };
@@ -33,7 +36,7 @@ function createBatchReader(names: readonly string[]): ColumnReader {
 /** Runs `use` with the reader of a table. `path`: its name in messages. @throws ERR_DATA for a damaged file */
 export async function withColumnReader<R>(
   { path, place }: { readonly path: string; readonly place: ByteSource },
-  { format, names, keepsWrappers }: TypedSource,
+  { format, names, keepsWrappers, knownColumns }: TypedSource,
   use: (reader: ColumnReader) => Promise<R>,
 ): Promise<R> {
   if (format === 'batches') return use(createBatchReader(names!));
@@ -41,7 +44,14 @@ export async function withColumnReader<R>(
   const file = openBytes(place);
   try {
     return await use(
-      await openColumnFile(format, { path, file, names, keepsWrappers, purpose: 'samples' }),
+      await openColumnFile(format, {
+        path,
+        file,
+        names,
+        keepsWrappers,
+        knownColumns,
+        purpose: 'samples',
+      }),
     );
   } catch (error) {
     throw toDamagedFileError(path, error);

@@ -21,6 +21,8 @@ export type TypedSource = {
   readonly names?: readonly string[] | undefined;
   /** See `FlatteningRules`. */
   readonly keepsWrappers?: boolean | undefined;
+  /** See `OpenTask`. Needed only until `names` are known. */
+  readonly knownColumns?: readonly string[] | undefined;
   /** The bytes of the file that every task reads: its metadata. */
   readonly metadata?: Range | undefined;
   /** The fields of the table, if they are not the reader's columns in their order. */
@@ -47,7 +49,7 @@ export type ColumnRows = {
 };
 
 /** An open file, and how its nested columns are flattened. `path`: its name in messages. */
-export type ColumnFile = Pick<TypedSource, 'names' | 'keepsWrappers'> & {
+export type ColumnFile = Pick<TypedSource, 'names' | 'keepsWrappers' | 'knownColumns'> & {
   readonly path: string;
   readonly file: ByteReader;
   readonly purpose?: string | undefined;

@@ -146,6 +146,9 @@ function areWrappersKept(
   return (names === undefined && namesWrappers) || hasWrapperColumn([...(names ?? []), ...named]);
 }
 
+const listColumns = (probe: Probe | undefined) =>
+  probe?.typed?.names ?? (probe?.shape?.kind === 'csv' ? probe.shape.names : undefined);
+
 /** Source formats of the files that are read as typed columns. */
 const typedFormats = { parquet: 'Parquet', npy: 'npy' } as const;
 
@@ -157,7 +160,11 @@ export async function probeTypedFile(
   {
     format,
     sources,
-  }: { readonly format: Wrapping | TypedSource['format'] } & Pick<TypedSource, 'sources'>,
+    knownColumns = listColumns(session.texts.of(path).last),
+  }: { readonly format: Wrapping | TypedSource['format'] } & Pick<
+    TypedSource,
+    'sources' | 'knownColumns'
+  >,
 ): Promise<Probe | null> {
   if ((format !== 'parquet' && format !== 'npy') || request.purpose !== 'samples') return null;
   const place = { path, place: session.files.resolvePath(path), text: session.given.get(path) };
@@ -167,6 +174,7 @@ export async function probeTypedFile(
     kind: 'typed',
     typedFormat: format,
     keepsWrappers: areWrappersKept(session, request),
+    knownColumns,
     sources,
   });
   if (probe !== null) session.texts.of(path).was.add(typedFormats[format]);
@@ -190,11 +198,12 @@ export async function inspectBatches(
   return { probe: probe!, size: undefined, known: 0 };
 }
 
-/** Probes a file, unwrapping it as often as needed. */
+/** Probes a file, unwrapping it as often as needed. `first`: the table's first file, whose reading of lists it follows. */
 export async function detectFormat(
   session: Session,
   path: string,
   request: ProbeRequest,
+  first?: Promise<FileInspection>,
 ): Promise<FileInspection> {
   const { files, texts, opening, given } = session;
   const { arrays, purpose } = request;
@@ -224,12 +233,18 @@ export async function detectFormat(
       place: localPath,
       known,
     });
+    const mayHaveLists =
+      purpose === 'samples' && result.kind !== 'probe' && /^(json|parquet)$/.test(result.wrapping);
+    const knownColumns = mayHaveLists
+      ? (request.names ?? (session.keepsPositions ? [] : listColumns((await first)?.probe)))
+      : undefined;
     const found =
       result.kind === 'probe'
         ? result.probe
-        : await probeTypedFile(session, path, request, { format: result.wrapping });
+        : await probeTypedFile(session, path, request, { format: result.wrapping, knownColumns });
     if (found === null) {
-      await convertFile(session, path, { ...(result as Wrapped), arrays, purpose, keepsWrappers });
+      const rules = { arrays, purpose, keepsWrappers, knownColumns };
+      await convertFile(session, path, { ...(result as Wrapped), ...rules });
       continue;
     }
     text.last = found;
@@ -319,9 +334,9 @@ export async function detectFormats(
   paths: readonly string[],
   request: ProbeRequest,
 ): Promise<readonly FileInspection[]> {
-  const inspections = new Map(
-    [...new Set(paths)].map((path) => [path, detectFormat(session, path, request)]),
-  );
+  const inspections = new Map<string, Promise<FileInspection>>();
+  for (const path of new Set(paths))
+    inspections.set(path, detectFormat(session, path, request, inspections.get(paths[0]!)));
   const results = await awaitAllSettled(paths.map((path) => inspections.get(path)!));
   return request.purpose === 'samples' ? joinLabelFile(session, results, request) : results;
 }

@@ -63,6 +63,8 @@ export type LoadOptions = OpenOptions & {
   readonly tables?: ReadonlyMap<string, ColumnTable> | undefined;
   /** Options name a column after a wrapper of Extended JSON, as in `size.$numberInt`: the wrappers are not decoded. */
   readonly namesWrappers?: boolean | undefined;
+  /** Lists of integers are never tags: an option names an item such as `scores.0`, or an old checkpoint is resumed. */
+  readonly keepsPositions?: boolean | undefined;
   /** Keeps the profiles of tables for further loads of the same files with the same options, but other labels. */
   readonly profiles?: Map<string, unknown> | undefined;
   /** Directory for temporary files, such as unpacked text and spilled documents (see `Session.spillTo`). */
@@ -88,6 +90,7 @@ export type Session = LoadHost & {
   readonly tables: ReadonlyMap<string, ColumnTable>;
   readonly profiles: LoadOptions['profiles'];
   readonly namesWrappers: boolean;
+  readonly keepsPositions: boolean;
   readonly opening: OpenOptions;
   readonly control: SharedArrayBuffer;
   /** The spill file, if there is one: see `spillTo`. */
@@ -292,6 +295,7 @@ export async function withSession<R>(
       spill,
       opening: { encoding, sheet },
       profiles: options.profiles,
+      keepsPositions: options.keepsPositions === true,
       namesWrappers: options.namesWrappers === true,
       allocateNumbers: (bytes) =>
         spill ? reserveFileLocation(spill, bytes) : arena.allocate(bytes),

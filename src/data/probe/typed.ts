@@ -119,7 +119,7 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
   const place = text ?? task.place ?? path;
   return withColumnReader(
     { path, place },
-    { format, keepsWrappers, names: given?.names },
+    { format, keepsWrappers, knownColumns: task.knownColumns, names: given?.names },
     async (reader) => {
       const mayConvert = given === undefined && sources === undefined;
       if (mayConvert && (reader.width > limits.typedColumnsMax || !reader.isTable(task.arrays)))

@@ -276,6 +276,7 @@ function inferDate(
 type InferOptions = TableOptions & {
   /** True if the table has a header. An unnamed column is then a row index. */
   readonly named: boolean;
+  readonly keepsPositions?: boolean;
   readonly asked?: 'categorical' | 'numeric' | 'text' | undefined;
 };
 
@@ -294,7 +295,7 @@ export function inferColumnType(
   }
   // A column that is declared numeric gets a type or an error.
   if (asked === 'numeric') return inferNumberType(column, locale, options, true)!;
-  const tags = inferTags(column);
+  const tags = inferTags(column, options.keepsPositions);
   if (tags !== undefined) return tags;
   const identifier = named ? inferIdentifier(column) : undefined;
   if (identifier !== undefined) return identifier;

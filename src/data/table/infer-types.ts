@@ -57,7 +57,7 @@ export const prefixWithPath = ({ path }: Probe, texts: readonly string[]) =>
 function inferColumnTypes(
   columns: readonly ColumnStats[],
   probe: Probe,
-  table: TableOptions,
+  table: TableOptions & Pick<Session, 'keepsPositions'>,
   uses: ColumnUses,
   allowsRowIndex = false,
 ): InferredTypes {
@@ -149,7 +149,7 @@ export async function inferTable(
   options: SamplesOptions,
   needsCodeCheck = mayHaveCode,
 ): Promise<InferredTable> {
-  const { table = {} } = options;
+  const table = { ...options.table, keepsPositions: session.keepsPositions };
   const [first] = probes;
   const codes = parseMissingCodes(table.missingValues);
   checkTimeZone(table.timeZone);

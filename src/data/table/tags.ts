@@ -1,5 +1,6 @@
-// Infers the type of a column whose cells were lists of strings (cells/lists.ts): a column of 1 or 0 for each tag, or
-// the words of the tags if there are too many.
+// Infers the type of a column whose cells were lists of strings (cells/lists.ts) or of IDs: a column of 1 or 0 for each
+// tag, or the words of the tags if there are too many.
+import { TagDetector } from '../cells/integer-tags.ts';
 import { TAG_SEPARATOR } from '../cells/lists.ts';
 import { splitChoices } from '../cells/multi-value.ts';
 import type { ColumnStats } from './column-stats.ts';
@@ -12,11 +13,22 @@ const ENTRIES_MAX = 1_000_000;
 /** Longer items are sentences, not tags. */
 const MEAN_LENGTH_MAX = 40;
 
-/** Undefined for a column without lists of tags. */
-export function inferTags(column: ColumnStats): TypeInference | undefined {
+/** True if all cells are lists of tag IDs: [3, 17] or {3,17}. */
+function hasIntegerTags({ texts, numbers }: ColumnStats): boolean {
+  const detector = new TagDetector();
+  for (const [text, rows] of texts) {
+    const isList = /^[[{] *(\d+(, *\d+)* *)?[\]}]$/.test(text);
+    if (!isList || !detector.add(splitChoices(text, ',').map(Number), rows)) return false;
+  }
+  return numbers === 0 && detector.hasTags;
+}
+
+/** Undefined for a column without lists of tags. `keepsPositions`: see `LoadOptions`. */
+export function inferTags(column: ColumnStats, keepsPositions = false): TypeInference | undefined {
   const texts = [...column.texts.keys()];
-  if (!texts.some((text) => text.includes(TAG_SEPARATOR))) return undefined;
-  const tags = new Set(texts.flatMap((text) => splitChoices(text, TAG_SEPARATOR)));
+  const areIds = !keepsPositions && hasIntegerTags(column);
+  if (!areIds && !texts.some((text) => text.includes(TAG_SEPARATOR))) return undefined;
+  const tags = new Set(texts.flatMap((text) => splitChoices(text, areIds ? ',' : TAG_SEPARATOR)));
   const all = [...tags].join('');
   if (all.length > MEAN_LENGTH_MAX * tags.size) return undefined;
   // A list with a single number is counted as a number, and is not among the texts.
@@ -30,5 +42,10 @@ export function inferTags(column: ColumnStats): TypeInference | undefined {
   return {
     type: { kind: 'choices', choices: [...tags].sort(), separator, list: true },
     doubts: [],
+    ...(areIds && {
+      notes: [
+        `${formatColumnName(column)} has integer lists of varying length, which are read as tags`,
+      ],
+    }),
   };
 }

@@ -65,6 +65,8 @@ export type ResumeInfo = {
   readonly hasOffsets: boolean;
   /** False if it began in a version that left out columns with many categories. */
   readonly hasManyCategories: boolean;
+  /** False if it began in a version that read all lists of integers by position. */
+  readonly hasIntegerTags: boolean;
   /** The model to warm-start from, if the states were written by another version. */
   readonly warmStartPath: string | undefined;
   /** Releases the lock on the folder. */
@@ -173,6 +175,7 @@ export function loadResumeInfo(
       legacySplits: await lacks('innerSplits'),
       hasOffsets: !(await lacks('offsets')),
       hasManyCategories: !(await lacks('manyCategories')),
+      hasIntegerTags: !(await lacks('integerTags')),
       warmStartPath: from ?? undefined,
       release: () => opened?.lock.release(),
     };

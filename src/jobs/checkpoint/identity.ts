@@ -34,6 +34,8 @@ export type Identity = {
   readonly offsets?: true;
   /** Set if columns with many categories may be used. A state without it continues with the columns that it had. */
   readonly manyCategories?: true;
+  /** Set if lists of integers may be tags. A state without it continues with a column for each position. */
+  readonly integerTags?: true;
 };
 
 /** Fields that do not affect the result, such as output paths, watchers and the number of threads. */
@@ -50,6 +52,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'needsOrigin',
   'out',
   'outElse',
+  'positionalLists',
   'profiled',
   'pushTimeoutMs',
   'sending',
@@ -94,6 +97,7 @@ export async function computeIdentity(
     ...(!job.legacySplits && { innerSplits: true }),
     ...(job.needsOrigin === undefined && { offsets: true }),
     ...(job.fewCategories === undefined && { manyCategories: true }),
+    ...(job.positionalLists === undefined && { integerTags: true }),
     kernels,
     data: await hashFiles([...job.data, ...validation]),
     program: await hashFiles(isProgramPath(job.model) ? [job.model] : []),

@@ -2,6 +2,7 @@
 import { attempt } from '../../../base/attempt.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
+import { nameTagColumn, TagDetector } from '../../../data/cells/integer-tags.ts';
 import { isSparkVector, isVectorText, requireSparkVector } from '../../../data/cells/lists.ts';
 import {
   expandVector,
@@ -69,6 +70,11 @@ export class BatchBuilder {
   readonly #top = createMembers('');
   /** The nested objects that enclose the current value. */
   readonly #parents: unknown[] = [];
+  /** The fields with lists of numbers. `column` has each list in one cell, as long as they may be tags. */
+  readonly #lists = new Map<
+    string,
+    { readonly detector: TagDetector; readonly column: ColumnBuilder }
+  >();
   readonly #selection: FieldSelection;
   readonly #rules: FieldRules;
 
@@ -165,6 +171,7 @@ export class BatchBuilder {
       (field.column ?? this.#openColumn(field)).put(this.rows, text === '' ? null : text);
       return;
     }
+    if (this.#rules.detectsTags) this.#putTags(field, items);
     const members = field.members!;
     for (let i = 0; i < items.length; i++) {
       const item =
@@ -173,6 +180,16 @@ export class BatchBuilder {
           : (members.order[i] = this.findField(`${i}`, members));
       if (item.isRead) this.putValue(item, items[i]);
     }
+  }
+
+  #putTags({ name }: Field, items: List): void {
+    if (!this.#lists.has(name))
+      this.#lists.set(name, {
+        detector: new TagDetector(),
+        column: this.createColumn(name, undefined),
+      });
+    const { detector, column } = this.#lists.get(name)!;
+    if (detector.add(items)) column.put(this.rows, formatListCell(Array.from(items)));
   }
 
   #putRecord(members: Members, record: Readonly<Record<string, unknown>>): void {
@@ -222,7 +239,11 @@ export class BatchBuilder {
   takeBatch(others: readonly (readonly [string, Column | undefined])[]): ColumnBatch {
     const { rows } = this;
     const built = Array.from(this.columns, ([name, column]) => [name, column?.take(rows)] as const);
-    const filled = [...built, ...others].filter(([, column]) => column !== undefined);
+    const tags = Array.from(
+      this.#lists,
+      ([name, { column }]) => [nameTagColumn(name), column.take(rows)] as const,
+    );
+    const filled = [...built, ...tags, ...others].filter(([, column]) => column !== undefined);
     this.firstRow += rows;
     this.rows = 0;
     Object.assign(this.#usage, { columns: 0, characters: 0 });
@@ -237,6 +258,10 @@ export class BatchBuilder {
   listNames(): string[] {
     const isNull = (parent: string) => this.columns.get(parent) !== undefined;
     const empty = this.#selection.needed?.filter((name) => listParentNames(name).some(isNull));
-    return [...new Set([...this.columns.keys(), ...(empty ?? [])])];
+    const names = Array.from(this.columns.keys(), (name) => {
+      const list = name.replace(/\.\d+$/, '');
+      return this.#lists.get(list)?.detector.hasTags ? list : name;
+    });
+    return [...new Set([...names, ...(empty ?? [])])];
   }
 }

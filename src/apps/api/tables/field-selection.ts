@@ -5,6 +5,7 @@ import {
   listScalarColumns,
   type SamplesOptions,
 } from '../../../data/load/sample-options.ts';
+import { hasItemColumn } from '../../../data/cells/integer-tags.ts';
 import { foldName } from '../../../data/table/names.ts';
 import { sourceColumnName, type Schema } from '../../../engine/dataset/schema.ts';
 import { takesLists } from '../../../models/anywhere/cells.ts';
@@ -72,6 +73,8 @@ export function selectFields(
 /** How the values of a field become cells. A trained model decides; in training, the values do. */
 export type FieldRules = {
   readonly findDateRule: (name: string) => DateRule;
+  /** True if lists of integers may turn out to be tags. */
+  readonly detectsTags?: boolean;
   /** Whether the field has a column for each number of a vector; undefined if its values decide. */
   readonly isVector: (name: string) => boolean | undefined;
   /** In training: fields whose strings are not expanded as vectors, because an option uses them as one value. */
@@ -106,7 +109,7 @@ function createModelRules({ features, label, targets = [], named }: Schema): Fie
 }
 
 export function createFieldRules(
-  { like, table = {}, namesWrappers }: SelectionOptions,
+  { like, table = {}, namesWrappers, group, rowColumns }: SelectionOptions,
   targets: readonly string[],
 ): FieldRules {
   if (like?.schema !== undefined) return createModelRules(like.schema);
@@ -120,5 +123,6 @@ export function createFieldRules(
     findDateRule: (name) => (categorical.includes(name) ? 'categories' : 'detect'),
     isVector: () => undefined,
     refusesLists: () => false,
+    detectsTags: !hasItemColumn([JSON.stringify([targets, table, group, rowColumns])]),
   };
 }

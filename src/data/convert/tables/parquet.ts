@@ -12,12 +12,17 @@ import {
 } from '../../columns/source.ts';
 import { buildColumn } from '../../columns/transform.ts';
 import type { Cell } from './cells.ts';
-import { createColumnMerger } from './columns.ts';
 import { PageDecoder } from './parquet-decoder.ts';
 import { parquetMetadata, parquetRead, parquetSchema } from './parquet-packages.ts';
 import { createColumnCursor, listUnpackers, locateChunk } from './parquet-pages.ts';
 import { assertShallow, createConverters, type ValueConverter } from './parquet-types.ts';
-import { chooseFlatteningRules, flattenValue, type FlatteningRules } from './rows.ts';
+import {
+  chooseFlatteningRules,
+  flattenValue,
+  matchListCells,
+  mergeColumns,
+  type FlatteningRules,
+} from './rows.ts';
 
 type Table = {
   readonly file: ByteReader;
@@ -93,20 +98,24 @@ function flattenCell(
 async function listNames(path: string, table: Table): Promise<readonly string[]> {
   const all = table.root.children.map(({ element }) => element.name);
   const names = [...all.filter(isIndex), ...all.filter((name) => !isIndex(name))];
-  const merger = createColumnMerger(path);
   const groups = table.groups.filter(({ first, last }) => first < last);
   if (!table.root.children.some(isNested) || groups.length === 0) return [...new Set(names)];
-  for (const group of groups) {
-    const decoder = PageDecoder.borrow();
-    const nested = await readNested({ ...table, decoder }, group).finally(() => decoder.release());
-    for (let row = 0; row < group.last - group.first; row++) {
-      merger.add((put) => {
-        for (const name of names)
-          flattenCell(table, name, nested.has(name) ? nested.get(name)![row] : '', put);
-      });
+  const { columns } = await mergeColumns(path, table.rules, async (rules, add) => {
+    const tried = { ...table, rules };
+    for (const group of groups) {
+      const decoder = PageDecoder.borrow();
+      const nested = await readNested({ ...table, decoder }, group).finally(() =>
+        decoder.release(),
+      );
+      for (let row = 0; row < group.last - group.first; row++) {
+        add((put) => {
+          for (const name of names)
+            flattenCell(tried, name, nested.has(name) ? nested.get(name)![row] : '', put);
+        });
+      }
     }
-  }
-  return merger.end().names;
+  });
+  return columns.names;
 }
 
 function listChunks({ metadata, root, groups }: Table): RowChunk[] {
@@ -195,6 +204,7 @@ export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
   const converters = createConverters(metadata, root.children);
   const table = { file, metadata, root, converters, groups, rules: chooseFlatteningRules(source) };
   const names = known ?? (await listNames(path, table));
+  table.rules = { ...table.rules, isListCell: matchListCells(names) };
   return {
     headings: names.map((name) => (isIndex(name) ? '' : name)),
     width: names.length,

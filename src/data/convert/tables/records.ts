@@ -5,7 +5,7 @@ import { limits } from '../../../base/limits.ts';
 import { quoteExcerpt, positionedError } from '../../parse/codes.ts';
 import { unsupportedFormatError } from '../errors.ts';
 import type { Cell } from './cells.ts';
-import { createColumnMerger, type RecordVisitor } from './columns.ts';
+import type { RecordVisitor } from './columns.ts';
 import { decodeExtendedJson } from '../../cells/extended-json.ts';
 import { findNestedRows, type NestedRecords } from './json-object.ts';
 import {
@@ -15,7 +15,7 @@ import {
   markIntegerKeys,
   stripKeyMarks,
 } from './json-text.ts';
-import { flattenValue, warnOfAmbiguousLabel, type FlatteningRules } from './rows.ts';
+import { flattenValue, mergeColumns, warnOfAmbiguousLabel, type FlatteningRules } from './rows.ts';
 
 /** A JSON source. Each call of `readChunks` starts from the beginning, because the text is read more than once. */
 type JsonSource = FlatteningRules & {
@@ -178,27 +178,29 @@ export async function readRecords(json: JsonSource) {
   const nested = await findNestedRecords(json);
   /** Yields each record with its cells. `keepsKeyOrder`: preserve the order of integer keys, which is slower. */
   async function* records(
+    rules: FlatteningRules,
     keepsKeyOrder: boolean,
   ): AsyncGenerator<readonly [object, RecordVisitor]> {
-    for (const record of nested?.records ?? []) yield [record, visitUnmarkedCells(record, json)];
+    for (const record of nested?.records ?? []) yield [record, visitUnmarkedCells(record, rules)];
     for await (const source of nested ? [] : readRecordTexts(json)) {
       const isMarked = keepsKeyOrder && reordersKeys(source.text);
       const record = parse(json, source, isMarked ? markIntegerKeys(source.text) : source.text);
-      yield [record, (isMarked ? visitUnmarkedCells : visitCells)(record, json)];
+      yield [record, (isMarked ? visitUnmarkedCells : visitCells)(record, rules)];
     }
   }
   // The file is read twice: a key may first appear in the last record.
-  const merger = createColumnMerger(path);
   let [count, lists] = [0, 0];
-  for await (const [record, fill] of records(true)) {
-    merger.add(fill);
-    count += 1;
-    if (Array.isArray(record)) lists += 1;
-  }
+  const { columns, rules } = await mergeColumns(path, json, async (tried, add) => {
+    [count, lists] = [0, 0];
+    for await (const [record, fill] of records(tried, true)) {
+      add(fill);
+      count += 1;
+      if (Array.isArray(record)) lists += 1;
+    }
+  });
   if (count === 0 && !nested)
     throw new SystemError('ERR_DATA', `${path}:1:1: the file has no records`);
   const named = nested ? lists < count : lists === 0;
-  const columns = merger.end();
   const from = stripKeyMarks(nested?.at ?? '');
   const sourceNotes =
     from === '' ? [] : [{ text: `${path}: read from the list "${from}"`, doubt: false }];
@@ -206,7 +208,7 @@ export async function readRecords(json: JsonSource) {
     names: named ? columns.names : undefined,
     notes: [...sourceNotes, ...(named ? warnOfAmbiguousLabel(path, columns) : [])],
     async *rows() {
-      for await (const [, fill] of records(false)) yield columns.row(fill);
+      for await (const [, fill] of records(rules, false)) yield columns.row(fill);
     },
   };
 }

@@ -4,6 +4,7 @@ import { openBook, openSheet } from '../../../data/convert/tables/book.ts';
 import { formatPlainCell } from '../../../data/convert/tables/cells.ts';
 import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
 import { looksLikeJson } from '../../../data/convert/tables/json-text.ts';
+import { matchListCells, type FlatteningRules } from '../../../data/convert/tables/rows.ts';
 import { readRecords } from '../../../data/convert/tables/records.ts';
 import { readZipArchive, gunzip } from './archive.ts';
 
@@ -75,8 +76,8 @@ async function readSheetLines(bytes: Uint8Array): Promise<Lines> {
   return lines;
 }
 
-async function readJsonLines(path: string, text: string, keepsWrappers: boolean): Promise<Lines> {
-  const { names, rows } = await readRecords({ path, readChunks: () => [text], keepsWrappers });
+async function readJsonLines(path: string, text: string, rules: FlatteningRules): Promise<Lines> {
+  const { names, rows } = await readRecords({ path, readChunks: () => [text], ...rules });
   const lines: (readonly string[])[] = names === undefined ? [] : [names];
   for await (const row of rows()) lines.push(row.map((cell) => formatPlainCell(cell, '.')));
   return lines;
@@ -88,9 +89,9 @@ async function readJsonLines(path: string, text: string, keepsWrappers: boolean)
  */
 export async function readLinesOrText(
   { name, bytes }: TableFile,
-  keepsWrappers = false,
+  rules: FlatteningRules = {},
 ): Promise<Lines | string> {
-  if (isGzip(bytes)) return readLinesOrText({ name, bytes: await gunzip(bytes) }, keepsWrappers);
+  if (isGzip(bytes)) return readLinesOrText({ name, bytes: await gunzip(bytes) }, rules);
   const format = detectPackedFormat(String.fromCharCode(...bytes.subarray(0, 16)));
   if (format === 'zip') return readSheetLines(bytes);
   if (format !== undefined) {
@@ -98,11 +99,14 @@ export async function readLinesOrText(
     throw new Error(`${rule}: export it as CSV, or use npx perpetuum`);
   }
   const text = decodeText(bytes);
-  return looksLikeJson(text) ? readJsonLines(name, text, keepsWrappers) : text;
+  return looksLikeJson(text) ? readJsonLines(name, text, rules) : text;
 }
 
 /** Reads the lines of a table. `names`: the expected columns. */
 export async function readLines(file: TableFile, names: ReadonlySet<string>): Promise<Lines> {
-  const content = await readLinesOrText(file, hasWrapperColumn(names));
+  const content = await readLinesOrText(file, {
+    keepsWrappers: hasWrapperColumn(names),
+    isListCell: matchListCells(names),
+  });
   return typeof content === 'string' ? parseLines(content, names) : content;
 }
