@@ -15,11 +15,14 @@ const redefined = ['kmeans_pack'];
 
 /** Versions with the same number of arguments as a later one. public-kernels.ts tells their calls apart. */
 const shadowed = [
-  'logistic_gram_8faefe0',
+  'logistic_gram_1e4a981',
   'logistic_gram_2076bdf8',
   'softmax_curvature_2076bdf8',
   'table_profile_6108e216',
 ];
+
+/** Versions that also serve the later releases with their signature, which only need more scratch memory. */
+const preferred = ['codes_descend_2076bdf8', 'gram_dense_1e4a981', 'mlr_gradient_1e4a981'];
 
 const readReleased = (release, path) =>
   execFileSync('git', ['show', `${release}:assembly/${path}.ts`], { cwd: root, encoding: 'utf8' });
@@ -36,14 +39,15 @@ const released = releases.flatMap((release) =>
   readSignatures((path) => readReleased(release, path)).map((kernel) => {
     const version = `${kernel.name}_${release}`;
     const id = shadowed.includes(version) ? version : `${kernel.name}_${kernel.parameters.length}`;
-    return { ...kernel, release, id };
+    return { ...kernel, release, id, isPreferred: preferred.includes(version) };
   }),
 );
-const latest = released.filter(
-  (kernel) => kernel === released.findLast(({ id }) => id === kernel.id),
-);
-const frozen = latest.filter(
-  ({ name, text }) => redefined.includes(name) || !current.some((kernel) => kernel.text === text),
+const served = released.filter((kernel) => {
+  const versions = released.filter(({ id }) => id === kernel.id);
+  return kernel === (versions.find(({ isPreferred }) => isPreferred) ?? versions.at(-1));
+});
+const frozen = served.filter(
+  ({ name, text, isPreferred }) => isPreferred || redefined.includes(name) || !current.some((kernel) => kernel.text === text),
 );
 
 const extractor = createExtractor(readReleased);

@@ -173,22 +173,82 @@ export function rows_sum_squares_6(
   }
   return sum;
 }
+export const CHUNK_ROWS$1: i32 = 256;
+export const PLACES_BYTES$1: usize = 32;
+@inline
+export function pack$1(rows: i32, x: usize, m: f64, t: f64, weights: usize, to: usize): void {
+  for (let i = 0; i < CHUNK_ROWS$1; i++) {
+    let value: f64 = 0;
+    if (i < rows) {
+      value = (<f64>load<f32>(x + (<usize>i << 2)) - m) * t;
+      if (weights) value *= load<f64>(weights + (<usize>i << 3));
+    }
+    store<f32>(to + (<usize>i << 2), <f32>value);
+  }
+}
 @inline
 export function madd$1(a: v128, b: v128, c: v128): v128 {
   if (ASC_FEATURE_RELAXED_SIMD) return f32x4.relaxed_madd(a, b, c);
   return f32x4.add(f32x4.mul(a, b), c);
 }
-export function mlr_sgd_step_8(
-  rows: i32, rowBytes: i32, rate: f32, share: f32, list: usize, decay: usize, w: usize, delta: usize,
+@inline
+export function hsum$1(v: v128): f32 {
+  const pairs = f32x4.add(v, i8x16.shuffle(v, v, 8, 9, 10, 11, 12, 13, 14, 15, 0, 1, 2, 3, 4, 5, 6, 7));
+  return f32x4.extract_lane(pairs, 0) + f32x4.extract_lane(pairs, 1);
+}
+export function gram_dense_12(
+  partitions: i32, places: usize, weights: usize, first: i32, last: i32, base: i32, count: i32,
+  list: usize, centres: usize, scales: usize, out: usize, work: usize,
 ): void {
-  const r = f32x4.splat(-rate);
-  for (let j = 0; j < rows; j++) {
-    const feature = list ? load<i32>(list + (<usize>j << 2)) : j;
-    const keep = f32x4.splat(-share * load<f32>(decay + (<usize>feature << 2)));
-    for (let at = 0; at < rowBytes; at += 16) {
-      v128.store(delta, madd$1(r, v128.load(delta), f32x4.mul(keep, v128.load(w))));
-      delta += 16;
-      w += 16;
+  const sums = work + ((4 * CHUNK_ROWS$1) << 2);
+  const width = <usize>CHUNK_ROWS$1 << 2;
+  for (let k = first; k < last; k += 4) {
+    const tile = min(4, last - k);
+    const least = max(0, k - base);
+    memory.fill(sums, 0, <usize>(4 * count) << 3);
+    for (let p: usize = 0; p < <usize>partitions; p++) {
+      const place = places + p * PLACES_BYTES$1;
+      const rows = load<i32>(place), bytes = <usize>load<i32>(place, 4) << 2;
+      const x = load<usize>(place, 20);
+      const w: usize = weights ? load<usize>(weights + (p << 2)) : 0;
+      for (let i = 0; i < rows; i += CHUNK_ROWS$1) {
+        const size = min(CHUNK_ROWS$1, rows - i);
+        const skip = <usize>i << 2;
+        for (let r = 0; r < 4; r++) {
+          const slot = <usize>min(k + r, last - 1);
+          const column = x + <usize>load<u32>(list + (slot << 2)) * bytes + skip;
+          const m = load<f64>(centres + (slot << 3)), t = load<f64>(scales + (slot << 3));
+          pack$1(size, column, m, t, w ? w + (skip << 1) : 0, work + <usize>r * width);
+        }
+        const steps = <usize>((size + 3) & ~3) << 2;
+        for (let c: usize = least; c < <usize>count; c++) {
+          const slot = <usize>base + c;
+          let at = x + <usize>load<u32>(list + (slot << 2)) * bytes + skip;
+          const t = load<f64>(scales + (slot << 3));
+          const tv = f32x4.splat(<f32>t);
+          const mv = f32x4.splat(<f32>load<f64>(centres + (slot << 3)));
+          let a0 = f32x4.splat(0), a1 = a0, a2 = a0, a3 = a0;
+          const end = work + steps;
+          for (let y = work; y < end; y += 16, at += 16) {
+            const v = f32x4.mul(tv, f32x4.sub(v128.load(at), mv));
+            a0 = madd$1(v, v128.load(y), a0);
+            a1 = madd$1(v, v128.load(y, 1024), a1);
+            a2 = madd$1(v, v128.load(y, 2048), a2);
+            a3 = madd$1(v, v128.load(y, 3072), a3);
+          }
+          const cell = sums + (c << 5);
+          store<f64>(cell, load<f64>(cell) + <f64>hsum$1(a0));
+          store<f64>(cell, load<f64>(cell, 8) + <f64>hsum$1(a1), 8);
+          store<f64>(cell, load<f64>(cell, 16) + <f64>hsum$1(a2), 16);
+          store<f64>(cell, load<f64>(cell, 24) + <f64>hsum$1(a3), 24);
+        }
+      }
+    }
+    for (let r = 0; r < tile; r++) {
+      const row = out + <usize>(k + r - first) * (<usize>count << 2);
+      for (let c: usize = max(0, k + r - base); c < <usize>count; c++) {
+        store<f32>(row + (c << 2), <f32>load<f64>(sums + (c << 5) + (<usize>r << 3)));
+      }
     }
   }
 }
@@ -265,11 +325,6 @@ export function exp4$1(x: v128): v128 {
   return f32x4.mul(p, scale);
 }
 @inline
-export function hsum$1(v: v128): f32 {
-  const pairs = f32x4.add(v, i8x16.shuffle(v, v, 8, 9, 10, 11, 12, 13, 14, 15, 0, 1, 2, 3, 4, 5, 6, 7));
-  return f32x4.extract_lane(pairs, 0) + f32x4.extract_lane(pairs, 1);
-}
-@inline
 export function artanhSeries$1(q: f64): f64 {
   let sum: f64 = 1.0 / 19;
   sum = sum * q + 1.0 / 17;
@@ -317,6 +372,89 @@ export function softmax$1(K: i32, rowBytes: usize, z: usize, y: i32): f64 {
   for (let k = <usize>K << 2; k < rowBytes; k += 4) store<f32>(z + k, 0);
   return log64$1(<f64>sum) - <f64>target;
 }
+@inline
+export function gradientGroup$1(
+  V: i32, n: i32, columns: usize, values: usize, r: usize, g: usize, rowBytes: usize,
+): void {
+  const a = v128.load(r);
+  let b = a, c = a, e = a;
+  if (V > 1) b = v128.load(r, 16);
+  if (V > 2) c = v128.load(r, 32);
+  if (V > 3) e = v128.load(r, 48);
+  const end = columns + (<usize>n << 2);
+  while (columns < end) {
+    const row = g + <usize>load<u32>(columns) * rowBytes;
+    const x = v128.load32_splat(values);
+    v128.store(row, madd$1(x, a, v128.load(row)));
+    if (V > 1) v128.store(row, madd$1(x, b, v128.load(row, 16)), 16);
+    if (V > 2) v128.store(row, madd$1(x, c, v128.load(row, 32)), 32);
+    if (V > 3) v128.store(row, madd$1(x, e, v128.load(row, 48)), 48);
+    columns += 4;
+    values += 4;
+  }
+}
+@inline
+export function addGradient$1(
+  n: i32, columns: usize, values: usize, r: usize, g: usize, rowBytes: usize,
+): void {
+  let at: usize = 0;
+  for (; at + 64 <= rowBytes; at += 64) {
+    gradientGroup$1(4, n, columns, values, r + at, g + at, rowBytes);
+  }
+  const left = rowBytes - at;
+  if (left == 48) gradientGroup$1(3, n, columns, values, r + at, g + at, rowBytes);
+  else if (left == 32) gradientGroup$1(2, n, columns, values, r + at, g + at, rowBytes);
+  else if (left == 16) gradientGroup$1(1, n, columns, values, r + at, g + at, rowBytes);
+}
+export function mlr_gradient_11(
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32,
+  K: i32, rowBytes: i32, intercept: i32, w: usize, g: usize, work: usize,
+): f64 {
+  const z = work;
+  const pairs = work + rowBytes;
+  const intercepts = <usize>d * <usize>rowBytes;
+  let loss: f64 = 0;
+  for (let i = 0; i < count; i++) {
+    const y = load<i32>(directory, 12);
+    let n = load<i32>(directory, 8);
+    let columns = load<usize>(directory);
+    let values = load<usize>(directory, 4);
+    directory += 16;
+    if (y < 0) continue;
+    if (storage <= STORAGE_F32$1) {
+      const x = columns;
+      columns = pairs;
+      values = pairs + (<usize>(d + 16) << 2);
+      n = unpackDense$1(storage, d, x, scale, columns, values);
+    }
+    scores$1(n, columns, values, w, rowBytes, intercept ? w + intercepts : 0, z);
+    loss += softmax$1(K, rowBytes, z, y);
+    const place = z + (<usize>y << 2);
+    store<f32>(place, load<f32>(place) - 1);
+    addGradient$1(n, columns, values, z, g, rowBytes);
+    if (intercept) {
+      const row = g + intercepts;
+      for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
+        v128.store(row + at, f32x4.add(v128.load(row + at), v128.load(z + at)));
+      }
+    }
+  }
+  return loss;
+}
+export function mlr_sgd_step_8(
+  rows: i32, rowBytes: i32, rate: f32, share: f32, list: usize, decay: usize, w: usize, delta: usize,
+): void {
+  const r = f32x4.splat(-rate);
+  for (let j = 0; j < rows; j++) {
+    const feature = list ? load<i32>(list + (<usize>j << 2)) : j;
+    const keep = f32x4.splat(-share * load<f32>(decay + (<usize>feature << 2)));
+    for (let at = 0; at < rowBytes; at += 16) {
+      v128.store(delta, madd$1(r, v128.load(delta), f32x4.mul(keep, v128.load(w))));
+      delta += 16;
+      w += 16;
+    }
+  }
+}
 export function mlr_softmax_rows_11(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: i32,
   intercept: i32, w: usize, alpha: usize, work: usize,
@@ -336,6 +474,83 @@ export function mlr_softmax_rows_11(
     scores$1(n, columns, values, w, rowBytes, bias, alpha);
     softmax$1(K, rowBytes, alpha, 0);
     alpha += rowBytes;
+  }
+}
+@inline
+export function pairsOf$1(storage: i32, entry: usize, d: i32, scale: f32, work: usize): i32 {
+  if (storage == STORAGE_F32$1) return -1;
+  if (storage == STORAGE_U8$1) {
+    return unpackDense$1(storage, d, load<usize>(entry), scale, work, work + (<usize>(d + 16) << 2));
+  }
+  return load<i32>(entry, 8);
+}
+@inline
+export function columnsOf$1(storage: i32, entry: usize, work: usize): usize {
+  return storage == STORAGE_U8$1 ? work : load<usize>(entry);
+}
+@inline
+export function valuesOf$1(storage: i32, entry: usize, d: i32, work: usize): usize {
+  return storage == STORAGE_U8$1 ? work + (<usize>(d + 16) << 2) : load<usize>(entry, 4);
+}
+@inline
+export function addWhole$1(bytes: usize, weight: f32, x: usize, G: usize): void {
+  for (let a: usize = 0; a < bytes; a += 4) {
+    const s = weight * load<f32>(x + a);
+    const sv = f32x4.splat(s);
+    let b: usize = 0;
+    for (; b + 12 <= a; b += 16) v128.store(G + b, madd$1(sv, v128.load(x + b), v128.load(G + b)));
+    for (; b <= a; b += 4) store<f32>(G + b, load<f32>(G + b) + s * load<f32>(x + b));
+    G += a + 4;
+  }
+}
+@inline
+export function addPicked$1(bytes: usize, weight: f32, x: usize, slots: usize, G: usize): void {
+  for (let a: usize = 0; a < bytes; a += 4) {
+    const slot = <usize>load<u32>(slots + a);
+    const row = G + ((slot * (slot + 1)) << 1);
+    const s = weight * load<f32>(x + a);
+    for (let b: usize = 0; b <= a; b += 4) {
+      const cell = row + (<usize>load<u32>(slots + b) << 2);
+      store<f32>(cell, load<f32>(cell) + s * load<f32>(x + b));
+    }
+  }
+}
+export function logistic_gram_1e4a981(
+  storage: i32, count: i32, step: i32, directory: usize, d: i32, scale: f32, h: usize, map: usize, k: i32,
+  G: usize, work: usize,
+): void {
+  const slots = work + (<usize>(2 * (d + 16)) << 2);
+  const picked = slots + (<usize>(d + 2) << 2);
+  const own = load<i32>(map + (<usize>d << 2));
+  for (let i = 0; i < count; i += step) {
+    const entry = directory + (<usize>i << 4);
+    const n = pairsOf$1(storage, entry, d, scale, work);
+    const columns = columnsOf$1(storage, entry, work), values = valuesOf$1(storage, entry, d, work);
+    let m: usize = 0;
+    if (n < 0) {
+      for (let j: usize = 0; j < <usize>d << 2; j += 4) {
+        const x = load<f32>(columns + j);
+        const slot = load<i32>(map + j);
+        store<i32>(slots + m, slot);
+        store<f32>(picked + m, scale * x);
+        m += <usize>select<i32>(4, 0, slot >= 0 && x != 0);
+      }
+    } else {
+      for (let j: usize = 0; j < <usize>n << 2; j += 4) {
+        const slot = load<i32>(map + (<usize>load<u32>(columns + j) << 2));
+        store<i32>(slots + m, slot);
+        store<f32>(picked + m, load<f32>(values + j));
+        m += <usize>select<i32>(4, 0, slot >= 0);
+      }
+    }
+    if (own >= 0) {
+      store<i32>(slots + m, own);
+      store<f32>(picked + m, 1);
+      m += 4;
+    }
+    const weight = <f32>(<f64>step * load<f64>(h + (<usize>i << 3)));
+    if (m == <usize>k << 2) addWhole$1(m, weight, picked, G);
+    else addPicked$1(m, weight, picked, slots, G);
   }
 }
 @inline

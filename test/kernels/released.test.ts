@@ -65,7 +65,7 @@ test('released kernels: versions with the same number of arguments are told apar
   const traced = traceCalls();
   const call = (name: string, length: number, ...first: number[]) =>
     String(traced[name]!(...Array.from({ length }, (_, i) => first[i] ?? x)));
-  assert.is(call('logistic_gram', 11, 1, 9, 2), 'logistic_gram_8faefe0');
+  assert.is(call('logistic_gram', 11, 1, 9, 2), 'logistic_gram_1e4a981');
   assert.is(call('logistic_gram', 11, 1, 9, 0), 'logistic_gram_2076bdf8');
   assert.is(call('logistic_gram', 11, 1, 9, 0.01), 'logistic_gram_2076bdf8');
   assert.match(call('logistic_gram', 11, 1, 9, -(2 ** 31)), /^logistic_gram(_11)?$/);

@@ -29,7 +29,7 @@ const releaseDetectors: Readonly<Record<string, (args: number[]) => string | und
   logistic_gram([, , stride = 0]) {
     if (isAddress(stride)) return undefined;
     // A stride in rows became a spacing in curvature, which is 0 or fractional.
-    return Number.isInteger(stride) && stride > 0 ? '8faefe0' : '2076bdf8';
+    return Number.isInteger(stride) && stride > 0 ? '1e4a981' : '2076bdf8';
   },
   softmax_curvature: (args) => (args.length === 16 && !isAddress(args[2]) ? '2076bdf8' : undefined),
   // This argument was a comment character, or −1.

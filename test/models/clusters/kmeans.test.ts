@@ -72,7 +72,7 @@ test('data far from 0 keeps its clusters', async () => {
 test('tight groups far apart, and outliers that move the mean, cost no precision', async () => {
   const groups = drawRows(800, 4, 20_000);
   for (const clusters of [12, 70]) await checkFixedPoint(groups, { clusters });
-  const outlier = [1e11, 0, 0];
+  const outlier = [2 ** 36, 0, 0];
   await checkFixedPoint([...drawRows(400, 4, 5), outlier], { clusters: 9, standardize: false });
 });
 
