@@ -22,7 +22,7 @@ import {
   type Schema,
   type WordsColumn,
 } from '../../engine/dataset/schema.ts';
-import { countColumnWords } from './vocabularies.ts';
+import { countColumnWords, hasDigitWord } from './vocabularies.ts';
 
 /** True for a column of categories. The categories of a date part are complete from the start. */
 const isCategorical = (feature: FeatureColumn) =>
@@ -66,6 +66,7 @@ async function extendWords(
   const { words, rarity } = feature;
   const mark = session.arena.mark();
   const batch = await countColumnWords(session, probes, {
+    areIds: hasDigitWord(feature.words),
     field,
     rows,
     pairs: words.some(isBigram),

@@ -35,7 +35,7 @@ export function inferTags(column: ColumnStats, keepsPositions = false): TypeInfe
   const areListed = !column.many && column.numbers === 0;
   if (!areListed || tags.size > TAGS_MAX || tags.size * texts.length > ENTRIES_MAX) {
     const note = `${formatColumnName(column)} has lists of many different tags, whose words become features`;
-    return { type: { kind: 'words' }, doubts: [], notes: [note] };
+    return { type: { kind: 'words', areIds }, doubts: [], notes: [note] };
   }
   // A later CSV file has the lists as text: {a,b} or ["a", "b"].
   const separator = all.includes(',') ? TAG_SEPARATOR : ',';

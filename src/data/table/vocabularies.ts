@@ -18,13 +18,22 @@ import type { WordsColumn } from '../../engine/dataset/schema.ts';
 const computeIdf = (documents: number, rows: number) =>
   Number(Math.log((1 + rows) / documents).toPrecision(6));
 
+/** True if a vocabulary holds integer tags. In texts, a single digit is too short to be a word. */
+export const hasDigitWord = (words: readonly string[]): boolean =>
+  words.some((word) => /^\d$/.test(word));
+
 /** The word table of a known vocabulary. */
 export async function createKnownLexicon(
   session: Session,
   probes: Probes,
   known: readonly string[],
 ): Promise<WordMapping> {
-  const { table, stops } = await createLexicon(session, probes, { known, numbers: true });
+  const minLength = hasDigitWord(known) ? 1 : undefined;
+  const { table, stops } = await createLexicon(session, probes, {
+    known,
+    minLength,
+    numbers: true,
+  });
   return { table, map: 0, shift: stops };
 }
 
@@ -36,10 +45,17 @@ export async function countColumnWords(
     field,
     rows,
     pairs,
-  }: { readonly field: number; readonly rows: number; readonly pairs: boolean },
+    areIds,
+  }: {
+    readonly field: number;
+    readonly rows: number;
+    readonly pairs: boolean;
+    readonly areIds: boolean;
+  },
 ) {
   const readsAllRows = session.world.size === 1 || session.whole;
-  const lexicon = await createLexicon(session, probes, { known: [], pairs, numbers: true });
+  const tokens = areIds ? { minLength: 1 } : { pairs };
+  const lexicon = await createLexicon(session, probes, { known: [], ...tokens, numbers: true });
   const { table } = lexicon;
   const needs = new Uint8Array(asCsvShape(probes[0]).fields);
   needs[field] = fieldNeed.used | fieldNeed.words;
@@ -79,7 +95,9 @@ export async function fitVocabularies(
   const [first] = probes;
   const rows = columns[0]?.rows ?? 0;
   for (const field of fields) {
-    const counted = await countColumnWords(session, probes, { field, rows, pairs });
+    const type = judged.get(columns[field]!.at);
+    const areIds = type?.kind === 'words' && type.areIds === true;
+    const counted = await countColumnWords(session, probes, { field, rows, pairs, areIds });
     const { words: vocabulary, rarity, isCut: isSegmented, numbering } = counted;
     if (vocabulary.length === 0) {
       const rule = `column ${formatFieldName(asCsvShape(first), field)} has no word that occurs in two rows`;
