@@ -47,7 +47,8 @@ const served = released.filter((kernel) => {
   return kernel === (versions.find(({ isPreferred }) => isPreferred) ?? versions.at(-1));
 });
 const frozen = served.filter(
-  ({ name, text, isPreferred }) => isPreferred || redefined.includes(name) || !current.some((kernel) => kernel.text === text),
+  ({ name, text, isPreferred }) =>
+    isPreferred || redefined.includes(name) || !current.some((kernel) => kernel.text === text),
 );
 
 const extractor = createExtractor(readReleased);

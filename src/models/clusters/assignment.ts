@@ -38,7 +38,7 @@ export type AssignArgs = {
 type AssignmentContext = Pick<Context<AssignmentOptions>, 'kernels' | 'options' | 'buffer'>;
 
 /** A loop over the nonzero bytes of a row is faster while density · (clusters + `overhead`) is below `limit`. */
-const sparseBytes = { overhead: 24, limit: 16 } as const;
+export const sparseBytes = { overhead: 24, limit: 16 } as const;
 /** Most bytes of the bounds of all rows. They also take at most half as much memory as the rows. */
 const maxBoundBytes = 2 ** 28;
 

@@ -24,9 +24,19 @@ import {
 import { maxClasses } from '../../../src/models/linear/svm/couple.ts';
 import { tuningSizes } from '../../../src/models/linear/svm/kernel/machine.ts';
 import { drawDense, drawSparse, drawWide } from './problems.ts';
-import { measureLoss, type Threshold } from './threshold.ts';
+import { measureLoss, readKernelConstant, type Threshold } from './threshold.ts';
 
 export const linearThresholds: readonly Threshold[] = [
+  {
+    name: 'mlr with SGD, batch size: row by row or a matrix product',
+    limit: readKernelConstant('models/softmax', 'MIN_GEMM_ROWS'),
+    measure: (size) =>
+      measureLoss(
+        `mlr --solver sgd --partitions 1 --batch-size ${size}`,
+        'logLoss',
+        drawDense({ rows: 1000, columns: 32, classes: 16 }),
+      ),
+  },
   {
     name: 'logistic, columns: full or diagonal preconditioner',
     limit: maxNarrowColumns,

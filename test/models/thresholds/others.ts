@@ -1,4 +1,5 @@
 // Thresholds of k-means, neighbours, factor models and networks.
+import { sparseBytes } from '../../../src/models/clusters/assignment.ts';
 import { minTextColumns } from '../../../src/models/clusters/kmeans.ts';
 import { sameUnitMin } from '../../../src/models/core/parallel/moments.ts';
 import { minWideColumns } from '../../../src/models/core/parallel/single-host.ts';
@@ -10,10 +11,27 @@ import {
 } from '../../../src/models/factors/pca/covariance.ts';
 import { minHoldoutRows, minTrialRows } from '../../../src/models/nets/options.ts';
 import { maxDenseColumns } from '../../../src/models/nets/train.ts';
-import { drawDense, drawPadded, drawRatings, drawSparse } from './problems.ts';
+import { drawBytes, drawDense, drawPadded, drawRatings, drawSparse } from './problems.ts';
 import { measureLoss, readKernelConstant, type Threshold } from './threshold.ts';
 
 export const otherThresholds: readonly Threshold[] = [
+  {
+    name: 'kmeans, byte columns of which 8 are nonzero: the dense or the sparse kernel',
+    limit: (8 * (16 + sparseBytes.overhead)) / sparseBytes.limit,
+    measure: (columns) =>
+      measureLoss('kmeans --clusters 16 --no-standardize', 'inertia', drawBytes(columns)),
+  },
+  {
+    name: 'dnn, units: dense products or skipped zeros',
+    limit: readKernelConstant('linalg/gemm-sparse', 'MIN_COLUMNS'),
+    seeds: 3,
+    measure: (units, seed) =>
+      measureLoss(
+        `dnn --layers 32,${units} --passes 10 --seed ${seed}`,
+        'rmse',
+        drawDense({ rows: 2000, classes: 0 }),
+      ),
+  },
   {
     name: 'kmeans, sparse columns: one run or several',
     limit: minTextColumns,

@@ -97,6 +97,12 @@ export function drawPadded(columns: number): Problem {
   return createProblem({}, formatRow, `${formatHeader(columns)},y\n`);
 }
 
+/** Eight columns of positive bytes; the others are 0. */
+export const drawBytes = (columns: number): Problem =>
+  createProblem({}, (prng) =>
+    list(columns, (j) => (j < signalColumns ? 1 + prng.below(255) : 0)).join(),
+  );
+
 /** Ratings of rank 2 with noise. */
 export const drawRatings = (rows: number): Problem =>
   createProblem({ rows, testRows: 4000 }, (prng) => {
