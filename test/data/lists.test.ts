@@ -155,6 +155,13 @@ for (const [format, write] of Object.entries(idFiles)) {
   });
 }
 
+test('few integer tags in any number of combinations have a column each', async () => {
+  for (const count of [11, 16]) {
+    const lists = upTo(2 ** count).map((i) => upTo(count).filter((k) => (i >> k) & 1));
+    assert.is((await load(writeJson(lists))).columns, count);
+  }
+});
+
 test('many integer tags are words', async () => {
   const lists = upTo(900).map((i) => upTo(1 + (i % 7)).map((k) => (i + 11 * k) % 150));
   const trained = await load(writeJson(lists));

@@ -11,6 +11,10 @@ const ITEMS_MAX = 1_000_000;
 const isId = (item: unknown) =>
   typeof item === 'bigint' ? item >= 0 : Number.isInteger(item) && (item as number) >= 0;
 
+/** True for [3, 17], {3,17} and []. */
+export const isIdListText = (text: string): boolean =>
+  /^[[{][\d, ]*[\]}]$/.test(text) && !/\d +\d/.test(text);
+
 /** Observes the lists of one column. */
 export class TagDetector {
   readonly #lengths = new Map<number, number>();

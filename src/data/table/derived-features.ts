@@ -6,6 +6,7 @@
 //     tools               Excel;R              a boolean for each choice
 import { splitAmount } from '../cells/amounts.ts';
 import { parseDate } from '../cells/dates.ts';
+import { isIdListText } from '../cells/integer-tags.ts';
 import { TAG_SEPARATOR } from '../cells/lists.ts';
 import { splitChoices, parseNumberList } from '../cells/multi-value.ts';
 import { createCellParser } from '../cells/parser.ts';
@@ -245,6 +246,7 @@ export const mayHaveParts = ({ texts, many, dateTexts, rows, missing }: ColumnSt
     const plain = toAscii(text);
     return (
       text.includes(TAG_SEPARATOR) ||
+      isIdListText(text) ||
       splitAmount(plain) !== undefined ||
       parseNumberList(plain, '.').length > 1 ||
       !Number.isNaN(parseWrittenDate(plain, anyForm))

@@ -1,6 +1,6 @@
 // Infers the type of a column whose cells were lists of strings (cells/lists.ts) or of IDs: a column of 1 or 0 for each
 // tag, or the words of the tags if there are too many.
-import { TagDetector } from '../cells/integer-tags.ts';
+import { isIdListText, TagDetector } from '../cells/integer-tags.ts';
 import { TAG_SEPARATOR } from '../cells/lists.ts';
 import { splitChoices } from '../cells/multi-value.ts';
 import type { ColumnStats } from './column-stats.ts';
@@ -13,14 +13,14 @@ const ENTRIES_MAX = 1_000_000;
 /** Longer items are sentences, not tags. */
 const MEAN_LENGTH_MAX = 40;
 
-/** True if all cells are lists of tag IDs: [3, 17] or {3,17}. */
-function hasIntegerTags({ texts, numbers }: ColumnStats): boolean {
+/** True if all cells are lists of tag IDs. */
+function hasIntegerTags({ texts, numbers, many }: ColumnStats): boolean {
+  if (numbers > 0 || texts.size === 0 || ![...texts.keys()].every(isIdListText)) return false;
+  // Of very many distinct lists only examples are known. The column would otherwise be dropped.
+  if (many) return true;
   const detector = new TagDetector();
-  for (const [text, rows] of texts) {
-    const isList = /^[[{] *(\d+(, *\d+)* *)?[\]}]$/.test(text);
-    if (!isList || !detector.add(splitChoices(text, ',').map(Number), rows)) return false;
-  }
-  return numbers === 0 && detector.hasTags;
+  for (const [text, rows] of texts) detector.add(splitChoices(text, ',').map(Number), rows);
+  return detector.hasTags;
 }
 
 /** Undefined for a column without lists of tags. `keepsPositions`: see `LoadOptions`. */
