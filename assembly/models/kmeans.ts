@@ -4,10 +4,11 @@
 //   ‖s (x − c)‖² = ‖s x‖² + ‖s c‖² − 2 Σ_j s_j² x_j c_j
 //
 // In f32 this cancels if x is much nearer to c than to 0. So it only gives lower bounds, which select candidates. Their
-// distances are computed in f64.
+// distances are computed again, in f64 where needed.
 //
 //   w   d rows with a column for each centre (f32) │ a row of ‖s c‖² (f32) │ the same in f64, two rows
 import { addRow, openRow, rowColumns, rowValues } from '../data';
+import { hsum } from '../simd';
 import { computeScores } from './row-products';
 
 /** Rounding error of a squared distance per nonzero value, relative to ‖s x‖² + ‖s c‖². */
@@ -30,7 +31,7 @@ export function kmeans_weights(K: i32, d: i32, rowBytes: usize, s: usize, centre
 }
 
 /** ‖s (x − c)‖² for centre k: the sum over the row's columns, plus the rest of the centre's norm. */
-function measureDistance(n: i32, columns: usize, values: usize, d: i32, s: usize, w: usize, rowBytes: usize, k: i32): f32 {
+function measureDistance64(n: i32, columns: usize, values: usize, d: i32, s: usize, w: usize, rowBytes: usize, k: i32): f32 {
   const centre = w + (<usize>k << 2);
   // The lanes hold c − x and c.
   let sums = f64x2.splat(0);
@@ -44,13 +45,45 @@ function measureDistance(n: i32, columns: usize, values: usize, d: i32, s: usize
   return <f32>(f64x2.extract_lane(sums, 0) + (rest > 0 ? rest : 0));
 }
 
+/** The f32 at base + j · stride, for the next four columns j. */
+// @ts-ignore: decorator
+@inline
+function gather4(columns: usize, base: usize, stride: usize): v128 {
+  let x = v128.load32_zero(base + <usize>load<u32>(columns) * stride);
+  x = v128.load_lane<u32>(base + <usize>load<u32>(columns, 4) * stride, x, 1);
+  x = v128.load_lane<u32>(base + <usize>load<u32>(columns, 8) * stride, x, 2);
+  return v128.load_lane<u32>(base + <usize>load<u32>(columns, 12) * stride, x, 3);
+}
+
+/** Like measureDistance64, but in f32 unless that cancels. */
+function measureDistance(n: i32, columns: usize, values: usize, d: i32, s: usize, w: usize, rowBytes: usize, k: i32): f32 {
+  const centre = w + (<usize>k << 2), norm = load<f32>(centre + <usize>d * rowBytes);
+  let sums = f32x4.splat(0), at: usize = 0;
+  for (; at < <usize>(n & -4) << 2; at += 16) {
+    const scales = gather4(columns + at, s, 4), c = gather4(columns + at, centre, rowBytes), x = v128.load(values + at);
+    sums = f32x4.add(sums, f32x4.mul(f32x4.mul(scales, x), f32x4.mul(scales, f32x4.sub(x, f32x4.add(c, c)))));
+  }
+  let distance = norm + hsum(sums);
+  for (; at < <usize>n << 2; at += 4) {
+    const j = <usize>load<u32>(columns + at), scale = load<f32>(s + (j << 2)), x = load<f32>(values + at);
+    distance += scale * x * (scale * (x - 2 * load<f32>(centre + j * rowBytes)));
+  }
+  return norm < 2 * distance ? distance : measureDistance64(n, columns, values, d, s, w, rowBytes, k);
+}
+
 /** Writes a lower bound for the squared distance to each centre. `out` is followed by n f32 of scratch. */
 function boundDistances(
   n: i32, columns: usize, values: usize, d: i32, s: usize, w: usize, rowBytes: usize, error: f32, out: usize,
 ): void {
   const factors = out + rowBytes, norms = w + <usize>d * rowBytes;
-  let norm: f32 = 0;
-  for (let at: usize = 0; at < <usize>n << 2; at += 4) {
+  let sums = f32x4.splat(0);
+  for (let at: usize = 0; at < <usize>(n & -4) << 2; at += 16) {
+    const scales = gather4(columns + at, s, 4), x = f32x4.mul(scales, v128.load(values + at));
+    v128.store(factors + at, f32x4.mul(scales, x));
+    sums = f32x4.add(sums, f32x4.mul(x, x));
+  }
+  let norm = hsum(sums);
+  for (let at = <usize>(n & -4) << 2; at < <usize>n << 2; at += 4) {
     const scale = load<f32>(s + (<usize>load<u32>(columns + at) << 2)), x = scale * load<f32>(values + at);
     store<f32>(factors + at, scale * x);
     norm += x * x;
