@@ -164,6 +164,7 @@ test('few integer tags in any number of combinations have a column each', async 
 
 test('many integer tags are words', async () => {
   const lists = upTo(900).map((i) => upTo(1 + (i % 7)).map((k) => (i + 11 * k) % 150));
+  assert.is((await load(writeJson(lists.map((list) => list.map(String))))).columns, 150);
   const trained = await load(writeJson(lists));
   assert.equal([trained.schema!.features[0]!.kind, trained.columns], ['words', 150]);
   assert.equal(encode(trained, lists.slice(0, 9)), toDenseRows(trained).slice(0, 9));

@@ -35,7 +35,8 @@ export function inferTags(column: ColumnStats, keepsPositions = false): TypeInfe
   const areListed = !column.many && column.numbers === 0;
   if (!areListed || tags.size > TAGS_MAX || tags.size * texts.length > ENTRIES_MAX) {
     const note = `${formatColumnName(column)} has lists of many different tags, whose words become features`;
-    return { type: { kind: 'words', areIds }, doubts: [], notes: [note] };
+    const areDigits = !keepsPositions && /^\d+$/.test(all);
+    return { type: { kind: 'words', areIds: areDigits }, doubts: [], notes: [note] };
   }
   // A later CSV file has the lists as text: {a,b} or ["a", "b"].
   const separator = all.includes(',') ? TAG_SEPARATOR : ',';

@@ -47,7 +47,7 @@ export const measureLoss = (
     return loss as number;
   });
 
-/** Reads an integer constant of `assembly/PATH.ts`, which TypeScript cannot import. */
+/** Reads an integer constant of a kernel source, which TypeScript cannot import. */
 export function readKernelConstant(path: string, name: string): number {
   const source = readFileSync(new URL(`../../assembly/${path}.ts`, import.meta.url), 'utf8');
   const [, value] = new RegExp(`const ${name}: \\w+ = (\\d+);`).exec(source) ?? [];

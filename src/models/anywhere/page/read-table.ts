@@ -4,7 +4,7 @@ import { openBook, openSheet } from '../../../data/convert/tables/book.ts';
 import { formatPlainCell } from '../../../data/convert/tables/cells.ts';
 import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
 import { looksLikeJson } from '../../../data/convert/tables/json-text.ts';
-import { matchListCells, type FlatteningRules } from '../../../data/convert/tables/rows.ts';
+import { selectListCells } from '../../../data/cells/integer-tags.ts';
 import { readRecords } from '../../../data/convert/tables/records.ts';
 import { readZipArchive, gunzip } from './archive.ts';
 
@@ -76,6 +76,8 @@ async function readSheetLines(bytes: Uint8Array): Promise<Lines> {
   return lines;
 }
 
+type FlatteningRules = Omit<Parameters<typeof readRecords>[0], 'path' | 'readChunks'>;
+
 async function readJsonLines(path: string, text: string, rules: FlatteningRules): Promise<Lines> {
   const { names, rows } = await readRecords({ path, readChunks: () => [text], ...rules });
   const lines: (readonly string[])[] = names === undefined ? [] : [names];
@@ -104,9 +106,10 @@ export async function readLinesOrText(
 
 /** Reads the lines of a table. `names`: the expected columns. */
 export async function readLines(file: TableFile, names: ReadonlySet<string>): Promise<Lines> {
+  const listCells = selectListCells(names);
   const content = await readLinesOrText(file, {
     keepsWrappers: hasWrapperColumn(names),
-    isListCell: matchListCells(names),
+    isListCell: (name) => listCells.has(name),
   });
   return typeof content === 'string' ? parseLines(content, names) : content;
 }
