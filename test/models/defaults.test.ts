@@ -9,6 +9,7 @@ import { createPrng } from '../../src/base/prng.ts';
 import type { ModelOptions } from '../../src/models/core/options.ts';
 import { models, trainable } from '../helpers/registry.ts';
 import { toPageRequest } from '../../src/models/topics/shared/report/report.ts';
+import { smallRows } from '../../src/models/trees/boosting/options.ts';
 import { trainOn } from '../helpers/models.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-defaults-'));
@@ -68,9 +69,10 @@ const files = {
     'letters',
     draw(1000, 3).map((row) => [...row, 'abcdefghij'[Math.floor(10 * row[0]!)]!]),
   ),
+  // The defaults for small data have faded out at twice their limit.
   large: put(
     'large',
-    draw(10_001, 3).map((row) => [...row, classLabel(row)]),
+    draw(2 * smallRows, 3).map((row) => [...row, classLabel(row)]),
   ),
   pixels: put(
     'pixels',

@@ -223,13 +223,20 @@ test('label scaling: a log link, which allows no offset, warns of the digits tha
   assert.match(said, '32-bit');
 });
 
-test('label scaling: mf warns of ratings whose digits 32 bits lose', async () => {
+test('label scaling: mf saves an offset for ratings far from 0, and warns if the format allows none', async () => {
   write('ratings.csv', [
     'user,item,rating',
     ...far.map((r, i) => `${i % 10},${Math.floor(i / 10)},${r}`),
   ]);
-  const { said } = await runLine(folder, 'train mf @ratings.csv --passes 1 --out @mf');
-  assert.match(said, '32-bit');
+  const { said } = await runLine(folder, 'train mf @ratings.csv --passes 1 --out @model');
+  assert.not.match(said, '32-bit');
+  assert.is(readCard().format, 4);
+  write('ratings.mtx', [
+    '%%MatrixMarket matrix coordinate real general\n10 12 120',
+    ...far.map((r, i) => `${1 + (i % 10)} ${1 + Math.floor(i / 10)} ${r}`),
+  ]);
+  const rounded = await runLine(folder, 'train mf @ratings.mtx --passes 1 --out @mf');
+  assert.match(rounded.said, '32-bit');
 });
 
 test.run();
