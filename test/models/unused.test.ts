@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import type { ModelOptions, OptionSpec } from '../../src/models/core/options.ts';
+import { largeRows } from '../../src/models/trees/boosting/options.ts';
 import { noData } from '../helpers/hosts.ts';
 import { models } from '../helpers/registry.ts';
 import { trainOn } from '../helpers/models.ts';
@@ -160,7 +161,8 @@ test('options that count on some data only are reported where they have no effec
   assert.equal(await collectWarnings('mf', ratings, ['group']), [
     'mf ignores --group because it trains on ratings',
   ]);
-  const [small, large] = [60, 10_001].map((length) => Array.from({ length }, lines.class));
+  // Trial runs stop early, and have faded out at twice their limit.
+  const [small, large] = [60, 2 * largeRows].map((length) => Array.from({ length }, lines.class));
   assert.equal(await collectWarnings('boosting', small!, ['patience']), []);
   assert.equal(await collectWarnings('boosting', large!, ['patience']), [
     'boosting ignores --patience without --held-out',
