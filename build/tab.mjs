@@ -67,6 +67,21 @@ const fileModules = [
   'src/models/store/saved.ts',
 ].map(resolveSource);
 
+/** Readers of file formats. The page needs them; the library gets its rows, ratings and texts from a program. */
+const fileReaders = {
+  modules: [
+    'src/data/convert/align-parts.ts',
+    'src/data/convert/part-files.ts',
+    'src/data/convert/tables/far-array.ts',
+    'src/data/corpus/bags.ts',
+    'src/data/probe/corpus.ts',
+    'src/data/probe/libsvm.ts',
+    'src/data/probe/mtx.ts',
+    'src/data/probe/ratings.ts',
+  ].map(resolveSource),
+  kernels: ['parse_bags', 'parse_libsvm', 'parse_named_ratings', 'parse_ratings'],
+};
+
 /** The functions of a module of the library, each replaced by one that throws. */
 function stubModule(path) {
   const text = readFileSync(join(root, path), 'utf8');
@@ -113,7 +128,7 @@ const kernelsPlaceholder = '<kernels>';
  * Packs the kernels that the code refers to. Strips the other kernels, and the names, which only stacks and the
  * profiler show.
  */
-async function packKernels(code) {
+async function packKernels(code, omitted) {
   const { readModule, readSections, replaceBodies } = await importSource(
     resolveSource('src/engine/wasm/module.ts'),
   );
@@ -123,7 +138,8 @@ async function packKernels(code) {
   const words = new Set(code.match(/\w+/g));
   const used = new Set();
   for (const [name, index] of module.exports) {
-    if (words.has(name)) findReachable(module, module.bodies[index], used);
+    if (words.has(name) && !omitted.includes(name))
+      findReachable(module, module.bodies[index], used);
   }
   const end = 0x0b;
   const emptied = replaceBodies(module, (body) =>
@@ -135,7 +151,7 @@ async function packKernels(code) {
   return deflateRawSync(stripped, { level: 9, memLevel: 6 }).toString('base64');
 }
 
-const browserPlugin = {
+const createBrowserPlugin = (omitted) => ({
   name: 'in-browsers',
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^node:/ }, ({ path }) => ({ path: path.slice(5), namespace: 'node' }));
@@ -156,7 +172,7 @@ const browserPlugin = {
       if (kind === 'dynamic-import' && isNodeOnly(resolved)) {
         return { path: resolved.slice(root.length), namespace: 'only-in-node' };
       }
-      if (fileModules.includes(resolved)) {
+      if (fileModules.includes(resolved) || omitted.includes(resolved)) {
         return { path: resolved.slice(root.length), namespace: 'has-files' };
       }
       // Unused imports are left out, and so are modules that nothing else uses.
@@ -174,13 +190,13 @@ const browserPlugin = {
       resolveDir: tab,
     }));
   },
-};
+});
 
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const versionDefine = { PERPETUUM_VERSION: JSON.stringify(version) };
 
 /** Options of esbuild for code that has the whole library in it and runs in a browser. */
-function browserOptions() {
+function browserOptions(omitted) {
   return {
     bundle: true,
     minify: true,
@@ -197,13 +213,18 @@ function browserOptions() {
     },
     legalComments: 'none',
     logLevel: 'warning',
-    plugins: [pageText, catalogueWithoutHelp, browserPlugin],
+    plugins: [pageText, catalogueWithoutHelp, createBrowserPlugin(omitted)],
   };
 }
 
 /** One file for browsers, as text. After esbuild another minifier saves 3 % of its compressed size. */
-async function bundleSingleFile(entry, format) {
-  const options = { ...browserOptions(), entryPoints: [entry], format, write: false };
+async function bundleSingleFile(entry, format, omitted = { modules: [], kernels: [] }) {
+  const options = {
+    ...browserOptions(omitted.modules),
+    entryPoints: [entry],
+    format,
+    write: false,
+  };
   const { outputFiles } = await build(options);
   const module = format === 'esm';
   const { code, errors } = minifySync(entry, outputFiles[0].text, {
@@ -212,12 +233,15 @@ async function bundleSingleFile(entry, format) {
     mangle: true,
   });
   if (errors.length > 0) throw new Error(errors[0].message);
-  return code.replace(kernelsPlaceholder, await packKernels(code));
+  return code.replace(kernelsPlaceholder, await packKernels(code, omitted.kernels));
 }
 
 /** Writes the library as one file, which imports nothing. */
 export async function bundleTab(outdir) {
-  writeFileSync(join(outdir, 'tab.js'), await bundleSingleFile(join(tab, 'index.ts'), 'esm'));
+  writeFileSync(
+    join(outdir, 'tab.js'),
+    await bundleSingleFile(join(tab, 'index.ts'), 'esm', fileReaders),
+  );
 }
 
 /** Writes the page "drop your table, get a model", one file. It is no part of the package. */

@@ -25,7 +25,7 @@ import { withSession, type LoadHost, type Session } from './load/session.ts';
 import { mergeShardedPairs } from './load/sharded-pairs.ts';
 import { describeSpillFile, isSharded } from './load/shares.ts';
 import { describeMerge, type MergeMode } from './merge-pairs.ts';
-import { maxIdSpan } from './probe/ratings.ts';
+import { maxIdSpan } from './probe/id-span.ts';
 import { MIN_TIMESTAMP } from './probe/roles.ts';
 import type { Format, RatingsShape, Probes } from './probe/shapes.ts';
 import { resetSpillFile } from '../engine/dataset/spill/locations.ts';

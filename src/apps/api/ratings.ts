@@ -7,7 +7,7 @@ import type { Ratings } from '../../engine/dataset/dataset.ts';
 import { toCell } from '../../data/cells/values.ts';
 import { fitRatingOffset } from '../../data/preprocessing.ts';
 import { allocateIds } from '../../data/load/ids.ts';
-import { maxIdSpan } from '../../data/probe/ratings.ts';
+import { maxIdSpan } from '../../data/probe/id-span.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { checkId, createIntegerIdMap, createListedIdMap } from '../../models/factors/mf/ids.ts';
 import type { Id, IdMap, IdMaps } from '../../models/factors/mf/ids.ts';

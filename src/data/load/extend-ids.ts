@@ -5,7 +5,7 @@ import type { World } from '../../base/world.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { IdTexts, Ratings } from '../../engine/dataset/dataset.ts';
 import type { Preprocessing } from '../preprocessing.ts';
-import { maxIdSpan } from '../probe/ratings.ts';
+import { maxIdSpan } from '../probe/id-span.ts';
 import { allocateRatingReader } from '../../engine/dataset/rows/rating-reader.ts';
 import { allocateIds, type IdMapping } from './ids.ts';
 import { selectIdMapping, type Side } from './rating-plans.ts';

@@ -2,7 +2,7 @@
 // shifted; other ids are numbered by a hash table (ids.ts).
 import { toFault } from '../../base/errors.ts';
 import { minBy, maxBy, sumBy } from '../../base/lists.ts';
-import { maxIdSpan } from '../probe/ratings.ts';
+import { maxIdSpan } from '../probe/id-span.ts';
 import type { Probes } from '../probe/shapes.ts';
 import type { ParsedBlock } from '../tasks.ts';
 import {

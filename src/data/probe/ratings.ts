@@ -1,6 +1,6 @@
 // Examines the first lines of a file of ratings: their separator, the columns of user, item and rating, and whether
 // ids look like small integers, which have a faster reader.
-import { limits } from '../../base/limits.ts';
+import { maxIdSpan } from './id-span.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
 import type { ProbeTask } from '../tasks.ts';
 import type { RatingColumns, RatingsShape } from './shapes.ts';
@@ -76,11 +76,6 @@ function isAligned({ delimiter, rows }: Dialect): boolean {
 function estimateRowCount({ text, bytes }: FileHead, lines: readonly HeadLine[]): number {
   const read = (lines.at(-1)?.next ?? text.length) - (lines[0]?.at ?? 0);
   return (bytes / Math.max(read, 1)) * lines.length;
-}
-
-/** Maximum range of integer ids that are used directly. Every id in the range takes a model row, used or not. */
-export function maxIdSpan(ratings: number): number {
-  return Math.max(limits.idSpan, 4 * ratings);
 }
 
 function isPlain(
