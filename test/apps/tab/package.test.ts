@@ -77,6 +77,19 @@ for (const name of ['Logistic', 'RandomForest', 'Boosting'] satisfies Name[]) {
   });
 }
 
+test('tab: Mf recommends what it does in Node', async () => {
+  const ratings = rows
+    .slice(0, 90)
+    .map((_, i) => ({ customer_id: `u${i % 11}`, movie: `m${i % 13}`, stars: 1 + (i % 5) }));
+  const options = { rank: 2, threads: 1, consistency: 'bsp' } as const;
+  const fit = `new tab.Mf(${JSON.stringify(options)}).fit(${JSON.stringify(ratings)})`;
+  const found = await evaluate<string>(`JSON.stringify(await (await ${fit}).recommend('u1'))`);
+  assert.equal(
+    JSON.parse(found),
+    await (await new library.Mf(options).fit(ratings)).recommend('u1'),
+  );
+});
+
 /** The code of a refused call. */
 const refused = (call: string) =>
   evaluate<string>(`${call}.then(() => 'nothing', ({ code, message }) => code + ': ' + message)`);
