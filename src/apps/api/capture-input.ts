@@ -1,5 +1,6 @@
 // A call reads arrays as they were at the call, so it copies them before it returns. Checks and conversions, which take
 // much longer, follow in time slices. Row objects and streams are not copied here: tables/collect.ts reads them.
+import { isPlain } from '../../data/cells/records.ts';
 import { isList } from '../../data/cells/values.ts';
 import { copyArray } from './caller-arrays.ts';
 import type { InputData } from './input-types.ts';
@@ -13,9 +14,6 @@ type CopyOption = { readonly copy?: boolean | undefined };
 
 /** Copies that only the library holds. A nested call need not copy them again. */
 const captured = new WeakSet<object>();
-
-const isPlainObject = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 
 /** The rows in one array outside the JavaScript heap; undefined if they are not all numbers, or differ in length. */
 function flattenRows(rows: Matrix): FlatMatrix | undefined {
@@ -47,14 +45,14 @@ function copyData(data: object): object {
   if (isList(data)) return copyArray(data);
   if (isStream(data) || isArrowBatch(data)) return data;
   if (isMatrix(data)) return copyMatrix(data);
-  return isPlainObject(data) ? copyColumns(data) : data;
+  return isPlain(data) ? copyColumns(data) : data;
 }
 
 /** A list of labels, or an object of such lists, as it is now. Any other value is returned as it is. */
 export function captureLabels<Labels>(labels: Labels, { copy }: CopyOption = {}): Labels {
   if (copy === false || typeof labels !== 'object' || labels === null) return labels;
   return (
-    isList(labels) ? copyArray(labels) : isPlainObject(labels) ? copyColumns(labels) : labels
+    isList(labels) ? copyArray(labels) : isPlain(labels) ? copyColumns(labels) : labels
   ) as Labels;
 }
 

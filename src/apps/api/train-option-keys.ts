@@ -1,4 +1,5 @@
 // The keys of the options of `train`, and their aliases from scikit-learn.
+import { toMetricKey } from './scoring.ts';
 import { catalogue } from '../../models/catalogue.ts';
 import type { SearchRange } from '../../models/search/space.ts';
 import { tableOptionKeys } from './estimator.ts';
@@ -96,16 +97,22 @@ const isString = (value: unknown) => typeof value === 'string';
 const isIntegerFrom = (min: number) => (value: unknown) =>
   Number.isInteger(value) && (value as number) >= min;
 
+/** The metrics that `scoring` can name. Releases ignored the option, so any other value is only a warning. */
+const scoringMetrics: readonly unknown[] =
+  'accuracy auc averagePrecision balancedAccuracy brier logLoss macroF1 meanAbsoluteError medianAbsoluteError r2 rmse'.split(
+    ' ',
+  );
+
 function resolveSearch(search: TrainSearchOptions): TrainSearchOptions {
   const space = Object.fromEntries(
     Object.keys(search.space ?? {}).map((name) => [name, rangeKeys]),
   );
   return resolveOptions(
     "train's search",
-    search,
+    isString(search.scoring) ? { ...search, scoring: toMetricKey(search.scoring) } : search,
     { space, method: true, trials: true, folds: true, by: true, budget: true },
     {
-      scoring: ['by', isString],
+      scoring: ['by', (key) => scoringMetrics.includes(key)],
       cv: ['folds', isIntegerFrom(2)],
       nIter: ['trials', isIntegerFrom(1)],
     },

@@ -54,7 +54,7 @@ export type TrainSearchOptions = {
   readonly by?: string;
   /** Time after which no further trial starts: seconds, or a string such as `'10m'`. */
   readonly budget?: number | string;
-  /** Alias of `by`. */
+  /** In place of `by`: scikit-learn's name of a reported metric, such as `'roc_auc'`. */
   readonly scoring?: string;
   /** Alias of `folds`. */
   readonly cv?: number;

@@ -16,7 +16,9 @@ import {
   pipeline,
   run,
   type Step,
+  train,
 } from '../../../src/index.ts';
+import { packageFolder } from '../../helpers/command.ts';
 
 const one = { threads: 1 };
 const lasso = new Lasso({ ...one, lambda: 1e-6 });
@@ -100,6 +102,24 @@ test('arrays are read as they were at the call', async () => {
     const pending = call(values);
     values[length - 2] = 100;
     assert.equal(await pending, expected, name);
+  }
+});
+
+test('columns are copied also from an object without a prototype', async () => {
+  const x = Float64Array.from({ length: 200_000 }, (_, i) => i % 10);
+  const columns = { x, y: x.slice() };
+  Object.setPrototypeOf(columns, null);
+  const pending = new Lasso(one).fit(columns, 'y');
+  x.fill(0);
+  assert.is(Math.round((await pending).predictOne({ x: 9 })), 9);
+});
+
+test("train's search takes scikit-learn's metric names, and ignores those that it lacks", async () => {
+  const data = `${packageFolder}/examples/data/customers.csv`;
+  const expected = { roc_auc: 'auc', neg_log_loss: 'logLoss', f1: 'accuracy' };
+  for (const [scoring, by] of Object.entries(expected)) {
+    const search = { space: { lambda: [0.1, 0.001] }, folds: 2, scoring };
+    assert.is((await train({ ...one, model: 'logistic', data, search })).search?.by, by);
   }
 });
 
