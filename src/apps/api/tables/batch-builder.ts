@@ -3,7 +3,12 @@ import { attempt } from '../../../base/attempt.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { nameTagColumn, TagDetector } from '../../../data/cells/integer-tags.ts';
-import { isSparkVector, isVectorText, requireSparkVector } from '../../../data/cells/lists.ts';
+import {
+  toVectorName,
+  isSparkVector,
+  isVectorText,
+  requireSparkVector,
+} from '../../../data/cells/lists.ts';
 import {
   expandVector,
   lookUpColumn,
@@ -259,7 +264,7 @@ export class BatchBuilder {
     const isNull = (parent: string) => this.columns.get(parent) !== undefined;
     const empty = this.#selection.needed?.filter((name) => listParentNames(name).some(isNull));
     const names = Array.from(this.columns.keys(), (name) => {
-      const list = name.replace(/\.\d+$/, '');
+      const list = toVectorName(name);
       return this.#lists.get(list)?.detector.hasTags ? list : name;
     });
     return [...new Set([...names, ...(empty ?? [])])];
