@@ -14,6 +14,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/engine/dataset/',
       'src/engine/memory/address.ts',
       'src/engine/memory/arena.ts',
+      'src/engine/memory/arrays.ts',
       'src/engine/memory/integer-arrays.ts',
       'src/engine/memory/kernels.ts',
       'src/engine/memory/layout.ts',

@@ -1,0 +1,39 @@
+// Typed buffers in the host's shared memory, and kernel calls that take them as operands.
+import type { ArrayOf, ArrayType } from '../../../engine/memory/arrays.ts';
+import { modelArguments } from '../../../engine/memory/model-arguments.ts';
+import type { Context } from '../../../engine/program/program.ts';
+
+export type TypedArray = Float64Array | Float32Array | Int32Array | Uint32Array | Uint8Array;
+type BufferType = { readonly type: ArrayType; readonly length: number };
+export type Layout = Readonly<Record<string, BufferType>>;
+export type Arrays<L extends Layout> = { readonly [Name in keyof L]: ArrayOf<L[Name]['type']> };
+
+export const f32 = (length: number) => ({ type: 'f32', length }) as const;
+export const f64 = (length: number) => ({ type: 'f64', length }) as const;
+export const i32 = (length: number) => ({ type: 'i32', length }) as const;
+export const u8 = (length: number) => ({ type: 'u8', length }) as const;
+
+/** An array stands for its address, and `null` for the address 0. */
+type Operand = number | boolean | TypedArray | null;
+type KernelName = keyof typeof modelArguments;
+type ArgumentName<K extends KernelName> = (typeof modelArguments)[K][number];
+
+/**
+ * Calls a kernel with named operands. Those that `operands` lacks come from `common`, which saves merging the two
+ * objects for each call.
+ */
+export function callKernel<K extends KernelName, Common extends object = object>(
+  { kernels }: Pick<Context<unknown>, 'kernels'>,
+  name: K,
+  operands: Readonly<Record<Exclude<ArgumentName<K>, keyof NoInfer<Common>>, Operand>> &
+    Partial<Readonly<Record<ArgumentName<K>, Operand>>>,
+  common?: Common,
+): number {
+  const [own, others] = [operands, common] as readonly Readonly<Record<string, Operand>>[];
+  const names: readonly string[] = modelArguments[name];
+  const values = names.map((key) => {
+    const value = own![key] === undefined ? others![key] : own![key];
+    return typeof value === 'object' ? (value?.byteOffset ?? 0) : Number(value);
+  });
+  return (kernels[name] as (...args: readonly number[]) => number)(...values);
+}

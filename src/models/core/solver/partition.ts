@@ -1,0 +1,58 @@
+// The rows of a partition, as a solver's tasks see them.
+import { splitRange, type Range } from '../../../base/ranges.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { visitRows, type RowReader } from '../../../engine/dataset/rows/blocks.ts';
+import { storageCode, weightsAddress } from '../../../engine/dataset/rows/row-index.ts';
+import { arrayBytes } from '../../../engine/memory/arrays.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import type { Layout } from './buffers.ts';
+
+/**
+ * Consecutive rows, under the names of the kernels' arguments. `row`: the number of the first. `weights` (0 if the rows
+ * have none) and the per-row buffers are the addresses of that row's values.
+ */
+export type Chunk<PerRow> = Readonly<
+  Record<'row' | 'storage' | 'count' | 'directory' | 'd' | 'scale' | 'weights' | 'work', number> &
+    Record<keyof PerRow, number>
+>;
+
+export type Partition<PerRow> = Range & {
+  readonly index: number;
+  /** Visits the rows in order, in memory or on disk. `range`: only some of them. */
+  scan(visit: (chunk: Chunk<PerRow>) => void, range?: Range): void;
+};
+
+type PartitionContext = Pick<Context<unknown>, 'buffer' | 'partitions' | 'poll'> & {
+  readonly data: Samples;
+  readonly reader: RowReader;
+  readonly work: Uint8Array;
+};
+
+export function createPartition<PerRow extends Layout>(
+  ctx: PartitionContext,
+  perRow: PerRow,
+  index: number,
+): Partition<PerRow> {
+  const { data, reader } = ctx;
+  const rows = splitRange(data.rows, ctx.partitions, index);
+  const buffers = Object.entries(perRow).map(([name, { type, length }]) => {
+    return { name, at: ctx.buffer(name), rowBytes: length * arrayBytes(type)! };
+  });
+  const scan: Partition<PerRow>['scan'] = (visit, range = rows) =>
+    visitRows(reader, range, ({ first, last, directory }) => {
+      ctx.poll();
+      const chunk: Record<string, number> = {
+        row: first,
+        storage: storageCode[data.storage],
+        count: last - first,
+        directory,
+        d: data.columns,
+        scale: data.scale,
+        weights: weightsAddress(data, first),
+        work: ctx.work.byteOffset,
+      };
+      for (const { name, at, rowBytes } of buffers) chunk[name] = at + first * rowBytes;
+      visit(chunk as Chunk<PerRow>);
+    });
+  return { ...rows, index, scan };
+}

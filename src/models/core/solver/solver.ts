@@ -1,0 +1,261 @@
+// A solver is a driver that calls typed tasks. The driver is a generator on rank 0; a task runs on every partition.
+//
+//   const solver = new Solver({ name, shape, buffers: ({ d }) => ({ w: f64(d), g: f64(d) }) });
+//   const sumLoss = solver.task('loss', { reads: ['w'], sums: 'g' }, (ctx, { scan, term }) => ({ loss: … }));
+//   const program = solver.program(['w'], function* (ctx) { const { loss } = yield* sumLoss(ctx); … });
+//
+// A task sees only the buffers that it declares, and those are sent to all hosts first. The numbers that it returns,
+// and its vector, are summed in a fixed order. So results are bit-identical on any number of threads and hosts.
+import { assert } from '../../../base/assert.ts';
+import type { Range } from '../../../base/ranges.ts';
+import { ranges } from '../../../engine/scheduler/rotation.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import {
+  createRowReader,
+  rowIndexBytes,
+  type RowReader,
+} from '../../../engine/dataset/rows/blocks.ts';
+import { arrayBytes, viewArray } from '../../../engine/memory/arrays.ts';
+import { sumPartitions } from '../../../engine/program/partition-sums.ts';
+import {
+  defineProgram,
+  type Context,
+  type PushContext,
+  type ScheduleContext,
+  type Setup,
+} from '../../../engine/program/program.ts';
+import { stepwise, type StepState } from '../../../engine/program/steps.ts';
+import { assignPartitions, rangeItems } from '../parallel/phases.ts';
+import { unpackBytes } from '../parallel/rows.ts';
+import { u8, type Arrays, type Layout } from './buffers.ts';
+import { createPartition, type Partition } from './partition.ts';
+
+export type TaskCall = Range & { readonly task: string; readonly argument: unknown };
+/** Steps of a driver that end with a T. */
+export type Steps<T> = Generator<readonly TaskCall[], T, readonly unknown[]>;
+
+/** Named numbers, or lists of numbers, that are summed over the partitions. */
+export type Sums = Readonly<Record<string, number | readonly number[]>>;
+
+export function addSums<S extends Sums>(terms: readonly S[]): S {
+  const total: Record<string, number | readonly number[]> = {};
+  for (const term of terms) {
+    for (const name in term) {
+      const [sum, value] = [total[name], term[name]!];
+      if (sum === undefined) total[name] = value;
+      else if (typeof sum === 'number') total[name] = sum + (value as number);
+      else total[name] = sum.map((x, i) => x + (value as readonly number[])[i]!);
+    }
+  }
+  return total as S;
+}
+
+type NoBuffers = Record<never, never>;
+
+type Definition<Options, Shape, Shared, Local, PerRow> = {
+  readonly name: string;
+  shape(setup: Setup<Options> & { readonly data: Samples }): Shape;
+  /** The driver's buffers. Their memory is not cleared. */
+  buffers(shape: Shape): Shared;
+  /** Buffers that each host maintains for itself. Every task sees them, and they are never sent. */
+  local?(shape: Shape): Local;
+  /** Buffers with the given length for each row. Only the host of a row has its values. */
+  perRow?(shape: Shape): PerRow;
+  /** Names of the sharded states, which have a piece for each partition. */
+  readonly pieces?: readonly string[];
+  /** Rows per kernel call: about a millisecond of work. Default 512. */
+  chunkRows?(shape: Shape): number;
+  /** Bytes of a worker's `work`. Default: enough to unpack a row. */
+  workBytes?(shape: Shape): number;
+};
+
+type Scope<Shape, Buffers> = {
+  readonly data: Samples;
+  readonly shape: Shape;
+  readonly buffers: Buffers;
+};
+
+type WorkerScope<PerRow> = {
+  readonly reader: RowReader;
+  /** The thread's scratch memory for kernels. */
+  readonly work: Uint8Array;
+  partition(index: number): Partition<PerRow>;
+};
+
+export class Solver<
+  Options,
+  Shape,
+  Shared extends Layout,
+  Local extends Layout = NoBuffers,
+  PerRow extends Layout = NoBuffers,
+> {
+  /** These three exist only as types, as in `typeof solver.Driver`. */
+  declare readonly Driver: ScheduleContext<Options, StepState<TaskCall, unknown>> &
+    Scope<Shape, Arrays<Shared & Local & PerRow>>;
+  declare readonly Worker: Omit<PushContext<Options, unknown>, 'buffer'> &
+    Scope<Shape, Arrays<Local & PerRow>> &
+    WorkerScope<PerRow>;
+  declare readonly Partition: Partition<PerRow>;
+
+  readonly #definition: Definition<Options, Shape, Shared, Local, PerRow>;
+  readonly #tasks = new Map<string, (ctx: never, call: TaskCall) => unknown>();
+
+  constructor(definition: Definition<Options, Shape, Shared, Local, PerRow>) {
+    this.#definition = definition;
+  }
+
+  #plan({ options, data: dataset, workers, hosts, partitions, seed }: Setup<Options>) {
+    const [definition, data] = [this.#definition, dataset as Samples];
+    const shape = definition.shape({ options, data, workers, hosts, partitions, seed });
+    const perRow: Layout = definition.perRow?.(shape) ?? {};
+    const buffers = [
+      ...Object.entries({ ...definition.buffers(shape), ...definition.local?.(shape) } as Layout),
+      ...Object.entries(perRow).map(([name, { type, length }]) => {
+        return [name, { type, length: length * data.rows }] as const;
+      }),
+      ['directory', u8(rowIndexBytes(data))] as const,
+    ];
+    return { data, shape, perRow, buffers };
+  }
+
+  /** Adds the shape and the typed buffers to a thread's context, whose getters stay live. */
+  #extend<Ctx extends Context<Options>>(ctx: Ctx): Ctx & Scope<Shape, never> {
+    const { shape, buffers } = this.#plan(ctx);
+    const views = buffers.map(([name, { type, length }]) => {
+      return [name, viewArray(ctx.arena, type, { at: ctx.buffer(name), length })] as const;
+    });
+    const scope = { shape, buffers: Object.fromEntries(views) } as Scope<Shape, never>;
+    return Object.assign(Object.create(ctx) as Ctx, scope);
+  }
+
+  #extendWorker(ctx: PushContext<Options, unknown>) {
+    const { data, shape, perRow } = this.#plan(ctx);
+    const grain = this.#definition.chunkRows?.(shape) ?? 512;
+    const length = this.#definition.workBytes?.(shape) ?? unpackBytes(data, 0);
+    const worker = Object.assign(this.#extend(ctx), {
+      reader: createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain }),
+      work: viewArray(ctx.arena, 'u8', { at: ctx.arena.allocate(length), length }),
+    });
+    const partitions: Partition<Layout>[] = [];
+    const partition = (index: number) =>
+      (partitions[index] ??= createPartition(worker, perRow, index));
+    return Object.assign(worker, { partition });
+  }
+
+  #register(name: string, run: (ctx: never, call: TaskCall) => unknown): void {
+    assert(!this.#tasks.has(name), 'task names are unique');
+    this.#tasks.set(name, run);
+  }
+
+  /** A task that gets all partitions of a worker at once, and may call collectives. Its call returns all replies. */
+  workerTask<Argument = void, Reply = void, Read extends keyof Shared & string = never>(
+    task: string,
+    { reads = [] }: { readonly reads?: readonly Read[] },
+    run: (
+      ctx: this['Worker'] & { readonly buffers: Pick<Arrays<Shared>, Read> },
+      partitions: Range,
+      argument: Argument,
+    ) => Reply,
+  ): (ctx: this['Driver'], argument: Argument) => Steps<readonly Reply[]> {
+    this.#register(task, (ctx, call) => run(ctx, call, call.argument as Argument));
+    return function* (ctx, argument) {
+      for (const name of reads) ctx.share(name, 0, ctx.buffers[name].byteLength);
+      return (yield assignPartitions(ctx, { task, argument })) as readonly Reply[];
+    };
+  }
+
+  /**
+   * A task on each partition. `sums`: the buffer that gets, on every host, the sum of the partitions' `term`s, which
+   * start at 0. `length`: only that many of its elements. `sparse`: zeros are not sent.
+   */
+  task<
+    Argument = void,
+    Result extends Sums | void = void,
+    Read extends keyof Shared & string = never,
+    Into extends keyof (Shared & Local) & string = never,
+  >(
+    task: string,
+    access: {
+      readonly reads?: readonly Read[];
+      readonly sums?: Into;
+      readonly length?: (shape: Shape, argument: Argument) => number;
+      readonly sparse?: boolean;
+    },
+    run: (
+      ctx: this['Worker'] & { readonly buffers: Pick<Arrays<Shared>, Read> },
+      partition: Partition<PerRow> & { readonly term: Arrays<Shared & Local>[Into] },
+      argument: Argument,
+    ) => Result,
+  ): (ctx: this['Driver'], argument: Argument) => Steps<Result> {
+    const { sums, sparse = false } = access;
+    const call = this.workerTask(task, access, (ctx, range, argument: Argument) => {
+      const results: Sums[] = [];
+      const visit = (index: number, term?: unknown) => {
+        const { first, last, scan } = ctx.partition(index);
+        results.push(run(ctx, { first, last, index, scan, term: term as never }, argument) ?? {});
+      };
+      if (sums === undefined) {
+        for (const index of rangeItems(range)) visit(index);
+        return results;
+      }
+      const into = (ctx.buffers as Arrays<Layout>)[sums]!;
+      const type =
+        into instanceof Float64Array ? 'f64' : into instanceof Float32Array ? 'f32' : 'i32';
+      const length = access.length?.(ctx.shape, argument) ?? into.length;
+      const terms = sumPartitions(ctx, { type, length, range }, (index, at) =>
+        visit(index, viewArray(ctx.arena, type, { at, length })),
+      );
+      ctx.allReduce({ type, length, terms, into: into.byteOffset, sparse });
+      return results;
+    });
+    return function* (ctx, argument) {
+      return addSums((yield* call(ctx, argument)).flat()) as Result;
+    };
+  }
+
+  /** A parallel loop over `count` independent items, on the threads of the driver's host. It sees all buffers. */
+  parallelFor<Argument = void>(
+    task: string,
+    run: (
+      ctx: this['Worker'] & { readonly buffers: Arrays<Shared> },
+      items: Range,
+      argument: Argument,
+    ) => void,
+  ): (ctx: this['Driver'], count: number, argument: Argument) => Steps<void> {
+    this.#register(task, (ctx, call) => run(ctx, call, call.argument as Argument));
+    return function* (ctx, count, argument) {
+      if (count === 0) return;
+      const shares = ranges(count, Math.min(count, ctx.hosts[0]!.last));
+      yield shares.map(({ first, last }) => ({ task, argument, first, last }));
+    };
+  }
+
+  /** `outputs`: the buffers that every host has after the run. */
+  program(
+    outputs: readonly (keyof Shared & string)[],
+    drive: (ctx: this['Driver']) => Steps<void>,
+  ) {
+    const { name, pieces = [] } = this.#definition;
+    const openRows = this.task('(open)', {}, ({ reader }, rows) => reader.open(rows));
+    function* steps(ctx: Parameters<typeof drive>[0]): Steps<void> {
+      yield* openRows(ctx);
+      yield* drive(ctx);
+      for (const output of outputs) ctx.share(output, 0, ctx.buffers[output].byteLength);
+    }
+    return defineProgram<Options, TaskCall, { scope?: unknown }, StepState<TaskCall, unknown>>({
+      name,
+      endsEarly: true,
+      tables: () => [],
+      deltaBytes: () => 0,
+      buffers: (setup) =>
+        this.#plan(setup).buffers.map(([buffer, { type, length }]) => {
+          return { name: buffer, bytes: length * arrayBytes(type)! };
+        }),
+      pieces: ({ partitions }) => Object.fromEntries(pieces.map((piece) => [piece, partitions])),
+      start: () => ({}),
+      push: (ctx, call) =>
+        this.#tasks.get(call.task)!((ctx.state.scope ??= this.#extendWorker(ctx)) as never, call),
+      ...stepwise<Options, TaskCall, unknown>((ctx) => steps(this.#extend(ctx))),
+    });
+  }
+}
