@@ -43,6 +43,7 @@ const nodeOnlyModules = [
   'src/jobs/validation.ts',
   'src/models/core/evaluate-hosts.ts',
   'src/models/core/stream-rows.ts',
+  'src/models/linear/solvers/migrate.ts',
   'src/models/store/host-group.ts',
   'src/models/store/parts.ts',
   'src/models/store/private-copy.ts',

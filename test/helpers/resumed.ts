@@ -114,12 +114,12 @@ async function trainFrom(
         const state = rank === 0 ? kept!.state : null;
         return { ...from, kept: { state }, parts: Object.keys(kept!.parts) };
       },
-      begin(program) {
-        const run = runs++;
+      begin(program, takesOver) {
+        const run = takesOver ? runs - 1 : runs++;
         const take = (own: Snapshot) =>
           void states.push({ run, program, bytes: encodeSnapshot(own) });
         return {
-          resume: run === from?.run ? kept : undefined,
+          resume: run === from?.run && program === from.program ? kept : undefined,
           keep: rank === 0 ? take : () => undefined,
         };
       },

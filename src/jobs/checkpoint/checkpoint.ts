@@ -316,8 +316,14 @@ function createCheckpointer(
     get next() {
       return states.find(({ run }) => run === runs);
     },
-    begin(program) {
-      const run = runs++;
+    peek(ahead) {
+      const saved = states.find(({ run }) => run === runs + ahead);
+      return (
+        saved && { ...saved, files: files.of(saved.run, saved), announce: () => onResume(saved) }
+      );
+    },
+    begin(program, takesOver) {
+      const run = takesOver ? runs - 1 : runs++;
       const saved = states.find((state) => state.run === run && state.program === program);
       if (saved !== undefined) onResume(saved);
       return {

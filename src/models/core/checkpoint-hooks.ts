@@ -7,12 +7,24 @@ import { selectRankParts, mergeFileParts } from '../../engine/supervisor/checkpo
 import type { Session, StateFiles } from './model.ts';
 
 /** Loads all parts of the state into memory, for a host that cannot read files during a run. */
-async function loadSnapshotFiles(snapshot: Snapshot, files: StateFiles): Promise<Snapshot> {
+export async function loadSnapshotFiles(snapshot: Snapshot, files: StateFiles): Promise<Snapshot> {
   const parts = Object.entries(snapshot.filed ?? {}).map(([name, bytes]) => {
     return { name, from: 0, bytes, into: new Uint8Array(new SharedArrayBuffer(bytes)) };
   });
   await files.read(parts);
   return mergeFileParts(snapshot, Object.fromEntries(parts.map(({ name, into }) => [name, into])));
+}
+
+/**
+ * A session whose runs count as a single run of the job, so that the numbers of later runs do not depend on how many
+ * programs a solve has used.
+ */
+export function shareCheckpoint(session: Session): Session {
+  const { keeping } = session;
+  if (keeping === undefined) return session;
+  let runs = 0;
+  const begin = (program: string) => keeping.begin(program, runs++ > 0);
+  return { ...session, keeping: { ...keeping, begin } };
 }
 
 /** The request fields and hooks for a checkpointed run. Both are empty if the session keeps no state. */

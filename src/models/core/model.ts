@@ -73,13 +73,27 @@ export type StateFiles = {
   ): Promise<void>;
 };
 
+/** The saved state of a run. On ranks other than 0, `kept` of a scheduled run has only the header. */
+export type SavedRun = {
+  readonly program: string;
+  readonly parts: readonly string[];
+  readonly kept: Snapshot;
+  readonly files: StateFiles;
+  /** Tells the user that the job resumes from this state. */
+  announce(): void;
+};
+
 /** Checkpointing: saves the state of each run of a job, and supplies it when the job resumes. */
 export type Checkpointer = {
   /** Minimum time between two checkpoints. */
   readonly everyMs: number;
   /** Number of hosts that wrote the state from which the job resumes; undefined for a new job. */
   readonly hosts?: number | undefined;
-  /** The state that the next run resumes from, with the names of its program and parts. Undefined if it starts from scratch. */
+  /**
+   * The state that the next run resumes from, with the names of its program and parts. Undefined if it starts from scratch.
+   * States are matched to runs by number, and a run ignores the state of another program. So a solve that may switch
+   * programs must run them all in one `shareCheckpoint` session, and skip those that come before `next.program`.
+   */
   readonly next?:
     | {
         readonly program: string;
@@ -97,8 +111,16 @@ export type Checkpointer = {
   readonly hasShortWindows?: boolean | undefined;
   /** True if the state is of a version whose trees had other bins, encodings and defaults. It keeps them. */
   readonly hasLegacyTrees?: boolean | undefined;
-  /** Called when a run of the job begins. `resume`: state from which it continues. */
-  begin(program: string): {
+  /** For migrations: the state of the next run (0) or a later one, whatever its program is. */
+  peek?(ahead: number): SavedRun | undefined;
+  /**
+   * Called when a run of the job begins. `resume`: state from which it continues. A run that `takesOver` has the number
+   * of the previous run, whose states it replaces.
+   */
+  begin(
+    program: string,
+    takesOver?: boolean,
+  ): {
     readonly resume?: Snapshot | undefined;
     keep(snapshot: Snapshot): void;
     /** Stores the parts of large states. Absent if the whole state is passed to `keep`. */
