@@ -3,12 +3,18 @@
 // bounds for each row between passes. The bounds skip distances, and never change an assignment.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
-import type { Context } from '../../engine/program/program.ts';
-import { call } from '../core/parallel/call.ts';
-import type { PartitionRows } from '../core/parallel/map-rows.ts';
+import type { Setup } from '../../engine/program/program.ts';
+import { unpackBytes } from '../core/parallel/rows.ts';
+import { callKernel, f32, f64, i32, u8 } from '../core/solver/buffers.ts';
+import type { RowMasses } from '../core/solver/draw-rows.ts';
+import { selectBatch, type Batch } from '../core/solver/partition.ts';
+import { Solver, type Steps } from '../core/solver/solver.ts';
 import { assignWorkBytes, maxCentreGroups, packedCentreBytes } from '../core/work-sizes.ts';
 
-export type AssignmentOptions = {
+export type LloydOptions = {
+  readonly seeding: 'parallel' | 'kmeans++';
+  readonly restarts: number;
+  readonly tolerance: number;
   readonly clusters: number;
   readonly batchSize: number;
   readonly passes: number;
@@ -19,30 +25,26 @@ export type AssignmentOptions = {
 };
 
 /** `groups`: number of lower bounds for each row, one for each group of centres. */
-export type AssignmentShape = {
+type AssignmentShape = {
   readonly columns: number;
   readonly isDense: boolean;
   readonly groups: number;
 };
 
 /** A pass that assigns rows to centres. If `first` is set, it tests only the new centres, numbered from `first`. */
-export type AssignArgs = {
+type AssignArgs = Batch & {
   readonly centres: number;
   readonly first?: number;
   /** Upper bound for the distance that a centre has moved since the last pass. */
   readonly moved?: number;
-  readonly part?: number;
-  readonly parts?: number;
 };
-
-type AssignmentContext = Pick<Context<AssignmentOptions>, 'kernels' | 'options' | 'buffer'>;
 
 /** A loop over the nonzero bytes of a row is faster while density · (clusters + `overhead`) is below `limit`. */
 export const sparseBytes = { overhead: 24, limit: 16 } as const;
 /** Most bytes of the bounds of all rows. They also take at most half as much memory as the rows. */
 const maxBoundBytes = 2 ** 28;
 
-export function planAssignment(data: Samples, options: AssignmentOptions): AssignmentShape {
+function planAssignment(data: Samples, options: LloydOptions): AssignmentShape {
   const { rows, columns, storage, spill } = data;
   const { clusters, density, passes, batchSize } = options;
   const isBlank =
@@ -62,70 +64,110 @@ export function planAssignment(data: Samples, options: AssignmentOptions): Assig
 /** Bytes of an array with a number for each centre. */
 const paddedBytes = (centres: number) => align(centres * 4, 16);
 
-/** Bytes of the buffer `w`, which holds the centres in the form that the kernel reads. */
-export const packedBytes = ({ columns, isDense }: AssignmentShape, centres: number): number =>
+/** Bytes of the buffer `packed`, which holds the centres in the form that the kernel reads. */
+const packedBytes = ({ columns, isDense }: AssignmentShape, centres: number): number =>
   isDense ? packedCentreBytes(centres, columns) : (columns + 3) * paddedBytes(centres);
 
-/** Bytes of the buffer `packing`, the work memory of `packCentres`. */
-export const packingBytes = ({ columns, isDense }: AssignmentShape): number =>
-  isDense ? 6 * (columns + 8) : 0;
-
-export const assignmentWorkBytes = ({ columns, isDense }: AssignmentShape, centres: number) =>
+const assignmentWorkBytes = ({ columns, isDense }: AssignmentShape, centres: number) =>
   isDense ? assignWorkBytes(columns) : paddedBytes(centres) + paddedBytes(columns);
 
 /** Seeding keeps no bounds, so its centres form a single group. */
 const countGroups = ({ groups }: AssignmentShape, { first }: AssignArgs) =>
   first === undefined ? groups : 1;
 
-/** Writes the centres at address `from` to the buffer `w`. */
-export function packCentres(
-  ctx: AssignmentContext,
-  shape: AssignmentShape,
-  { from, ...args }: AssignArgs & { readonly from: number },
-): void {
-  const { centres: K, moved = Infinity } = args;
-  const [s, m] = ctx.options.places;
-  const [d, packed] = [shape.columns, ctx.buffer('w')];
-  if (!shape.isDense) {
-    ctx.kernels.kmeans_weights(K, d, paddedBytes(K), s, from, packed);
-    return;
-  }
-  const sizes = { K, d, groups: countGroups(shape, args), hasPrevious: Number(moved < Infinity) };
-  call(ctx, 'kmeans_pack', { s, m, centres: from, packed, work: ctx.buffer('packing'), ...sizes });
+/** Rounds of k-means‖. */
+export const seedingRounds = 5;
+
+function computeShape({ data, options }: Setup<LloydOptions> & { readonly data: Samples }) {
+  const { clusters, seeding, places } = options;
+  const plan = planAssignment(data, options);
+  const draws = seeding === 'kmeans++' ? 2 * clusters : seedingRounds * Math.ceil(clusters / 2);
+  return {
+    ...plan,
+    clusters,
+    /** Number of rows that are drawn as candidates for the centres. */
+    drawn: places[2] > 0 ? 0 : draws,
+    /** Length of the sums of a pass: the inertia, then each centre's sum and row count. */
+    cells: 1 + clusters * (data.columns + 1),
+    workBytes: unpackBytes(data, assignmentWorkBytes(plan, clusters)),
+  };
 }
 
-/** Assigns the rows of a partition to the centres in the buffer `w`. */
-export function assignRows(
-  ctx: AssignmentContext & { readonly shape: AssignmentShape },
-  { each, sums, work }: PartitionRows,
-  args: AssignArgs,
-): void {
-  const { centres: K, first = -1, moved = Infinity } = args;
-  const [s] = ctx.options.places;
-  const packed = ctx.buffer('w');
-  each(args, ([storage, count, directory, d, scale], at, weights) => {
-    call(ctx, ctx.shape.isDense ? 'kmeans_assign_dense' : 'kmeans_assign', {
-      storage,
-      count,
-      directory,
-      d,
-      scale,
+export const solver = new Solver({
+  name: 'kmeans',
+  shape: computeShape,
+  buffers(shape) {
+    const { columns, clusters, drawn, cells, isDense } = shape;
+    return {
+      sums: f64(Math.max(drawn, cells)),
+      candidateIndex: u8(16 * drawn),
+      distances: f64(drawn),
+      unpacked: f64(columns + 16),
+      packed: u8(packedBytes(shape, clusters)),
+      packing: u8(isDense ? 6 * (columns + 8) : 0),
+      centres: f32(clusters * columns),
+      // The new centres, then the largest distance that one has moved.
+      next: f32(clusters * columns + 1),
+      best: f32(clusters * columns),
+      // The sums of all mini-batches so far.
+      counted: f64(cells),
+      results: f64(3 + clusters),
+    };
+  },
+  local: ({ drawn, columns }) => ({ candidates: f32(drawn * columns) }),
+  perRow: ({ groups }) => ({ norms: f64(1), near: f32(1), lower: f32(groups), nearest: i32(1) }),
+  workBytes: (shape) => shape.workBytes,
+});
+export type Driver = typeof solver.Driver;
+
+function packCentres(ctx: Driver, centres: Float32Array, args: AssignArgs): void {
+  const { centres: K, moved = Infinity } = args;
+  const [s, m] = ctx.options.places;
+  const { columns: d, isDense } = ctx.shape;
+  const { packed, packing: work } = ctx.buffers;
+  const sizes = { K, d, groups: countGroups(ctx.shape, args), hasPrevious: moved < Infinity };
+  if (isDense) callKernel(ctx, 'kmeans_pack', { s, m, centres, packed, work }, sizes);
+  else ctx.kernels.kmeans_weights(K, d, paddedBytes(K), s, centres.byteOffset, packed.byteOffset);
+}
+
+const findNearest = solver.task(
+  'assign',
+  {
+    reads: ['packed'],
+    extents: (shape, { centres }: AssignArgs) => ({ packed: packedBytes(shape, centres) }),
+    sums: 'sums',
+    length: ({ cells }, { first }) => (first === undefined ? cells : 1),
+    sparse: true,
+  },
+  (ctx, rows, args) => {
+    const { centres: K, first = -1, moved = Infinity } = args;
+    const { packed } = ctx.buffers;
+    const operands = {
       K,
       groups: countGroups(ctx.shape, args),
-      s,
+      s: ctx.options.places[0],
       packed,
       w: packed,
       rowBytes: paddedBytes(K),
-      norms: at('norms'),
-      weights,
       first,
       moved,
-      hasBounds: Number(moved < Infinity),
-      near: at('near'),
-      lower: at('lower'),
-      nearest: at('nearest'),
-      sums,
-      work,
-    });
-  });
+      hasBounds: moved < Infinity,
+      sums: rows.term,
+    };
+    const kernel = ctx.shape.isDense ? 'kmeans_assign_dense' : 'kmeans_assign';
+    rows.scan((chunk) => callKernel(ctx, kernel, operands, chunk), selectBatch(rows, args));
+    // Only seeding draws rows.
+    return { mass: first < 0 ? 0 : rows.term[0]! };
+  },
+);
+
+/** Assigns the rows to `centres`, and fills the buffer `sums`. Returns the squared distances by which seeding draws. */
+export function* assignRows(
+  ctx: Driver,
+  centres: Float32Array,
+  args: AssignArgs,
+): Steps<RowMasses> {
+  packCentres(ctx, centres, args);
+  const partitions = yield* findNearest.byPartition(ctx, args);
+  return { total: ctx.buffers.sums[0]!, partitions };
 }

@@ -12,9 +12,9 @@ export type SizeEstimate<Data extends Dataset = Samples> = {
   readonly hosts?: number;
 };
 
-/** Bytes of all buffers of a run. */
+/** Bytes of all buffers of a run, and of the terms of a solver's longest sum. */
 export function estimateBufferBytes(
-  program: AnyProgram,
+  program: AnyProgram & { termBytes?(setup: Setup<unknown>): number },
   { data, threads, workers = threads }: SizeEstimate<Dataset>,
   {
     options,
@@ -23,7 +23,9 @@ export function estimateBufferBytes(
   }: Pick<Setup<unknown>, 'options' | 'partitions'> & Partial<Pick<Setup<unknown>, 'hosts'>>,
 ): number {
   const setup = { options, data, workers, hosts, partitions, seed: 1 };
-  return (program.buffers?.(setup) ?? []).reduce((sum, { bytes }) => sum + bytes, 0);
+  const terms = Math.min(partitions, countTreeVectors({ data, threads, workers }, partitions));
+  const termBytes = terms * (program.termBytes?.(setup) ?? 0);
+  return (program.buffers?.(setup) ?? []).reduce((sum, { bytes }) => sum + bytes, termBytes);
 }
 
 /** Number of vectors that `sumPartitions` allocates on one host. */

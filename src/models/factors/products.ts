@@ -13,8 +13,9 @@ import { align } from '../../engine/memory/address.ts';
 import { gemmWorkBytes, panelBytes } from '../core/work-sizes.ts';
 import type { Context } from '../../engine/program/program.ts';
 import { storageCode } from '../core/parallel/rows.ts';
-import type { RowArguments } from '../core/parallel/map-rows.ts';
 import { call } from '../core/parallel/call.ts';
+import { f32 } from '../core/solver/buffers.ts';
+import type { Chunk } from '../core/solver/partition.ts';
 
 type KernelContext = Pick<Context<unknown>, 'kernels'>;
 type DataShape = Pick<Samples, 'storage' | 'columns'>;
@@ -25,7 +26,7 @@ const paddedLength = (columns: number) => align(columns, 4);
 
 /** Floats in a dense block: half a megabyte. */
 const blockFloats = 1 << 17;
-/** Maximum number of rows in one call of `each`. */
+/** Maximum number of rows in a chunk. */
 const rowsPerCall = 512;
 
 function rowsPerBlock({ storage, columns }: DataShape): number {
@@ -57,23 +58,31 @@ function computeLayout(data: DataShape, width: number) {
 export const productBytes = (data: DataShape, width: number): number =>
   computeLayout(data, width).end;
 
-/** Addresses of a matrix of d × width f32, and of its packed form, which products with dense rows read. */
-export type FactorMatrix = { readonly V: number; readonly panels: number };
+/** A matrix of d × width, and its packed form, which products with dense rows read. */
+type FactorMatrix = { readonly V: Float32Array; readonly panels: Float32Array };
 
-export const factorBytes = ({ storage, columns }: DataShape, width: number) => ({
-  V: columns * width * 4,
-  panels: storage === 'csr' ? 0 : panelBytes(columns, width),
+/** The elements of a factor that `multiply` reads. */
+export const factorExtents = ({ storage, columns }: DataShape, width: number) =>
+  storage === 'csr'
+    ? { V: columns * width, panels: 0 }
+    : { V: 0, panels: panelBytes(columns, width) / 4 };
+
+export const factorBuffers = (data: DataShape, width: number) => ({
+  V: f32(data.columns * width),
+  panels: f32(factorExtents(data, width).panels),
 });
 
-/** Packs V into `panels` if the rows are dense. Returns the form that `forEachRowBlock` reads: 'panels', or 'V' if sparse. */
+/** Packs V into `panels` if the rows are dense. */
 export function packFactor(
-  { kernels }: KernelContext,
-  { storage, columns }: DataShape,
-  { V, panels, width }: FactorMatrix & { readonly width: number },
-): keyof FactorMatrix {
-  if (storage === 'csr') return 'V';
-  kernels.gemm_pack(0, columns, width, width * 4, V, panels);
-  return 'panels';
+  {
+    kernels,
+    data,
+    buffers: { V, panels },
+  }: KernelContext & { readonly data: DataShape; readonly buffers: FactorMatrix },
+  width: number,
+): void {
+  if (data.storage !== 'csr')
+    kernels.gemm_pack(0, data.columns, width, width * 4, V.byteOffset, panels.byteOffset);
 }
 
 export type RowBlock = {
@@ -122,7 +131,7 @@ function denseProducts(
         k: d,
         aBytes: xBytes,
         A: x,
-        panels: packed,
+        panels: packed.byteOffset,
         cBytes: zBytes,
         C: z,
         work: gemm,
@@ -146,7 +155,7 @@ function denseProducts(
 
 export function forEachRowBlock(
   ctx: KernelContext & Pick<Context<unknown>, 'poll'>,
-  [storage, rowCount, rowIndex, d, scale]: RowArguments,
+  { storage, count: rowCount, directory: rowIndex, d, scale }: Chunk,
   { width, work, origin, sums }: Workspace,
   visit: (block: RowBlock) => void,
 ): void {
@@ -166,7 +175,7 @@ export function forEachRowBlock(
         count,
         x,
         z,
-        multiply: ({ V }) => kernels.sparse_times(count, entries, width, V, z),
+        multiply: ({ V }) => kernels.sparse_times(count, entries, width, V.byteOffset, z),
         addTransposedProduct: (from = z) => kernels.sparse_outer(count, entries, width, from, sums),
         add: () => undefined,
       });

@@ -17,7 +17,7 @@ export const minWideColumns = 10_000;
 /** Mapping a smaller mini-batch takes about as long as the messages that end it. */
 const minBatchEntries = 1_000_000;
 
-/** For programs of map-rows.ts. */
+/** For solvers whose steps sum a vector over all rows, such as k-means and PCA. */
 export function chooseRowPartitions(
   data: Samples,
   { batchSize }: Readonly<Record<string, unknown>>,

@@ -1,5 +1,10 @@
 // Typed buffers in the host's shared memory, and kernel calls that take them as operands.
-import type { ArrayOf, ArrayType } from '../../../engine/memory/arrays.ts';
+import {
+  arrayBytes,
+  viewArray,
+  type ArrayOf,
+  type ArrayType,
+} from '../../../engine/memory/arrays.ts';
 import { modelArguments } from '../../../engine/memory/model-arguments.ts';
 import type { Context } from '../../../engine/program/program.ts';
 
@@ -12,6 +17,16 @@ export const f32 = (length: number) => ({ type: 'f32', length }) as const;
 export const f64 = (length: number) => ({ type: 'f64', length }) as const;
 export const i32 = (length: number) => ({ type: 'i32', length }) as const;
 export const u8 = (length: number) => ({ type: 'u8', length }) as const;
+
+/** Record `index` of an array that consists of records of `length` elements. */
+export const viewRecord = <T extends TypedArray>(array: T, index: number, length: number) =>
+  array.subarray(index * length, (index + 1) * length) as T;
+
+/** Allocates an array for the rest of the run. Its memory is not cleared. */
+export const allocateArray = <T extends ArrayType>(
+  { arena }: Pick<Context<unknown>, 'arena'>,
+  { type, length }: { readonly type: T; readonly length: number },
+): ArrayOf<T> => viewArray(arena, type, { at: arena.allocate(length * arrayBytes(type)!), length });
 
 /** An array stands for its address, and `null` for the address 0. */
 type Operand = number | boolean | TypedArray | null;

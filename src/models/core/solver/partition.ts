@@ -11,7 +11,7 @@ import type { Layout } from './buffers.ts';
  * Consecutive rows, under the names of the kernels' arguments. `row`: the number of the first. `weights` (0 if the rows
  * have none) and the per-row buffers are the addresses of that row's values.
  */
-export type Chunk<PerRow> = Readonly<
+export type Chunk<PerRow = unknown> = Readonly<
   Record<'row' | 'storage' | 'count' | 'directory' | 'd' | 'scale' | 'weights' | 'work', number> &
     Record<keyof PerRow, number>
 >;
@@ -21,6 +21,14 @@ export type Partition<PerRow> = Range & {
   /** Visits the rows in order, in memory or on disk. `range`: only some of them. */
   scan(visit: (chunk: Chunk<PerRow>) => void, range?: Range): void;
 };
+
+/** Mini-batch `part` of `parts`. Default: all rows. */
+export type Batch = { readonly part?: number; readonly parts?: number };
+
+export const selectBatch = ({ first, last }: Range, { part = 0, parts = 1 }: Batch): Range => ({
+  first: first + Math.floor(((last - first) * part) / parts),
+  last: first + Math.floor(((last - first) * (part + 1)) / parts),
+});
 
 type PartitionContext = Pick<Context<unknown>, 'buffer' | 'partitions' | 'poll'> & {
   readonly data: Samples;

@@ -23,12 +23,19 @@ import {
   type PushContext,
   type ScheduleContext,
   type Setup,
+  type Sharing,
 } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import { assignPartitions, rangeItems } from '../parallel/phases.ts';
 import { unpackBytes } from '../parallel/rows.ts';
-import { u8, type Arrays, type Layout } from './buffers.ts';
+import { allocateArray, u8, type Arrays, type Layout, type TypedArray } from './buffers.ts';
 import { createPartition, type Partition } from './partition.ts';
+import {
+  elementBytes,
+  type PartialSum,
+  type Reduction,
+} from '../../../engine/collectives/operations.ts';
+import { sendInput, usesScatter, type Extent, type ScatteredInput } from './broadcast.ts';
 
 export type TaskCall = Range & { readonly task: string; readonly argument: unknown };
 /** Steps of a driver that end with a T. */
@@ -57,7 +64,9 @@ type Definition<Options, Shape, Shared, Local, PerRow> = {
   shape(setup: Setup<Options> & { readonly data: Samples }): Shape;
   /** The driver's buffers. Their memory is not cleared. */
   buffers(shape: Shape): Shared;
-  /** Buffers that each host maintains for itself. Every task sees them, and they are never sent. */
+  /** Those of `buffers` that do not change once a task has read them. They are sent only once. */
+  readonly constants?: readonly NoInfer<keyof Shared>[];
+  /** Buffers that each host maintains for itself. Every task sees them, and only `shareArray` sends them. */
   local?(shape: Shape): Local;
   /** Buffers with the given length for each row. Only the host of a row has its values. */
   perRow?(shape: Shape): PerRow;
@@ -73,7 +82,57 @@ type Scope<Shape, Buffers> = {
   readonly data: Samples;
   readonly shape: Shape;
   readonly buffers: Buffers;
+  /** Sends a view of a buffer: from a task to the driver, and from the driver to all hosts or to that of worker `to`. */
+  shareArray(array: TypedArray, to?: number): void;
 };
+
+type Inputs<Shape, Argument, Read extends string> = {
+  readonly reads?: readonly Read[];
+  /** The parts of `reads` that a call must send: 0 for a buffer that is unused or unchanged. Default: all. */
+  readonly extents?: (
+    shape: Shape,
+    argument: Argument,
+  ) => { readonly [Name in NoInfer<Read>]?: Extent };
+};
+
+type Task<Driver, Argument, Result> = {
+  (ctx: Driver, argument: Argument): Steps<Result>;
+  /** Returns the result of each partition instead of their sum. */
+  byPartition(ctx: Driver, argument: Argument): Steps<readonly Result[]>;
+};
+
+/** Returns a getter for state that a driver or worker creates on first use, and keeps for the run. */
+export function defineState<Ctx extends object, State>(
+  create: (ctx: Ctx) => State,
+): (ctx: Ctx) => State {
+  const states = new WeakMap<Ctx, State>();
+  return (ctx) => {
+    if (!states.has(ctx)) states.set(ctx, create(ctx));
+    return states.get(ctx)!;
+  };
+}
+
+const getSentConstants = defineState(() => new Set<string>());
+const getTermPool = defineState((): Uint8Array[] => []);
+
+/** Returns an allocator of zeroed terms. Each has room for all of `into`, so that longer sums can reuse it. */
+function createTermAllocator(
+  ctx: Pick<Context<unknown>, 'arena'>,
+  into: TypedArray,
+  length: number,
+) {
+  const pool = getTermPool(ctx);
+  const bytes = length * into.BYTES_PER_ELEMENT;
+  let used = 0;
+  return () => {
+    // The padding keeps the terms of different threads on different cache lines.
+    if ((pool[used]?.length ?? -1) < bytes)
+      pool[used] = allocateArray(ctx, u8(into.byteLength + 64));
+    const at = pool[used++]!.byteOffset;
+    ctx.arena.wipe(at, bytes);
+    return at;
+  };
+}
 
 type WorkerScope<PerRow> = {
   readonly reader: RowReader;
@@ -99,6 +158,13 @@ export class Solver<
 
   readonly #definition: Definition<Options, Shape, Shared, Local, PerRow>;
   readonly #tasks = new Map<string, (ctx: never, call: TaskCall) => unknown>();
+  readonly #summed = new Set<string>();
+  readonly #gatherInputs: (ctx: never, inputs: readonly ScatteredInput[]) => Steps<unknown> =
+    this.workerTask('(gather)', {}, (ctx, _, inputs: readonly ScatteredInput[]) => {
+      for (const { name, offset, shards } of inputs) {
+        ctx.allGather({ at: (ctx.buffers as Arrays<Layout>)[name]!.byteOffset + offset, shards });
+      }
+    });
 
   constructor(definition: Definition<Options, Shape, Shared, Local, PerRow>) {
     this.#definition = definition;
@@ -119,12 +185,19 @@ export class Solver<
   }
 
   /** Adds the shape and the typed buffers to a thread's context, whose getters stay live. */
-  #extend<Ctx extends Context<Options>>(ctx: Ctx): Ctx & Scope<Shape, never> {
+  #extend<Ctx extends Context<Options> & Sharing>(ctx: Ctx): Ctx & Scope<Shape, never> {
     const { shape, buffers } = this.#plan(ctx);
     const views = buffers.map(([name, { type, length }]) => {
       return [name, viewArray(ctx.arena, type, { at: ctx.buffer(name), length })] as const;
     });
-    const scope = { shape, buffers: Object.fromEntries(views) } as Scope<Shape, never>;
+    const shareArray = ({ byteOffset: at, byteLength }: TypedArray, to?: number) => {
+      if (ctx.hosts.length === 1 || byteLength === 0) return;
+      const [name, buffer] = views.find(
+        ([, x]) => x.byteOffset <= at && at < x.byteOffset + x.byteLength,
+      )!;
+      ctx.share(name, at - buffer.byteOffset, byteLength, to);
+    };
+    const scope = { shape, shareArray, buffers: Object.fromEntries(views) } as Scope<Shape, never>;
     return Object.assign(Object.create(ctx) as Ctx, scope);
   }
 
@@ -134,7 +207,7 @@ export class Solver<
     const length = this.#definition.workBytes?.(shape) ?? unpackBytes(data, 0);
     const worker = Object.assign(this.#extend(ctx), {
       reader: createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain }),
-      work: viewArray(ctx.arena, 'u8', { at: ctx.arena.allocate(length), length }),
+      work: allocateArray(ctx, u8(length)),
     });
     const partitions: Partition<Layout>[] = [];
     const partition = (index: number) =>
@@ -147,10 +220,32 @@ export class Solver<
     this.#tasks.set(name, run);
   }
 
+  *#broadcast(
+    ctx: this['Driver'],
+    reads: readonly string[],
+    extents: Readonly<Record<string, Extent | undefined>> = {},
+  ): Steps<void> {
+    const scattered: ScatteredInput[] = [];
+    for (const name of reads) {
+      const array = (ctx.buffers as Arrays<Layout>)[name]!;
+      if (this.#definition.constants?.includes(name)) {
+        if (!getSentConstants(ctx).has(name)) ctx.shareArray(array);
+        getSentConstants(ctx).add(name);
+        continue;
+      }
+      const input = sendInput(ctx, { name, array, extent: extents[name] });
+      if (input) scattered.push(input);
+    }
+    if (scattered.length === 0) return;
+    // Clocks select the driver's random numbers, so a large input takes a clock on any number of hosts.
+    if (usesScatter(ctx)) yield* this.#gatherInputs(ctx as never, scattered);
+    else yield [];
+  }
+
   /** A task that gets all partitions of a worker at once, and may call collectives. Its call returns all replies. */
   workerTask<Argument = void, Reply = void, Read extends keyof Shared & string = never>(
     task: string,
-    { reads = [] }: { readonly reads?: readonly Read[] },
+    { reads, extents }: Inputs<Shape, Argument, Read>,
     run: (
       ctx: this['Worker'] & { readonly buffers: Pick<Arrays<Shared>, Read> },
       partitions: Range,
@@ -158,8 +253,9 @@ export class Solver<
     ) => Reply,
   ): (ctx: this['Driver'], argument: Argument) => Steps<readonly Reply[]> {
     this.#register(task, (ctx, call) => run(ctx, call, call.argument as Argument));
+    const broadcast = this.#broadcast.bind(this);
     return function* (ctx, argument) {
-      for (const name of reads) ctx.share(name, 0, ctx.buffers[name].byteLength);
+      if (reads) yield* broadcast(ctx, reads, extents?.(ctx.shape, argument));
       return (yield assignPartitions(ctx, { task, argument })) as readonly Reply[];
     };
   }
@@ -175,8 +271,7 @@ export class Solver<
     Into extends keyof (Shared & Local) & string = never,
   >(
     task: string,
-    access: {
-      readonly reads?: readonly Read[];
+    access: Inputs<Shape, Argument, Read> & {
       readonly sums?: Into;
       readonly length?: (shape: Shape, argument: Argument) => number;
       readonly sparse?: boolean;
@@ -186,8 +281,9 @@ export class Solver<
       partition: Partition<PerRow> & { readonly term: Arrays<Shared & Local>[Into] },
       argument: Argument,
     ) => Result,
-  ): (ctx: this['Driver'], argument: Argument) => Steps<Result> {
+  ): Task<this['Driver'], Argument, Result> {
     const { sums, sparse = false } = access;
+    if (sums !== undefined) this.#summed.add(sums);
     const call = this.workerTask(task, access, (ctx, range, argument: Argument) => {
       const results: Sums[] = [];
       const visit = (index: number, term?: unknown) => {
@@ -202,15 +298,20 @@ export class Solver<
       const type =
         into instanceof Float64Array ? 'f64' : into instanceof Float32Array ? 'f32' : 'i32';
       const length = access.length?.(ctx.shape, argument) ?? into.length;
-      const terms = sumPartitions(ctx, { type, length, range }, (index, at) =>
+      const allocate = createTermAllocator(ctx, into, length);
+      const terms = sumPartitions(ctx, { type, length, range, allocate }, (index, at) =>
         visit(index, viewArray(ctx.arena, type, { at, length })),
       );
       ctx.allReduce({ type, length, terms, into: into.byteOffset, sparse });
       return results;
     });
-    return function* (ctx, argument) {
-      return addSums((yield* call(ctx, argument)).flat()) as Result;
-    };
+    function* byPartition(...args: Parameters<typeof call>) {
+      return (yield* call(...args)).flat() as (Result & Sums)[];
+    }
+    function* sum(...args: Parameters<typeof call>) {
+      return addSums(yield* byPartition(...args));
+    }
+    return Object.assign(sum, { byPartition });
   }
 
   /** A parallel loop over `count` independent items, on the threads of the driver's host. It sees all buffers. */
@@ -230,6 +331,47 @@ export class Solver<
     };
   }
 
+  /**
+   * Lets a worker on a single host solve a problem of its own, such as a fold. Returns a driver with private copies of
+   * all buffers but the per-row and `shared` ones, and `run`, which carries out its tasks on this thread.
+   */
+  fork(
+    worker: this['Worker'],
+    shared: readonly (keyof (Shared & Local))[],
+  ): {
+    ctx: Solver<Options, Shape, Shared, Local, PerRow>['Driver'];
+    run(steps: Steps<void>): void;
+  } {
+    const { shape, arena } = worker;
+    const layout: Layout = {
+      ...this.#definition.buffers(shape),
+      ...this.#definition.local?.(shape),
+    };
+    const buffers: Record<string, TypedArray> = { ...worker.buffers };
+    for (const name in layout)
+      if (!shared.includes(name)) buffers[name] = allocateArray(worker, layout[name]!);
+    const allReduce = ({ type, length, terms, into }: Reduction) =>
+      arena.copy(into, (terms as readonly PartialSum[])[0]!.at, length * elementBytes[type]);
+    const own = {
+      buffers,
+      allReduce,
+      worker: 0,
+      workers: 1,
+      hosts: [{ first: 0, last: 1 }],
+      ending: false,
+    };
+    const ctx = Object.setPrototypeOf(own, worker) as this['Driver'];
+    const run = (steps: Steps<void>) => {
+      for (let step = steps.next(); step.done !== true;) {
+        worker.poll();
+        step = steps.next(
+          step.value.map((call) => this.#tasks.get(call.task)!(ctx as never, call)),
+        );
+      }
+    };
+    return { ctx, run };
+  }
+
   /** `outputs`: the buffers that every host has after the run. */
   program(
     outputs: readonly (keyof Shared & string)[],
@@ -242,7 +384,12 @@ export class Solver<
       yield* drive(ctx);
       for (const output of outputs) ctx.share(output, 0, ctx.buffers[output].byteLength);
     }
-    return defineProgram<Options, TaskCall, { scope?: unknown }, StepState<TaskCall, unknown>>({
+    const program = defineProgram<
+      Options,
+      TaskCall,
+      { scope?: unknown },
+      StepState<TaskCall, unknown>
+    >({
       name,
       endsEarly: true,
       tables: () => [],
@@ -257,5 +404,13 @@ export class Solver<
         this.#tasks.get(call.task)!((ctx.state.scope ??= this.#extendWorker(ctx)) as never, call),
       ...stepwise<Options, TaskCall, unknown>((ctx) => steps(this.#extend(ctx))),
     });
+    const termBytes = (setup: Setup<Options>) =>
+      Math.max(
+        0,
+        ...program.buffers!(setup).map((buffer) =>
+          this.#summed.has(buffer.name) ? buffer.bytes : 0,
+        ),
+      );
+    return { ...program, termBytes };
   }
 }

@@ -3,28 +3,29 @@
 //
 //   z = L s x        u_i = Σ_pairs ∂ of the pair's term by z_i        ∂ by L = Σ_i u_i (s x_i)ᵀ
 //
-// L-BFGS gives the steps (lbfgs.ts). L is stored by columns, d × width f64.
+// L-BFGS gives the steps. L is stored by columns, d × width f64.
 import { splitRange } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
-import type { StepState } from '../../../engine/program/steps.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
-import { mapRows, type AllRows, type MapCall } from '../../core/parallel/map-rows.ts';
-import { hostParts, type ScheduleSteps } from '../../core/parallel/phases.ts';
+import type { Setup } from '../../../engine/program/program.ts';
+import {
+  appendPair,
+  findDescentDirection,
+  viewPairs,
+  type LbfgsHistory,
+} from '../../core/optimizers/lbfgs.ts';
+import { hostParts } from '../../core/parallel/phases.ts';
+import { f32, f64, i32, viewRecord } from '../../core/solver/buffers.ts';
+import { Solver, type Steps, type TaskCall } from '../../core/solver/solver.ts';
+import { axpy, clear, copy } from '../../core/solver/vectors.ts';
 import {
   forEachRowBlock,
-  factorBytes,
+  factorBuffers,
+  factorExtents,
   packFactor,
   productBytes,
   paddedWidth,
 } from '../products.ts';
-import {
-  findDescentDirection,
-  createLbfgsVectors,
-  recordStep,
-  lbfgsBytes,
-  type LbfgsHistory,
-} from './lbfgs.ts';
 
 /** `count` lists of i32 row indices: a row, then `choices` candidates. The row is paired with its nearest candidate. */
 export type Pairs = { readonly at: number; readonly count: number; readonly choices: number };
@@ -50,193 +51,224 @@ export type DmlOptions = {
 type State = LbfgsHistory & { value: number; pass: number; fall: number };
 
 function computeShape({ data, options: { rank, near, far } }: Setup<DmlOptions>) {
-  const { columns: d, rows: n, storage } = data as Samples;
+  const { columns: d, storage } = data as Samples;
   const width = paddedWidth(rank);
-  return { d, n, rank, width, near, far, data: { storage, columns: d } };
+  return { d, rank, width, near, far, data: { storage, columns: d } };
 }
-type Shape = ReturnType<typeof computeShape>;
 
-export const dmlProgram = mapRows({
+/** Number of previous steps that L-BFGS uses. */
+const historySize = 8;
+
+const solver = new Solver({
   name: 'dml',
   shape: computeShape,
-  perRow: ({ width }) => ({ z: width * 4, u: width * 4 }),
+  perRow: ({ width }) => ({ z: f32(width), u: f32(width) }),
   buffers: ({ d, rank, width, near, far, data }) => ({
-    ...factorBytes(data, width),
-    origin: (d + 4) * 4,
-    by: d * 8,
-    factors: d * 8,
-    inverses: d * 4,
-    vectors: lbfgsBytes(d * width),
-    matrix: rank * d * 4,
-    results: 24,
-    near: near.count * 8,
-    far: far.count * 8,
+    ...factorBuffers(data, width),
+    sums: f64(d * width),
+    origin: f32(d + 4),
+    columnFactors: f64(d),
+    factors: f64(d),
+    inverses: f32(d),
+    vectors: f64((5 + 2 * historySize) * d * width),
+    matrix: f32(rank * d),
+    results: f64(3),
+    near: i32(2 * near.count),
+    far: i32(2 * far.count),
   }),
-  sums: ({ d, width }) => d * width,
-  work: ({ data, width }) => productBytes(data, width),
-  maps: {
-    place(ctx, { each, work }) {
-      const { width } = ctx.shape;
-      const factor = { V: ctx.buffer('V'), panels: ctx.buffer('panels') };
-      const blockOptions = { width, work, origin: ctx.buffer('origin'), sums: 0 };
-      each({}, (rows, at) => {
-        forEachRowBlock(ctx, rows, blockOptions, ({ first, count, z, multiply }) => {
-          multiply(factor);
-          const to = at('z') + first * width * 4;
-          ctx.arena.copy(to, z, count * width * 4);
-        });
-        ctx.share('z', at('z') - ctx.buffer('z'), rows[1] * width * 4);
-      });
-    },
-    turn(ctx, { each, sums, work }) {
-      const { width } = ctx.shape;
-      const blockOptions = { width, work, origin: ctx.buffer('origin'), sums };
-      each({}, (rows, at) => {
-        forEachRowBlock(ctx, rows, blockOptions, ({ first, addTransposedProduct }) =>
-          addTransposedProduct(at('u') + first * width * 4),
-        );
-      });
-    },
-  },
-  *steps(ctx, rows, shape) {
-    const { arena, kernels, options } = ctx;
-    const { d, rank, width } = shape;
-    const map = createLinearMap(ctx, rows, shape);
-    // If all pairs are separable, the objective tends to 0 and the relative improvement never gets small. So the
-    // improvement is divided by at least this floor: `tolerance` times the objective at L = 0.
-    const objectiveFloor = Math.max(
-      options.tolerance * options.lambda * options.margin,
-      Number.MIN_VALUE,
+  constants: ['origin'],
+  workBytes: ({ data, width }) => productBytes(data, width),
+});
+type Driver = typeof solver.Driver;
+
+/** The optimizer's vectors, in the order in which checkpoints store them. */
+function viewVectors({ buffers: { vectors }, shape: { d, width } }: Driver) {
+  const view = (index: number): Float64Array => viewRecord(vectors, index, d * width);
+  const pairs = viewPairs(vectors.subarray(5 * d * width), historySize, d * width);
+  return {
+    point: view(0),
+    gradient: view(1),
+    direction: view(2),
+    start: view(3),
+    startGradient: view(4),
+    pairs,
+  };
+}
+
+const embedRows = solver.task(
+  'embed',
+  { reads: ['V', 'panels', 'origin'], extents: ({ data, width }) => factorExtents(data, width) },
+  (ctx, rows) => {
+    const { buffers } = ctx;
+    const { width } = ctx.shape;
+    const workspace = {
+      width,
+      work: ctx.work.byteOffset,
+      origin: buffers.origin.byteOffset,
+      sums: 0,
+    };
+    rows.scan((chunk) =>
+      forEachRowBlock(ctx, chunk, workspace, ({ first, count, z, multiply }) => {
+        multiply(buffers);
+        ctx.arena.copy(chunk.z + first * width * 4, z, count * width * 4);
+      }),
     );
-    const { point, before, gradient, direction, start, add, copy } = map.vectors;
-    map.setMatrix(options.axes);
-    yield* map.place();
-    map.selectPairs(options.near, 'near');
-    map.selectPairs(options.far, 'far');
-
-    /** Backtracking line search from `start` along `direction`. Returns the objective at the last point tried. */
-    function* lineSearch(state: State, slope: number) {
-      let objective = Infinity;
-      for (let stepSize = 1; state.pass < options.passes; stepSize /= 2) {
-        copy(start, point);
-        add(stepSize, direction, point);
-        objective = yield* map.evaluate();
-        state.pass += 1;
-        if (objective <= state.value + 1e-4 * stepSize * slope || stepSize < 1e-8) break;
-      }
-      return objective;
-    }
-
-    const { value, pass, fall } = yield* walkPasses<DmlOptions, MapCall, void, State>(ctx, {
-      *begin() {
-        if (options.initialMap !== options.axes) map.setMatrix(options.initialMap);
-        if (!options.isScaled && options.initialMap !== options.axes) yield* map.place();
-        if (!options.isScaled) map.scaleToMargin();
-        return { value: yield* map.evaluate(), pass: 1, fall: 1, next: 0, steps: [] };
-      },
-      *pass(state) {
-        if (state.pass >= options.passes || state.fall <= options.tolerance || ctx.ending) {
-          return true;
-        }
-        const slope = findDescentDirection(map.vectors, state);
-        copy(point, start);
-        copy(gradient, before);
-        const objective = yield* lineSearch(state, slope);
-        if (!(objective < state.value)) {
-          copy(start, point);
-          state.fall = 0;
-          return true;
-        }
-        recordStep(map.vectors, state);
-        state.fall = (state.value - objective) / Math.max(state.value, objectiveFloor);
-        state.value = objective;
-        ctx.report({ pass: state.pass, objective });
-        return false;
-      },
-      keeps: () => ({ vectors: lbfgsBytes(d * width) }),
-    });
-    const [V, factors] = [ctx.buffer('V'), ctx.buffer('factors')];
-    kernels.basis_floats(d, width, factors, width * 8, point, V);
-    kernels.factor_rows(rank, d, width, V, ctx.buffer('matrix'));
-    arena.f64.set([value, pass, fall], ctx.buffer('results') / 8);
-    ctx.share('matrix', 0, rank * d * 4);
-    ctx.share('results', 0, 24);
+    ctx.shareArray(buffers.z.subarray(rows.first * width, rows.last * width));
   },
+);
+
+const sumGradient = solver.task(
+  'gradient',
+  { reads: ['origin'], sums: 'sums', sparse: true },
+  (ctx, { scan, term }) => {
+    const { width } = ctx.shape;
+    const origin = ctx.buffers.origin.byteOffset;
+    const workspace = { width, work: ctx.work.byteOffset, origin, sums: term.byteOffset };
+    scan((chunk) =>
+      forEachRowBlock(ctx, chunk, workspace, ({ first, addTransposedProduct }) =>
+        addTransposedProduct(chunk.u + first * width * 4),
+      ),
+    );
+  },
+);
+
+export const dmlProgram = solver.program(['matrix', 'results'], function* (ctx) {
+  const { options, buffers } = ctx;
+  const vectors = viewVectors(ctx);
+  const { point, gradient, direction, start, startGradient } = vectors;
+  const map = createLinearMap(ctx, vectors);
+  // If all pairs are separable, the objective tends to 0 and the relative improvement never gets small. So the
+  // improvement is divided by at least this floor: `tolerance` times the objective at L = 0.
+  const objectiveFloor = Math.max(
+    options.tolerance * options.lambda * options.margin,
+    Number.MIN_VALUE,
+  );
+  map.setMatrix(options.axes);
+  yield* map.projectRows();
+  map.selectPairs(options.near, 'near');
+  map.selectPairs(options.far, 'far');
+
+  /** Backtracking line search from `start` along `direction`. Returns the objective at the last point tried. */
+  function* lineSearch(state: State, slope: number) {
+    let objective = Infinity;
+    for (let stepSize = 1; state.pass < options.passes; stepSize /= 2) {
+      copy(ctx, start, point);
+      axpy(ctx, stepSize, direction, point);
+      objective = yield* map.evaluate();
+      state.pass += 1;
+      if (objective <= state.value + 1e-4 * stepSize * slope || stepSize < 1e-8) break;
+    }
+    return objective;
+  }
+
+  const { value, pass, fall } = yield* walkPasses<DmlOptions, TaskCall, unknown, State>(ctx, {
+    *begin() {
+      if (options.initialMap !== options.axes) map.setMatrix(options.initialMap);
+      if (!options.isScaled && options.initialMap !== options.axes) yield* map.projectRows();
+      if (!options.isScaled) map.scaleToMargin();
+      return { value: yield* map.evaluate(), pass: 1, fall: 1, next: 0, steps: [] };
+    },
+    *pass(state) {
+      if (state.pass >= options.passes || state.fall <= options.tolerance || ctx.ending) {
+        return true;
+      }
+      const slope = findDescentDirection(ctx, vectors, state);
+      copy(ctx, point, start);
+      copy(ctx, gradient, startGradient);
+      const objective = yield* lineSearch(state, slope);
+      if (!(objective < state.value)) {
+        copy(ctx, start, point);
+        state.fall = 0;
+        return true;
+      }
+      recordStep(ctx, vectors, state);
+      state.fall = (state.value - objective) / Math.max(state.value, objectiveFloor);
+      state.value = objective;
+      ctx.report({ pass: state.pass, objective });
+      return false;
+    },
+    keeps: () => ({ vectors: buffers.vectors.byteLength }),
+  });
+  map.writeMatrix();
+  buffers.results.set([value, pass, fall]);
 });
 
-type Ctx = ScheduleContext<DmlOptions, StepState<MapCall, void>>;
-type Maps = Readonly<Record<'place' | 'turn', (ctx: never, rows: never) => void>>;
+type Vectors = ReturnType<typeof viewVectors>;
+
+/** Stores the step from `start` to `point` for later directions. */
+function recordStep(ctx: Driver, vectors: Vectors, history: LbfgsHistory): void {
+  const { s, y } = appendPair(vectors, history);
+  copy(ctx, vectors.point, s);
+  axpy(ctx, -1, vectors.start, s);
+  copy(ctx, vectors.gradient, y);
+  axpy(ctx, -1, vectors.startGradient, y);
+}
 
 /** Sends each host u of its own rows. */
-function scatterRowGradients(ctx: Ctx, rows: number, rowBytes: number): void {
+function scatterRowGradients(ctx: Driver): void {
   const offset = (partition: number) =>
-    splitRange(rows, ctx.partitions, partition).first * rowBytes;
+    splitRange(ctx.data.rows, ctx.partitions, partition).first * ctx.shape.width;
   for (const [host, { first: worker }] of ctx.hosts.entries()) {
     const { first, last } = hostParts(ctx, ctx.partitions, host);
-    ctx.share('u', offset(first), offset(last) - offset(first), worker);
+    ctx.shareArray(ctx.buffers.u.subarray(offset(first), offset(last)), worker);
   }
 }
 
-/** The map L at `vectors.point`, and operations on L and the pairs. */
-function createLinearMap(ctx: Ctx, rows: AllRows<Maps>, { d, n, rank, width, data }: Shape) {
-  const { arena, kernels, options } = ctx;
-  const { f32, f64 } = arena;
+/** The map L at `point`, and operations on L and the pairs. */
+function createLinearMap(ctx: Driver, { point, gradient }: Vectors) {
+  const { arena, kernels, options, buffers } = ctx;
+  const { d, rank, width } = ctx.shape;
   const { lambda, margin, scales, preconditioner } = options;
-  const [near, far] = [ctx.buffer('near'), ctx.buffer('far')];
+  const [near, far] = [buffers.near.byteOffset, buffers.far.byteOffset];
   const [nearCount, farCount] = [options.near.count, options.far.count];
-  const [V, panels, origin] = [ctx.buffer('V'), ctx.buffer('panels'), ctx.buffer('origin')];
-  const [Z, U] = [ctx.buffer('z'), ctx.buffer('u')];
-  const [columnFactors, factors, inverses] = [
-    ctx.buffer('by'),
-    ctx.buffer('factors'),
-    ctx.buffer('inverses'),
-  ];
-  f32.fill(0, origin / 4, origin / 4 + d + 4);
-  ctx.share('origin', 0, (d + 4) * 4);
+  const [V, Z, U] = [buffers.V.byteOffset, buffers.z.byteOffset, buffers.u.byteOffset];
+  const columnFactors = buffers.columnFactors.byteOffset;
+  clear(ctx, buffers.origin);
   for (let j = 0; j < d; j++) {
-    const p = preconditioner === undefined ? 1 : f32[preconditioner / 4 + j]!;
-    f64[factors / 8 + j] = p;
-    f32[inverses / 4 + j] = 1 / p;
-    f64[columnFactors / 8 + j] = p * f32[scales / 4 + j]!;
+    const p = preconditioner === undefined ? 1 : arena.f32[preconditioner / 4 + j]!;
+    buffers.factors[j] = p;
+    buffers.inverses[j] = 1 / p;
+    buffers.columnFactors[j] = p * arena.f32[scales / 4 + j]!;
   }
-  const vectors = createLbfgsVectors(ctx, ctx.buffer('vectors'), d * width);
-  const { point, gradient, add } = vectors;
 
   /** Computes z of all rows. */
-  function* projectRows(): ScheduleSteps<MapCall, void, void> {
-    kernels.basis_floats(d, width, columnFactors, width * 8, point, V);
-    const packed = packFactor(ctx, data, { V, panels, width });
-    rows.broadcast(packed, factorBytes(data, width)[packed]);
-    yield* rows.map('place', 0);
-    arena.wipe(U, n * width * 4);
+  function* projectRows(): Steps<void> {
+    kernels.basis_floats(d, width, columnFactors, width * 8, point.byteOffset, V);
+    packFactor(ctx, width);
+    yield* embedRows(ctx);
+    clear(ctx, buffers.u);
   }
   return {
-    vectors,
-    place: projectRows,
+    projectRows,
     /** Computes the objective of L and its gradient. */
-    *evaluate(): ScheduleSteps<MapCall, void, number> {
+    *evaluate(): Steps<number> {
       yield* projectRows();
       const value =
         kernels.pairs_pull(nearCount, width, near, 1 / nearCount, 0, Z, U) +
         kernels.pairs_pull(farCount, width, far, lambda / farCount, margin, Z, U);
-      scatterRowGradients(ctx, n, width * 4);
-      const sums = yield* rows.map('turn', d * width);
-      kernels.basis_scale(d, width, columnFactors, width * 8, sums, width * 8, gradient);
+      scatterRowGradients(ctx);
+      yield* sumGradient(ctx);
+      const sums = buffers.sums.byteOffset;
+      kernels.basis_scale(d, width, columnFactors, width * 8, sums, width * 8, gradient.byteOffset);
       return value;
     },
     /** Sets L to a map of rank × d f32. */
     setMatrix(L: number): void {
-      kernels.factor_columns(rank, d, inverses, L, width, V);
-      for (let i = 0; i < d * width; i++) f64[point / 8 + i] = f32[V / 4 + i]!;
+      kernels.factor_columns(rank, d, buffers.inverses.byteOffset, L, width, V);
+      point.set(buffers.V);
+    },
+    writeMatrix(): void {
+      kernels.basis_floats(d, width, buffers.factors.byteOffset, width * 8, point.byteOffset, V);
+      kernels.factor_rows(rank, d, width, V, buffers.matrix.byteOffset);
     },
     /** Pairs the first row of each list with its nearest candidate. */
     selectPairs({ count, choices, at }: Pairs, to: 'near' | 'far'): void {
-      kernels.pairs_nearest(count, choices, width, at, Z, ctx.buffer(to));
+      kernels.pairs_nearest(count, choices, width, at, Z, buffers[to].byteOffset);
     },
     /** Scales L so that the mean squared distance of dissimilar pairs equals the margin. */
     scaleToMargin(): void {
       const meanDistance = kernels.pairs_pull(farCount, width, far, 1 / farCount, 0, Z, U);
-      if (meanDistance > 0) add(Math.sqrt(margin / meanDistance) - 1, point, point);
+      if (meanDistance > 0) axpy(ctx, Math.sqrt(margin / meanDistance) - 1, point, point);
     },
   };
 }

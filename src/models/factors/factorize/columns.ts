@@ -1,20 +1,13 @@
 // The scheduler's work on H: initialises it, computes the arrays that a pass over the rows needs, and updates it.
-import type { ScheduleContext } from '../../../engine/program/program.ts';
-import { factorBytes, packFactor } from '../products.ts';
-import type { Broadcaster } from '../../core/parallel/map-rows.ts';
 import { call } from '../../core/parallel/call.ts';
-import { solverLimits, locateSums, type FactorizeOptions, type FactorizeShape } from './layout.ts';
+import { packFactor } from '../products.ts';
+import { solverLimits, locateSums } from './layout.ts';
+import type { Driver } from './solver.ts';
 
-type Scheduler = ScheduleContext<FactorizeOptions, unknown>;
-
-/** Converts drawn rows, k × d f32 at `rows`, to atoms. */
-export function makeAtoms(
-  { arena, kernels, prng }: Scheduler,
-  { d, k }: FactorizeShape,
-  rows: number,
-): void {
+/** Converts the drawn rows to atoms. */
+export function makeAtoms({ arena, kernels, prng, buffers, shape: { d, k } }: Driver): void {
   const norm = (at: number) => Math.max(Math.sqrt(kernels.f32_sum_squares(d, at)), 1e-30);
-  for (let t = 0, at = rows; t < k; t++, at += d * 4) {
+  for (let t = 0, at = buffers.drawn.byteOffset; t < k; t++, at += d * 4) {
     // Noise makes atoms distinct even if rows are equal.
     const size = norm(at) / Math.sqrt(d);
     for (let j = at / 4; j < at / 4 + d; j++) arena.f32[j]! += 0.1 * size * prng.uniform();
@@ -23,19 +16,16 @@ export function makeAtoms(
 }
 
 /** Scales the initial H to match the mean of the data, and fills unset entries with random values. */
-export function initializeFactors(
-  ctx: Scheduler,
-  { d, k, width }: FactorizeShape,
-  mean: number,
-): void {
-  const { arena, kernels, options, prng } = ctx;
+export function initializeFactors(ctx: Driver, mean: number): void {
+  const { d, k, width } = ctx.shape;
+  const { kernels, options, prng } = ctx;
   const { first, fresh, atoms, loss, solver } = options;
-  const H = arena.f32.subarray(ctx.buffer('V') / 4, ctx.buffer('V') / 4 + d * width);
+  const H = ctx.buffers.V;
   const isMultiplicative = loss === 'kullback-leibler' || solver === 'multiplicative';
   const size = Math.sqrt(mean / k);
   if (first > 0 && fresh && !atoms) {
     const total = H.reduce((a, b) => a + b, 0);
-    kernels.f32_scale(d * width, (size * k * d) / Math.max(total, 1e-30), ctx.buffer('V'));
+    kernels.f32_scale(d * width, (size * k * d) / Math.max(total, 1e-30), ctx.buffers.V.byteOffset);
   }
   for (let i = 0; i < H.length; i++) {
     if (i % width >= k) H[i] = 0;
@@ -45,21 +35,15 @@ export function initializeFactors(
   }
 }
 
-const sumRange = (values: Float32Array, first: number, count: number) =>
-  values.subarray(first, first + count).reduce((a, b) => a + b, 0);
-
 /**
  * For a warm start under the divergence: returns a function to call after an update of H. It restores the columns that
  * the batch lacks, and their share of each part. The saved model will have them, so the codes must pay for them during
  * training, too. Rescaling the other columns gives the best update among those that keep the part's sum.
  */
-function holdAbsentColumns(
-  ctx: Scheduler,
-  { d, k, width }: FactorizeShape,
-  products: number,
-): () => void {
-  const { f32, f64 } = ctx.arena;
-  const H = f32.subarray(ctx.buffer('V') / 4, ctx.buffer('V') / 4 + d * width);
+function holdAbsentColumns(ctx: Driver, products: number): () => void {
+  const { d, k, width } = ctx.shape;
+  const { f64 } = ctx.arena;
+  const H = ctx.buffers.V;
   const before = H.slice();
   const isPresent = new Uint8Array(d);
   for (let j = 0; j < d; j++) {
@@ -81,54 +65,43 @@ function holdAbsentColumns(
   };
 }
 
-/** `hasMissing`: true if the data has missing values. */
-type UpdaterInput = Broadcaster & { readonly hasMissing: boolean };
-
 /** Returns the operations on H. */
-export function createColumnUpdater(ctx: Scheduler, shape: FactorizeShape, input: UpdaterInput) {
-  const { hasMissing, broadcast } = input;
-  const { arena, kernels, options } = ctx;
-  const { f32, f64 } = arena;
-  const { d, k, width, isDivergence, data } = shape;
+export function createColumnUpdater(ctx: Driver) {
+  const { kernels, options, buffers } = ctx;
+  const { d, k, width, isDivergence, data } = ctx.shape;
   const { atoms, signed, solver } = options;
   const [l1, l2] = atoms ? [0, 0] : [options.l1, options.l2];
-  const [V, panels, gram] = [ctx.buffer('V'), ctx.buffer('panels'), ctx.buffer('gram')];
-  const [ones, scratch, totals] = [ctx.buffer('ones'), ctx.buffer('own'), ctx.buffer('totals')];
-  f64.fill(1, ones / 8, ones / 8 + d + width);
+  const { scratch, totals } = buffers;
+  const [V, gram, work] = [buffers.V.byteOffset, buffers.gram.byteOffset, scratch.byteOffset];
+  const ones = buffers.ones.fill(1).byteOffset;
   return {
     /** Computes the arrays for the next pass; returns the penalty of H. */
-    publish(isFinal: boolean): number {
+    prepare(isFinal: boolean): number {
       let [total, squares] = [0, 0];
-      f64.fill(0, scratch / 8, scratch / 8 + width * width);
-      kernels.codes_gram(d, k, width, 0, V, scratch);
-      for (let t = 0; t < k; t++) squares += f64[scratch / 8 + t * width + t]!;
-      kernels.basis_floats(width, width, ones, width * 8, scratch, gram);
+      scratch.fill(0, 0, width * width);
+      kernels.codes_gram(d, k, width, 0, V, work);
+      for (let t = 0; t < k; t++) squares += scratch[t * width + t]!;
+      kernels.basis_floats(width, width, ones, width * 8, work, gram);
       // Computes each vector's sum, Σ_j h_j. `rows_shift` subtracts a shift before it sums, so pass it zeros.
-      f32.fill(0, totals / 4, totals / 4 + width);
-      f64.fill(0, scratch / 8, scratch / 8 + width);
-      kernels.rows_shift(d, width, totals, 0, V, scratch);
-      for (let t = 0; t < k; t++) total += f32[totals / 4 + t] = f64[scratch / 8 + t]!;
-      const packed = packFactor(ctx, data, { V, panels, width });
-      if (packed !== 'V' && (isDivergence || hasMissing)) broadcast('V', d * width * 4);
-      broadcast(packed, factorBytes(data, width)[packed]);
+      scratch.fill(0, 0, width);
+      kernels.rows_shift(d, width, totals.fill(0).byteOffset, 0, V, work);
+      for (let t = 0; t < k; t++) total += totals[t] = scratch[t]!;
+      packFactor(ctx, width);
       if (isFinal && data.storage !== 'csr') {
-        kernels.gemm_pack(1, width, d, width * 4, V, ctx.buffer('across'));
-        broadcast('across', factorBytes(data, width).panels + 64 * width);
+        kernels.gemm_pack(1, width, d, width * 4, V, buffers.transposed.byteOffset);
       }
-      broadcast('gram', width * width * 4);
-      broadcast('totals', width * 4);
       return (l2 / 2) * squares + l1 * total;
     },
     /** Updates H by the sums of a pass. */
-    update(sums: number): void {
-      const { sizes, moments, products } = locateSums(sums, width);
+    update(sums: Float64Array): void {
+      const { sizes, moments, products } = locateSums(sums.byteOffset, width);
       if (isDivergence) {
-        const restore = options.fresh ? undefined : holdAbsentColumns(ctx, shape, products);
+        const restore = options.fresh ? undefined : holdAbsentColumns(ctx, products);
         kernels.divergence_columns(d, width, l1, l2, products, sizes, V);
         restore?.();
         return;
       }
-      const A = ctx.buffer('products');
+      const A = ctx.buffers.products.byteOffset;
       kernels.basis_floats(d, width, ones, width * 8, products, A);
       kernels.basis_floats(width, width, ones, width * 8, moments, gram);
       const nonnegative = signed ? 0 : 1;
@@ -148,10 +121,15 @@ export function createColumnUpdater(ctx: Scheduler, shape: FactorizeShape, input
         weights: 0,
         A,
         W: V,
-        work: scratch,
+        work,
       });
     },
     /** Initial value for all codes w, chosen so that a reconstructed row has the same mean as the data. */
-    initialCode: (mean: number) => (mean * d) / Math.max(sumRange(f32, totals / 4, k), 1e-30),
+    initialCode: (mean: number) =>
+      (mean * d) /
+      Math.max(
+        totals.reduce((a, b) => a + b, 0),
+        1e-30,
+      ),
   };
 }

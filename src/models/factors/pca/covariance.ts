@@ -6,10 +6,10 @@
 // (assembly/linalg/covariance.ts), exact for bytes. `gap` estimates ‖C v − θ v‖ / θ from their rounding. It is large only
 // for a direction with a tiny share of the variance; subspace.ts can then refine the result.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
-import { call } from '../../core/parallel/call.ts';
-import { mapRows } from '../../core/parallel/map-rows.ts';
+import type { Setup } from '../../../engine/program/program.ts';
 import { covarianceCells, covarianceWorkBytes } from '../../core/work-sizes.ts';
+import { callKernel, f32, f64, i32 } from '../../core/solver/buffers.ts';
+import { Solver } from '../../core/solver/solver.ts';
 
 export type CovarianceOptions = {
   /** Number of directions. With `share`: their largest number. */
@@ -80,7 +80,32 @@ function computeShape({ data, options }: Setup<CovarianceOptions>) {
   return { d, k: options.components, maxRotations: 2 * d * d + 256 };
 }
 
-type Ctx = ScheduleContext<CovarianceOptions, unknown>;
+const solver = new Solver({
+  name: 'covariance',
+  shape: computeShape,
+  buffers: ({ d, k, maxRotations }) => ({
+    sums: f64(covarianceCells(d)),
+    matrix: f64(d * d),
+    log: f64(3 * maxRotations),
+    work: f64(3 * d),
+    eigenvalues: f64(d),
+    indices: i32(d),
+    block: f64(d * k),
+    vectors: f32(k * d),
+    values: f64(k + 2),
+  }),
+  workBytes: ({ d }) => covarianceWorkBytes(d),
+});
+type Driver = typeof solver.Driver;
+
+const sumProducts = solver.task(
+  'multiply',
+  { sums: 'sums', sparse: true },
+  (ctx, { scan, term }) => {
+    const { origin, factors } = ctx.options;
+    scan((chunk) => callKernel(ctx, 'covariance_add', { origin, factors, sums: term }, chunk));
+  },
+);
 
 /** Number of leading eigenvalues that the options ask for. */
 function countDirections(sorted: readonly number[], { components, share }: CovarianceOptions) {
@@ -95,12 +120,16 @@ function countDirections(sorted: readonly number[], { components, share }: Covar
  * The largest estimate of ‖C v − θ v‖ / θ. Columns with few distinct values repeat their rounding errors within a
  * block, so only blocks count as independent.
  */
-function estimateGap(ctx: Ctx, values: readonly number[], columnVariances: Float64Array): number {
-  const data = ctx.data as Samples;
+function estimateGap(
+  ctx: Driver,
+  values: readonly number[],
+  columnVariances: Float64Array,
+): number {
+  const { data } = ctx;
   const total = columnVariances.reduce((sum, variance) => sum + variance, 0);
   const error = hasExactProducts(data) ? 0 : quantizationError;
   const noise = error * Math.sqrt((total * blockRows) / data.rows);
-  const vectors = ctx.arena.f32.subarray(ctx.buffer('vectors') / 4);
+  const { vectors } = ctx.buffers;
   const gaps = values.map((value, t) => {
     const first = t * data.columns;
     const mixed = columnVariances.reduce((sum, x, j) => sum + x * vectors[first + j]! ** 2, 0);
@@ -111,65 +140,44 @@ function estimateGap(ctx: Ctx, values: readonly number[], columnVariances: Float
 }
 
 /** Writes the directions to the buffer `vectors`. Returns their variances; none if the eigenvalues were not found. */
-function findEigenvectors(ctx: Ctx, { d, maxRotations }: ReturnType<typeof computeShape>) {
-  const { arena, kernels } = ctx;
-  const [A, log, work] = [ctx.buffer('matrix'), ctx.buffer('log'), ctx.buffer('work')];
-  const [all, indices, V] = [ctx.buffer('eigenvalues'), ctx.buffer('indices'), ctx.buffer('block')];
-  const rotations = kernels.symmetric_values(d, maxRotations, A, all, log, work);
+function findEigenvectors(ctx: Driver) {
+  const { kernels, buffers } = ctx;
+  const { d, maxRotations } = ctx.shape;
+  const { eigenvalues: values, indices } = buffers;
+  const [A, V] = [buffers.matrix.byteOffset, buffers.block.byteOffset];
+  const [log, work] = [buffers.log.byteOffset, buffers.work.byteOffset];
+  const rotations = kernels.symmetric_values(d, maxRotations, A, values.byteOffset, log, work);
   if (rotations < 0) return [];
-  const values = arena.f64.slice(all / 8, all / 8 + d);
   const order = Array.from(values.keys()).sort((a, b) => values[b]! - values[a]!);
   const sorted = order.map((index) => values[index]!);
   const k = countDirections(sorted, ctx.options);
-  arena.i32.set(order, indices / 4);
-  kernels.symmetric_rotate(d, k, rotations, indices, log, V);
+  indices.set(order);
+  kernels.symmetric_rotate(d, k, rotations, indices.byteOffset, log, V);
   for (let index = d - 2; index >= 0; index--) kernels.symmetric_reflect(d, k, index, A, V, work);
-  kernels.basis_columns(d, k, k * 8, V, ctx.buffer('vectors'));
+  kernels.basis_columns(d, k, k * 8, V, ctx.buffers.vectors.byteOffset);
   return sorted.slice(0, k);
 }
 
 /** Results: the buffer `vectors` (f32), and `values` (f64): the gap, the number of directions, and their variances. */
-export const covarianceProgram = mapRows({
-  name: 'covariance',
-  shape: computeShape,
-  perRow: () => ({}),
-  buffers: ({ d, k, maxRotations }) => ({
-    matrix: d * d * 8,
-    log: maxRotations * 24,
-    work: d * 24,
-    eigenvalues: d * 8,
-    indices: d * 4,
-    block: d * k * 8,
-    vectors: k * d * 4,
-    values: (k + 2) * 8,
-  }),
-  sums: ({ d }) => covarianceCells(d),
-  work: ({ d }) => covarianceWorkBytes(d),
-  maps: {
-    multiply(ctx, { each, sums, work }) {
-      const { origin, factors } = ctx.options;
-      each({}, ([storage, count, directory, d], _, weights) => {
-        const args = { storage, count, directory, d, origin, factors, weights, sums, work };
-        call(ctx, 'covariance_add', args);
-      });
-    },
-  },
-  *steps(ctx, rows, shape) {
-    const { arena, kernels, options } = ctx;
-    const { d } = shape;
-    const data = ctx.data as Samples;
-    const sums = yield* rows.map('multiply', covarianceCells(d));
-    const [matrix, weight] = [ctx.buffer('matrix'), data.weights?.total ?? data.rows];
-    kernels.covariance_matrix(d, weight, options.scales, options.means, sums, matrix);
-    const diagonal = Float64Array.from(
-      { length: d },
-      (_, j) => arena.f64[matrix / 8 + j * (d + 1)]!,
-    );
-    const values = findEigenvectors(ctx, shape);
-    const gap = values.length === 0 ? 1 : estimateGap(ctx, values, diagonal);
-    ctx.report({ pass: 1, gap, explained: values.reduce((sum, value) => sum + value, 0) });
-    arena.f64.set([gap, values.length, ...values], ctx.buffer('values') / 8);
-    ctx.share('vectors', 0, values.length * d * 4);
-    ctx.share('values', 0, (values.length + 2) * 8);
-  },
+export const covarianceProgram = solver.program([], function* (ctx) {
+  const { kernels, options, data, buffers } = ctx;
+  const { d } = ctx.shape;
+  const { sums, matrix } = buffers;
+  yield* sumProducts(ctx);
+  const weight = data.weights?.total ?? data.rows;
+  kernels.covariance_matrix(
+    d,
+    weight,
+    options.scales,
+    options.means,
+    sums.byteOffset,
+    matrix.byteOffset,
+  );
+  const diagonal = Float64Array.from({ length: d }, (_, j) => matrix[j * (d + 1)]!);
+  const values = findEigenvectors(ctx);
+  const gap = values.length === 0 ? 1 : estimateGap(ctx, values, diagonal);
+  ctx.report({ pass: 1, gap, explained: values.reduce((sum, value) => sum + value, 0) });
+  buffers.values.set([gap, values.length, ...values]);
+  ctx.shareArray(buffers.vectors.subarray(0, values.length * d));
+  ctx.shareArray(buffers.values.subarray(0, values.length + 2));
 });

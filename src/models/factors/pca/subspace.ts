@@ -14,19 +14,20 @@ import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
-import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
+import type { Setup } from '../../../engine/program/program.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
-import { mapRows, type Broadcaster, type MapCall } from '../../core/parallel/map-rows.ts';
 import {
   forEachRowBlock,
-  factorBytes,
+  factorBuffers,
+  factorExtents,
   packFactor,
   productBytes,
   paddedWidth,
-  type FactorMatrix,
 } from '../products.ts';
 import { createTallOps, tallWorkBytes, type Eigen, type TallMatrix } from '../tall.ts';
 import { solveGradedEigen } from './graded.ts';
+import { f32, f64, u8 } from '../../core/solver/buffers.ts';
+import { Solver, type TaskCall } from '../../core/solver/solver.ts';
 
 export type SubspaceOptions = {
   readonly components: number;
@@ -54,7 +55,25 @@ const computeShape = ({ data, options }: Setup<SubspaceOptions>) => {
   const W = paddedWidth(k + oversampling);
   return { d, n, k, W, M: 4 * W, data: { storage, columns: d } };
 };
-type Shape = ReturnType<typeof computeShape>;
+
+const solver = new Solver({
+  name: 'subspace',
+  shape: computeShape,
+  buffers: ({ d, k, W, M, data }) => ({
+    ...factorBuffers(data, W),
+    shift: f32(W),
+    sums: f64((d + 1) * W),
+    scales: f64(d),
+    means: f64(d),
+    small: u8(tallWorkBytes(M + W)),
+    basis: f64(d * M + W),
+    images: f64(d * M + W),
+    block: f64(d * W),
+    vectors: f32(k * d),
+    values: f64(k + 2),
+  }),
+  workBytes: ({ data, W }) => productBytes(data, W),
+});
 
 /** `m`: columns of the basis B; `projected`: Bᵀ C B; `count`: directions that the next pass adds to B. */
 type State = {
@@ -71,24 +90,23 @@ type State = {
  * Creates the basis B, its product C B (`images`), and the block of directions that will be added next: d rows each,
  * f64. The functions below add directions, keep them orthonormal, and drop the worst ones when the basis is full.
  */
-function createBasis(ctx: ScheduleContext<SubspaceOptions, unknown>, shape: Shape) {
-  const { f32, f64 } = ctx.arena;
-  const { options } = ctx;
+function createBasis(ctx: typeof solver.Driver) {
+  const { options, shape, buffers, arena } = ctx;
   const { d, n, W, M } = shape;
-  const tall = createTallOps(ctx, { d, maxColumns: M + W, work: ctx.buffer('small') });
-  const viewMatrix = (name: string, columns: number) => ({
-    at: ctx.buffer(name),
+  const tall = createTallOps(ctx, { d, maxColumns: M + W, work: buffers.small.byteOffset });
+  const viewMatrix = (array: Float64Array, columns: number) => ({
+    at: array.byteOffset,
     rowBytes: columns * 8,
   });
-  const [by, means] = [ctx.buffer('by'), viewMatrix('means', 1)];
+  const [by, means] = [buffers.scales.byteOffset, viewMatrix(buffers.means, 1)];
   for (let j = 0; j < d; j++) {
-    f64[by / 8 + j] = f32[options.scales / 4 + j]! / Math.sqrt(Math.max(1, n - 1));
-    f64[means.at / 8 + j] = f32[options.means / 4 + j]! - f32[options.origin / 4 + j]!;
+    buffers.scales[j] = arena.f32[options.scales / 4 + j]! / Math.sqrt(Math.max(1, n - 1));
+    buffers.means[j] = arena.f32[options.means / 4 + j]! - arena.f32[options.origin / 4 + j]!;
   }
   const matrices = {
-    basis: viewMatrix('basis', M),
-    images: viewMatrix('images', M),
-    block: viewMatrix('block', W),
+    basis: viewMatrix(buffers.basis, M),
+    images: viewMatrix(buffers.images, M),
+    block: viewMatrix(buffers.block, W),
   };
   return { ctx, shape, tall, by, means, ...matrices };
 }
@@ -158,31 +176,28 @@ function scaleRows(
 }
 
 /** Copies the block to the buffer `V`, which the next pass over the rows reads. Returns its padded width. */
-function publishBlock(space: Basis, { m, count }: State, rows: Broadcaster): number {
+function prepareBlock(space: Basis, { m, count }: State): number {
   const { ctx, shape, tall, by, block } = space;
   const width = paddedWidth(count);
-  const V = ctx.buffer('V');
+  const V = ctx.buffers.V.byteOffset;
   ctx.kernels.basis_floats(shape.d, width, by, block.rowBytes, block.at, V);
   // Scale the block again, in f64, to compute its product with the column means.
   const scaled = skipColumns(space.images, m);
   scaleRows(space, count, block, scaled);
   const shift = tall.cross(space.means, 1, scaled, count);
-  const c = ctx.buffer('c') / 4;
-  for (let t = 0; t < width; t++) ctx.arena.f32[c + t] = t < count ? shift(0, t) : 0;
-  const packed = packFactor(ctx, shape.data, { V, panels: ctx.buffer('panels'), width });
-  rows.broadcast(packed, factorBytes(shape.data, width)[packed]);
-  ctx.share('c', 0, width * 4);
+  for (let t = 0; t < width; t++) ctx.buffers.shift[t] = t < count ? shift(0, t) : 0;
+  packFactor(ctx, width);
   return width;
 }
 
-/** Appends the block to the basis, and C × block to the images. The pass over the rows left that product at `sums`. */
-function appendBlock(space: Basis, state: State, sums: number): void {
+/** Appends the block to the basis, and C × block to the images. The pass over the rows left that product in `sums`. */
+function appendBlock(space: Basis, state: State): void {
   const { ctx, shape, tall, basis, images, block } = space;
   const { d } = shape;
   const { m: before, count, projected: old } = state;
   const width = paddedWidth(count);
-  const product = { at: sums, rowBytes: width * 8 };
-  const totals = ctx.arena.f64.slice(sums / 8 + d * width, sums / 8 + (d + 1) * width);
+  const product = { at: ctx.buffers.sums.byteOffset, rowBytes: width * 8 };
+  const totals = ctx.buffers.sums.slice(d * width, (d + 1) * width);
   tall.multiply(space.means, 1, (_, t) => -totals[t]!, product, width, true);
   const { at } = skipColumns(basis, before);
   ctx.kernels.rows_repack(d, count * 8, block.rowBytes, basis.rowBytes, block.at, at);
@@ -358,92 +373,82 @@ function restart({ shape, tall, basis, block }: Basis, state: State, { vectors }
   Object.assign(state, { m: 0, projected: new Float64Array(0), count, isRefining: true });
 }
 
-export const subspaceProgram = mapRows({
-  name: 'subspace',
-  shape: computeShape,
-  perRow: () => ({}),
-  buffers: ({ d, k, W, M, data }) => ({
-    ...factorBytes(data, W),
-    c: W * 4,
-    by: d * 8,
-    means: d * 8,
-    small: tallWorkBytes(M + W),
-    basis: (d * M + W) * 8,
-    images: (d * M + W) * 8,
-    block: d * W * 8,
-    vectors: k * d * 4,
-    values: (k + 2) * 8,
-  }),
-  sums: ({ d, W }) => (d + 1) * W,
-  work: ({ data, W }) => productBytes(data, W),
-  maps: {
-    apply(ctx, { each, sums, work }, { width }: { width: number }) {
-      const { d } = ctx.shape;
-      const factor: FactorMatrix = { V: ctx.buffer('V'), panels: ctx.buffer('panels') };
-      const blockOptions = { width, work, origin: ctx.options.origin, sums };
-      const totals = sums + d * width * 8;
-      each({}, (rows, _, weights) =>
-        forEachRowBlock(
-          ctx,
-          rows,
-          blockOptions,
-          ({ first, count, x, z, multiply, addTransposedProduct }) => {
-            if (ctx.options.gaps === true) ctx.kernels.rows_complete(count, d, x, 0, 0, 0);
-            multiply(factor);
-            const rowWeights = weights === 0 ? 0 : weights + first * 8;
-            ctx.kernels.rows_shift(count, width, ctx.buffer('c'), rowWeights, z, totals);
-            addTransposedProduct();
-          },
-        ),
-      );
-    },
+/** Sums Xᵀ z and then z, for z = X V − shift. */
+const multiplyBlock = solver.task(
+  'apply',
+  {
+    reads: ['V', 'panels', 'shift'],
+    extents: ({ data }, width: number) => ({ ...factorExtents(data, width), shift: width }),
+    sums: 'sums',
+    length: ({ d }, width) => (d + 1) * width,
+    sparse: true,
   },
-  *steps(ctx, rows, shape) {
-    const { options } = ctx;
-    const { d, k, W, M } = shape;
-    const space = createBasis(ctx, shape);
-    const { tall, basis, block } = space;
-    let eigen: Eigen = { values: [], vectors: () => 0 };
-    const { m, pass, gap } = yield* walkPasses<SubspaceOptions, MapCall, void, State>(ctx, {
-      // oxlint-disable-next-line require-yield
-      *begin() {
-        return {
-          pass: 0,
-          gap: 0,
-          m: 0,
-          projected: new Float64Array(0),
-          count: initializeBlock(space),
-        };
-      },
-      *pass(state) {
-        const width = publishBlock(space, state, rows);
-        appendBlock(space, state, yield* rows.map('apply', (d + 1) * width, { width }));
-        state.pass += 1;
-        const step =
-          state.isRefining === true
-            ? computeRefinedRitzVectors(space, state)
-            : computeRitzVectors(space, state);
-        eigen = step.eigen;
-        state.gap = Math.max(0, ...step.errors.slice(0, k));
-        const explained = eigen.values.slice(0, k).reduce((a, b) => a + b, 0);
-        ctx.report({ pass: state.pass, gap: state.gap, explained });
-        const isDone = !(state.gap > options.tolerance);
-        if (isDone || state.pass >= options.passes || ctx.ending) return true;
-        if (!step.needsRestart) eigen = expandBlock(space, state, step);
-        if (!step.needsRestart && state.count > 0) return false;
-        if (options.magnitudes === undefined) return true;
-        restart(space, state, eigen);
-        return false;
-      },
-      keeps: () => ({ basis: d * M * 8, images: d * M * 8, block: d * W * 8 }),
-    });
+  (ctx, { scan, term }, width) => {
+    const { kernels, buffers, options } = ctx;
+    const { d } = ctx.shape;
+    const workspace = {
+      width,
+      work: ctx.work.byteOffset,
+      origin: options.origin,
+      sums: term.byteOffset,
+    };
+    const totals = term.subarray(d * width).byteOffset;
+    scan((chunk) =>
+      forEachRowBlock(ctx, chunk, workspace, (block) => {
+        const { first, count, x, z } = block;
+        if (options.gaps === true) kernels.rows_complete(count, d, x, 0, 0, 0);
+        block.multiply(buffers);
+        const weights = chunk.weights && chunk.weights + first * 8;
+        kernels.rows_shift(count, width, buffers.shift.byteOffset, weights, z, totals);
+        block.addTransposedProduct();
+      }),
+    );
+  },
+);
 
-    tall.multiply(basis, m, eigen.vectors, block, k);
-    ctx.kernels.basis_columns(d, k, block.rowBytes, block.at, ctx.buffer('vectors'));
-    ctx.arena.f64.set([gap, pass, ...eigen.values.slice(0, k)], ctx.buffer('values') / 8);
-    ctx.share('vectors', 0, k * d * 4);
-    ctx.share('values', 0, (k + 2) * 8);
-  },
+export const subspaceProgram = solver.program(['vectors', 'values'], function* (ctx) {
+  const { options, shape } = ctx;
+  const { d, k, W, M } = shape;
+  const space = createBasis(ctx);
+  const { tall, basis, block } = space;
+  let eigen: Eigen = { values: [], vectors: () => 0 };
+  const { m, pass, gap } = yield* walkPasses<SubspaceOptions, TaskCall, unknown, State>(ctx, {
+    // oxlint-disable-next-line require-yield
+    *begin() {
+      return {
+        pass: 0,
+        gap: 0,
+        m: 0,
+        projected: new Float64Array(0),
+        count: initializeBlock(space),
+      };
+    },
+    *pass(state) {
+      yield* multiplyBlock(ctx, prepareBlock(space, state));
+      appendBlock(space, state);
+      state.pass += 1;
+      const step =
+        state.isRefining === true
+          ? computeRefinedRitzVectors(space, state)
+          : computeRitzVectors(space, state);
+      eigen = step.eigen;
+      state.gap = Math.max(0, ...step.errors.slice(0, k));
+      const explained = eigen.values.slice(0, k).reduce((a, b) => a + b, 0);
+      ctx.report({ pass: state.pass, gap: state.gap, explained });
+      const isDone = !(state.gap > options.tolerance);
+      if (isDone || state.pass >= options.passes || ctx.ending) return true;
+      if (!step.needsRestart) eigen = expandBlock(space, state, step);
+      if (!step.needsRestart && state.count > 0) return false;
+      if (options.magnitudes === undefined) return true;
+      restart(space, state, eigen);
+      return false;
+    },
+    keeps: () => ({ basis: d * M * 8, images: d * M * 8, block: d * W * 8 }),
+  });
+
+  tall.multiply(basis, m, eigen.vectors, block, k);
+  ctx.kernels.basis_columns(d, k, block.rowBytes, block.at, ctx.buffers.vectors.byteOffset);
+  ctx.buffers.values.set([gap, pass, ...eigen.values.slice(0, k)]);
 });
 
 /** Bytes that a run allocates beside its data. */

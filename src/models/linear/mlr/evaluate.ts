@@ -4,9 +4,10 @@
 //   sums: Σ loss, rows with a loss, rows wrong
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Setup } from '../../../engine/program/program.ts';
-import { mapOnce } from '../../core/parallel/map-rows.ts';
-import { call } from '../../core/parallel/call.ts';
 import { mlrShape } from './shape.ts';
+import { unpackBytes } from '../../core/parallel/rows.ts';
+import { callKernel, f32, f64, i32 } from '../../core/solver/buffers.ts';
+import { Solver } from '../../core/solver/solver.ts';
 
 export type MlrEvaluateOptions = {
   /** Byte offset of the weight matrix in the shared memory. */
@@ -17,37 +18,41 @@ export type MlrEvaluateOptions = {
   readonly probabilities: boolean;
 };
 
-const getShape = ({ data, options }: Setup<MlrEvaluateOptions>) =>
-  mlrShape({ ...(data as Samples), classes: options.classes }, options.intercept);
+function computeShape({ data, options }: Setup<MlrEvaluateOptions> & { readonly data: Samples }) {
+  const { classes: K, rowBytes } = mlrShape(
+    { ...data, classes: options.classes },
+    options.intercept,
+  );
+  return {
+    K,
+    rowBytes,
+    outputs: options.probabilities ? K : 0,
+    workBytes: unpackBytes(data, 2 * rowBytes),
+  };
+}
 
-export const mlrEvaluate = mapOnce<MlrEvaluateOptions>({
+const solver = new Solver({
   name: 'mlr-evaluate',
-  perRow: ({ options: { probabilities, classes } }) => ({
-    classes: 4,
-    probabilities: probabilities ? classes.length * 4 : 0,
-  }),
-  sums: 3,
-  work: (setup) => 2 * getShape(setup).rowBytes,
-  map(ctx, { each, sums, work }) {
-    const { weights, intercept, probabilities } = ctx.options;
-    const { classes: K, rowBytes } = getShape(ctx);
-    each({}, ([storage, count, directory, d, scale], at, costs) => {
-      call(ctx, 'mlr_evaluate', {
-        storage,
-        count,
-        directory,
-        d,
-        scale,
-        K,
-        rowBytes,
-        intercept: intercept ? 1 : 0,
-        weights: costs,
-        w: weights,
-        classes: at('classes'),
-        probabilities: probabilities ? at('probabilities') : 0,
-        sums,
-        work,
-      });
-    });
-  },
+  shape: computeShape,
+  buffers: () => ({ sums: f64(3) }),
+  perRow: ({ outputs }) => ({ classes: i32(1), probabilities: f32(outputs) }),
+  workBytes: (shape) => shape.workBytes,
+});
+
+const evaluateRows = solver.task('evaluate', {}, (ctx, { scan }) => {
+  const { weights: w, intercept, probabilities } = ctx.options;
+  const sums = ctx.array('f64', 3);
+  const operands = {
+    ...ctx.shape,
+    w,
+    intercept,
+    sums,
+    ...(!probabilities && { probabilities: null }),
+  };
+  scan((chunk) => callKernel(ctx, 'mlr_evaluate', operands, chunk));
+  return { sums: [...sums] };
+});
+
+export const mlrEvaluate = solver.program(['sums'], function* (ctx) {
+  ctx.buffers.sums.set((yield* evaluateRows(ctx)).sums);
 });

@@ -6,7 +6,7 @@ import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { tensorAddress } from '../../core/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import type { ClassPredictions } from '../../core/predictions.ts';
-import { bufferAddress, runLocal, sumPartitions } from '../../core/run.ts';
+import { bufferAddress, runLocal, viewBufferF64 } from '../../core/run.ts';
 import { mlrEvaluate, type MlrEvaluateOptions } from '../mlr/evaluate.ts';
 import { mlrShape } from '../mlr/shape.ts';
 
@@ -63,7 +63,7 @@ async function evaluateLocal(
   options: MlrEvaluateOptions,
 ): Promise<{ readonly run: RunResult; readonly sums: Totals }> {
   const run = await runLocal(session, mlrEvaluate, { data, options });
-  const [loss = 0, known = 0, wrong = 0] = sumPartitions(session, run, 3);
+  const [loss = 0, known = 0, wrong = 0] = viewBufferF64(session, run, 'sums');
   return { run, sums: { loss, known, wrong } };
 }
 

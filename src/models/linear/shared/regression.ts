@@ -7,7 +7,7 @@ import type { FitResult, Train } from '../../core/fit-result.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import type { Metrics } from '../../core/options.ts';
 import type { NumberPredictions } from '../../core/predictions.ts';
-import { viewBufferF64, runLocal, sumPartitions } from '../../core/run.ts';
+import { viewBufferF64, runLocal } from '../../core/run.ts';
 import { readExposures } from '../../core/row-columns.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { computeIntervalBounds, scoreToPrediction, type LinearInterval } from '../one-row.ts';
@@ -20,7 +20,7 @@ import { linearScore, type LinearScoreOptions } from './score.ts';
 
 async function scoreLocal(session: Session, options: LinearScoreOptions, data: Samples) {
   const runResult = await runLocal(session, linearScore, { data, options });
-  const [errors = 0, labels = 0, squares = 0] = sumPartitions(session, runResult, 3);
+  const [errors = 0, labels = 0, squares = 0] = viewBufferF64(session, runResult, 'sums');
   return { sums: { errors, labels, squares }, scores: viewBufferF64(session, runResult, 'scores') };
 }
 

@@ -2,8 +2,9 @@
 // its own rows.
 //
 //   { weights: columns × f32, intercept } ─▶ scores: rows × f64      sums: Σ (y − s)², Σ y, Σ y²
-import { mapOnce } from '../../core/parallel/map-rows.ts';
-import { call } from '../../core/parallel/call.ts';
+import type { Setup } from '../../../engine/program/program.ts';
+import { callKernel, f64 } from '../../core/solver/buffers.ts';
+import { Solver } from '../../core/solver/solver.ts';
 
 export type LinearScoreOptions = {
   /** Byte offset of the weights in the shared memory. */
@@ -11,26 +12,23 @@ export type LinearScoreOptions = {
   readonly intercept: number;
 };
 
-export const linearScore = mapOnce<LinearScoreOptions>({
+const solver = new Solver({
   name: 'linear-score',
-  perRow: () => ({ scores: 8 }),
-  sums: 3,
-  map(ctx, { each, sums, work }) {
-    const { weights, intercept } = ctx.options;
-    each({}, ([storage, count, directory, d, scale], at, costs) => {
-      call(ctx, 'linear_scores', {
-        storage,
-        count,
-        directory,
-        d,
-        scale,
-        weights: costs,
-        w: weights,
-        intercept,
-        scores: at('scores'),
-        sums,
-        work,
-      });
-    });
-  },
+  shape: ({ options }: Setup<LinearScoreOptions>) => ({
+    w: options.weights,
+    intercept: options.intercept,
+  }),
+  buffers: () => ({ sums: f64(3) }),
+  perRow: () => ({ scores: f64(1) }),
+});
+
+const scoreRows = solver.task('score', {}, (ctx, { scan }) => {
+  const sums = ctx.array('f64', 3);
+  const operands = { ...ctx.shape, sums };
+  scan((chunk) => callKernel(ctx, 'linear_scores', operands, chunk));
+  return { sums: [...sums] };
+});
+
+export const linearScore = solver.program(['sums'], function* (ctx) {
+  ctx.buffers.sums.set((yield* scoreRows(ctx)).sums);
 });

@@ -1,6 +1,5 @@
 // A worker's view of one partition in the Newton solver: slices of its rows, and the addresses of its vectors and sums.
 import type { PushContext } from '../../../../engine/program/program.ts';
-import type { RowArguments } from '../../../core/parallel/map-rows.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { visitRows, type RowReader } from '../../../../engine/dataset/rows/blocks.ts';
 import { partitionRows, storageCode, weightsAddress } from '../../../core/parallel/rows.ts';
@@ -118,3 +117,5 @@ export function getLossArgs({ data, options }: Push, row: number, machine: numbe
     offsets: added,
   };
 }
+
+type RowArguments = readonly [number, number, number, number, number];

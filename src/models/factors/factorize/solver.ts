@@ -1,0 +1,48 @@
+// The buffers of a factorization (program.ts).
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { unpackBytes } from '../../core/parallel/rows.ts';
+import { f32, f64 } from '../../core/solver/buffers.ts';
+import { Solver } from '../../core/solver/solver.ts';
+import { scaleWorkBytes } from '../../core/work-sizes.ts';
+import { factorBuffers, factorExtents, productBytes } from '../products.ts';
+import { computeFactorizeShape, countSumCells } from './layout.ts';
+
+export const solver = new Solver({
+  name: 'factorize-rows',
+  shape: computeFactorizeShape,
+  buffers: ({ d, k, width, data }) => ({
+    // H by columns, its packed transpose, H Hᵀ, and the sum of each vector.
+    ...factorBuffers(data, width),
+    transposed: f32(data.storage === 'csr' ? 0 : factorExtents(data, width).panels + 16 * width),
+    gram: f32(width * width),
+    totals: f32(width),
+    origin: f32(d + 4),
+    unitScales: f32(d),
+    ones: f64(d + width),
+    products: f32(d * width),
+    scratch: f64(Math.ceil(Math.max(width * width * 12, scaleWorkBytes(width)) / 8)),
+    // The sums of a mini-batch, and their moving average.
+    sums: f64(countSumCells({ d, width })),
+    kept: f64(countSumCells({ d, width })),
+    parts: f32(k * d),
+    results: f64(k + 6),
+  }),
+  constants: ['origin', 'unitScales'],
+  local: ({ d, k, isDrawn }) => ({ drawn: f32(isDrawn ? k * d : 0) }),
+  perRow: ({ width, isDrawn }) => ({
+    w: f32(width),
+    norms: f64(Number(isDrawn)),
+    sizes: f32(Number(isDrawn)),
+  }),
+  workBytes: ({ data, width, coding }) =>
+    unpackBytes(data as Samples, width * 12 + coding + productBytes(data, width)),
+});
+
+export type Driver = typeof solver.Driver;
+/** A worker in a task that reads H. */
+export type Encoder = typeof solver.Worker & {
+  readonly buffers: Pick<
+    Driver['buffers'],
+    'V' | 'panels' | 'transposed' | 'gram' | 'totals' | 'origin'
+  >;
+};
