@@ -16,6 +16,9 @@ export { gram_correlate, cholesky, cholesky_solve_vector, cholesky_solve, choles
 export { directory_dense, directory_csr, directory_shuffle, directory_count, directory_entries, directory_gather, directory_weigh, csr_count_columns, columns_moments, row_dense, rows_distances } from './data';
 export * from './linear/columns';
 export * from './linear/consensus';
+export { dual_select, dual_shuffle, dual_moments, dual_copy } from './dual/batch';
+export * from './dual/scalar';
+export * from './dual/multiclass';
 export * from './linear/gram';
 export * from './linear/block';
 export * from './linear/phases';

@@ -3,6 +3,7 @@ import type { AnyProgram } from '../engine/program/program.ts';
 
 const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   kmeans: async () => (await import('./clusters/lloyd.ts')).kmeansProgram,
+  'dual-ascent': async () => (await import('./linear/solvers/dual/program.ts')).dualProgram,
   'column-moments': async () => (await import('./core/parallel/moments.ts')).columnMoments,
   'host-sums': async () => (await import('./core/parallel/host-sums.ts')).hostSumsProgram,
   consensus: async () => (await import('./linear/solvers/consensus/program.ts')).consensusProgram,

@@ -1,0 +1,67 @@
+// The duality gap of a problem, for weights w and duals β that imply the weights u.
+//
+//   gap = Σ_i gap_i(β_i, w) + l2/2 ‖w − u‖²          if Σ β = 0, or there is no intercept
+//
+// Otherwise the gap is that of feasible duals: those of the heavier sign, scaled by 1 − t. gap_i is convex in β_i and
+// equals the row's loss at 0, so the first term grows by at most t Σ loss_i; u moves by at most t Σ |β_i| ‖x_i‖ / l2.
+// Several classes have no such scaling. Their gap gets ‖Σ β‖₁, which covers intercepts within 1 of their optimum.
+import { sumBy } from '../../../../base/lists.ts';
+import type { Steps } from '../../../core/solver/solver.ts';
+import { clear } from '../../../core/solver/vectors.ts';
+import { computePenalty, viewWeights, type Driver } from './layout.ts';
+import { shortenLocalSteps } from './replicated.ts';
+import type { ProblemState } from './state.ts';
+import { gatherWeights, sumRows } from './tasks.ts';
+
+/** Allows for the rounding errors that u accumulates in f32. They enter the gap squared. */
+export const minRelativeGap = 1e-8;
+
+/** The gap besides the rows' terms. `loss`, `norm`: Σ loss_i and Σ |β_i| ‖x_i‖ of the heavier sign, over its Σ |β_i|. */
+export function computeCoupling(
+  { shape: { l2, classes } }: Driver,
+  { cursor, distance }: ProblemState,
+  { loss, norm }: Readonly<Record<'loss' | 'norm', number>>,
+): number {
+  const imbalance = sumBy(cursor.imbalance, Math.abs);
+  if (classes > 1 || imbalance === 0) return imbalance + (l2 / 2) * distance ** 2;
+  return imbalance * loss + (l2 / 2) * (distance + (imbalance * norm) / l2) ** 2;
+}
+
+/** Measures the objective, and keeps the weights if they are the best so far. `atZero`: first sets them to 0. */
+export function* measurePrimal(ctx: Driver, problems: readonly ProblemState[], atZero = false) {
+  const { d, classes, width, outputs } = ctx.shape;
+  const all = problems.map(({ cursor: { problem, limit } }) => ({ problem, limit, atZero }));
+  if (all.length > 0) yield* gatherWeights(ctx);
+  return (yield* sumRows(ctx, all)).map((sums, i) => {
+    const state = problems[i]!;
+    const w = viewWeights(ctx, state.cursor.problem);
+    const primal = sums.loss + computePenalty(ctx, atZero ? clear(ctx, w) : w);
+    if (primal < state.primal) {
+      Object.assign(state, { primal, wrong: sums.wrong });
+      const to = ctx.buffers.solution.byteOffset + state.cursor.problem * 4;
+      ctx.kernels.dual_copy(d + 1, classes, width, w.byteOffset, outputs, to);
+    }
+    return { ...sums, state, primal };
+  });
+}
+
+/** Measures both bounds, and marks the problems that are solved. */
+export function* measureGaps(ctx: Driver, problems: readonly ProblemState[]): Steps<void> {
+  const { intercept, tolerance } = ctx.options;
+  for (const { state, primal, rowGaps, ...sums } of yield* measurePrimal(ctx, problems)) {
+    if (intercept) state.cursor.imbalance = sums.imbalance;
+    const [mass = 0, loss = 0, norm = 0] = sums.imbalance[0]! > 0 ? sums.positive : sums.negative;
+    const coupling = computeCoupling(ctx, state, { loss: loss / mass, norm: norm / mass });
+    const dual = primal * (1 - minRelativeGap) - Math.max(0, rowGaps) - coupling;
+    // A bound that assumes nearly optimal intercepts counts only while it is the latest.
+    state.dual = Math.max(dual || 0, isBoundStrict(ctx) ? state.dual : 0);
+    const gap = state.primal - state.dual;
+    if (gap / (state.primal || 1) <= tolerance) state.status = 'solved';
+    const wasExpected = state.estimate <= state.cursor.threshold;
+    if (state.merge && wasExpected && rowGaps > coupling) shortenLocalSteps(state.merge);
+    if (state.dual > 0) state.calibration = Math.max(0.1, (0.9 * state.estimate) / gap);
+  }
+}
+
+export const isBoundStrict = ({ shape, options }: Driver): boolean =>
+  shape.classes === 1 || !options.intercept;

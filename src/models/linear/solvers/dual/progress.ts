@@ -1,0 +1,35 @@
+// Decides when the dual ascent gives up. Work and budgets are in full passes over the rows. Pure.
+
+/** The estimated gap, relative to the objective, after some work. */
+export type Sample = { readonly work: number; readonly gap: number };
+
+/**
+ * True if the data alone shows that the ascent would exceed its budget. `condition`: the mean φ″ ‖x‖² / nλ. With many
+ * rows for each weight, most directions of the dual leave the weights unchanged, and each e-fold reduction of the
+ * error along them takes about that many passes.
+ */
+export const isHopeless = (
+  { condition, rowsPerWeight }: Readonly<Record<'condition' | 'rowsPerWeight', number>>,
+  budget: number,
+): boolean => rowsPerWeight > 4 && condition > budget;
+
+/** The gap often rises at first, and shrinking takes a while to pay: this much is spent before any projection. */
+const trial = { samples: 4, budgetShare: 1 / 16 } as const;
+
+/** True if the gap, falling as in the later half of `history`, needs more than `budget` to reach `tolerance`. */
+export function exceedsBudget(
+  history: readonly Sample[],
+  tolerance: number,
+  budget: number,
+): boolean {
+  const last = history.at(-1)!;
+  if (history.length < trial.samples || last.work < trial.budgetShare * budget) return false;
+  // Projections can stay too hopeful for ever if the convergence is sublinear.
+  if (last.work > 2 * budget) return true;
+  const recent = history.slice((history.length >> 1) - 1);
+  // The estimate jumps when shrunk rows return, so the fall is taken between its extremes.
+  const highest = Math.max(...recent.slice(0, recent.length >> 1).map(({ gap }) => gap));
+  const lowest = Math.min(...recent.slice(recent.length >> 1).map(({ gap }) => gap));
+  const rate = Math.log(highest / lowest) / (last.work - recent[0]!.work);
+  return Math.log(lowest / tolerance) > Math.max(0, rate) * budget;
+}

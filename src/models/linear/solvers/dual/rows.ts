@@ -1,0 +1,183 @@
+// A worker's visits to the rows of a partition: steps in a random order, and measurements (assembly/dual).
+//
+// A pass takes groups of adjacent rows in a new order, from several blocks in turn, and shuffles them in batches.
+import { maxBy, upTo } from '../../../../base/lists.ts';
+import { createPrng, type Prng } from '../../../../base/prng.ts';
+import { splitRange } from '../../../../base/ranges.ts';
+import type { RowBlock } from '../../../../engine/dataset/rows/block-source.ts';
+import { ranges } from '../../../../engine/scheduler/rotation.ts';
+import { drawOrder } from '../../../core/parallel/orders.ts';
+import { rangeItems } from '../../../core/parallel/phases.ts';
+import { storageCode, weightsAddress } from '../../../core/parallel/rows.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
+import { batchRows, countSlotBytes, dualsPiece, layOutWork, type Worker } from './layout.ts';
+
+/** Number of a file's blocks that a thread has in memory at once. */
+export const residentBlocks = 16;
+/** A row at a random address misses the cache in five arrays, so rows are read in groups of up to this many. */
+const maxGroupRows = 16;
+
+/** The rows of a partition, in one problem. */
+type Part = { readonly problem: number; readonly partition: number };
+
+function locateDuals(ctx: Worker, { problem, partition }: Part, row: number) {
+  const { shape } = ctx;
+  const { first, last } = ctx.partition(partition);
+  const offset = (problem % shape.slots) * countSlotBytes(shape, partition);
+  const slot = ctx.pieces(dualsPiece).at(partition) + offset;
+  return {
+    duals: slot + (row - first) * shape.width * 4,
+    skips: slot + (last - first) * shape.width * 4 + row - first,
+    costs: weightsAddress(ctx.data, row),
+  };
+}
+
+export function clearDuals(ctx: Worker, part: Part): void {
+  const { duals } = locateDuals(ctx, part, ctx.partition(part.partition).first);
+  ctx.arena.wipe(duals, countSlotBytes(ctx.shape, part.partition));
+}
+
+/** The operands that all kernels share, with `sums` set to 0. */
+export function prepareOperands({ data, shape, options, work }: Worker, problem: number) {
+  const { batch, kernel } = layOutWork(shape);
+  return {
+    storage: storageCode[data.storage],
+    d: shape.d,
+    scale: data.scale,
+    loss: shape.code,
+    positive: shape.isRegression ? -1 : shape.problems > 1 ? problem : 1,
+    epsilon: options.loss.parameter ?? 0,
+    K: shape.classes,
+    width: shape.width,
+    sums: new Float64Array(work.buffer, work.byteOffset, 9 + shape.classes).fill(0),
+    batch: work.byteOffset + batch,
+    work: work.byteOffset + kernel,
+  };
+}
+
+/** Returns the sums of `dual_scalar_measure` at the weights `w`; null stands for zeros. */
+export function measureRows(
+  ctx: Worker,
+  part: Part,
+  { w, limit }: { readonly w: Float32Array | null; readonly limit: number },
+) {
+  const operands = { ...prepareOperands(ctx, part.problem), w, limit };
+  const kernel = ctx.shape.width === 1 ? 'dual_scalar_measure' : 'dual_multiclass_measure';
+  ctx.partition(part.partition).scan(({ row, count, directory }) => {
+    const { duals, skips, costs } = locateDuals(ctx, part, row);
+    callKernel(ctx, kernel, { count, directory, duals, skips, costs }, operands);
+  });
+  const [rowGaps = 0, loss = 0, wrong = 0, ...rest] = operands.sums;
+  const [positive, negative, imbalance] = [rest.slice(0, 3), rest.slice(3, 6), rest.slice(6)];
+  return { rowGaps, loss, wrong, positive, negative, imbalance };
+}
+
+/** One of the `rounds` parts of a pass. */
+export type Round = Readonly<Record<'pass' | 'round' | 'rounds', number>> & {
+  readonly isMixed?: boolean;
+};
+
+/** Orders the groups of a block. `select` writes the rows of some of the round's steps to a batch. */
+function orderBlock(
+  ctx: Worker,
+  { block, prng, ...part }: Part & { readonly block: RowBlock; readonly prng: Prng },
+  { round, rounds }: Omit<Round, 'pass'>,
+) {
+  const { dual_select } = ctx.kernels;
+  const { n, width, replicas } = ctx.shape;
+  const [count, directory] = [block.last - block.first, block.directory];
+  const group = Math.min(maxGroupRows, Math.ceil(n / replicas / batchRows));
+  const groups = Math.ceil(count / group);
+  const { a, c } = drawOrder(prng, Math.max(1, groups));
+  const { first, last } = splitRange(groups, rounds, round);
+  const { duals, skips, costs } = locateDuals(ctx, part, block.first);
+  const select = (done: number, steps: number, batch: number) => {
+    const [from, to] = [first + done, Math.min(last, first + done + steps)];
+    if (from >= to) return 0;
+    return dual_select(from, to, group, a, c, count, directory, costs, width, duals, skips, batch);
+  };
+  return { steps: last - first, select };
+}
+
+/** Yields the blocks that are in memory together. A file is read in every round. */
+function* leaseBlocks(ctx: Worker, part: Part, { pass, round, rounds, isMixed }: Round) {
+  const { partitions } = ctx;
+  const open = (partition: number) => {
+    const { first, last } = ctx.partition(partition);
+    const prng = createPrng(ctx.seed, pass * partitions + partition);
+    return { prng, source: ctx.reader.blocks({ first, last }) };
+  };
+  if (isMixed === true) {
+    const share = { round: round * partitions + part.partition, rounds: rounds * partitions };
+    yield upTo(partitions).map((partition) => {
+      const { prng, source } = open(partition);
+      return orderBlock(ctx, { ...part, partition, prng, block: source.lease(0) }, share);
+    });
+    return;
+  }
+  const { prng, source } = open(part.partition);
+  const { a, c } = source.count > 1 ? drawOrder(prng, source.count) : { a: 1, c: 0 };
+  for (const resident of ranges(source.count, Math.ceil(source.count / residentBlocks))) {
+    const blocks = rangeItems(resident).map((i) => (a * i + c) % source.count);
+    yield blocks.map((i) =>
+      orderBlock(ctx, { ...part, prng, block: source.lease(i) }, { round, rounds }),
+    );
+    for (const block of blocks) source.release(block);
+  }
+}
+
+/** See `dual_scalar_ascend`. */
+type Step = Readonly<Record<'limit' | 'inverse' | 'rate' | 'boost', number>> &
+  Readonly<Record<'w' | 'steps' | 'out', Float32Array | number>>;
+
+/** Takes a step for each row of a round. `visits` is their number; the other sums are those of the kernels. */
+export function ascendRows(ctx: Worker, round: Part & Round, step: Step) {
+  const { problem, partition, pass } = round;
+  const operands = Object.assign(prepareOperands(ctx, problem), step);
+  const { storage, batch, sums } = operands;
+  const family = ctx.shape.width === 1 ? 'scalar' : ctx.shape.isSmooth ? 'softmax' : 'crammer';
+  const kernel = `dual_${family}_ascend` as const;
+  const prng = createPrng(ctx.seed, pass);
+  let [count, visits] = [0, 0];
+  const flush = () => {
+    ctx.poll();
+    ctx.kernels.dual_shuffle(storage, count, prng.below(2 ** 30), batch);
+    callKernel(ctx, kernel, { count }, operands);
+    visits += count;
+    count = 0;
+  };
+  for (const blocks of leaseBlocks(ctx, { problem, partition }, round)) {
+    const turn = Math.ceil(batchRows / maxGroupRows / blocks.length);
+    const steps = maxBy(blocks, (block) => block.steps, 0);
+    for (let done = 0; done < steps; done += turn) {
+      for (const { select } of blocks) {
+        count += select(done, turn, batch + count * 16);
+        if (count >= batchRows) flush();
+      }
+    }
+    flush();
+  }
+  return { rowGaps: sums[0]!, loss: sums[1]!, violation: sums[2]!, visits };
+}
+
+/** Sets duals of 0 to −φ′ at the weights `w`, which is a step without curvature. Adds their Σ β (x, 1) / l2 to `out`. */
+export function deriveDuals(ctx: Worker, part: Part, vectors: Pick<Step, 'w' | 'out'>): void {
+  const step = {
+    limit: findInitialLimit(ctx.shape),
+    inverse: 0,
+    rate: 1 / ctx.shape.l2,
+    boost: 1,
+    steps: 0,
+  };
+  ascendRows(ctx, { ...part, pass: 0, round: 0, rounds: 1 }, { ...step, ...vectors });
+}
+
+/** The `limit` that skips no row. */
+export const findInitialLimit = ({ hasMargin }: Worker['shape']): number =>
+  hasMargin ? Infinity : 0;
+
+/** The `limit` after a pass: its largest violation, or without a margin a small fraction of the rows' mean gap. */
+export const findNextLimit = (
+  { hasMargin, n }: Worker['shape'],
+  { violation, rowGaps }: ReturnType<typeof ascendRows>,
+): number => (hasMargin ? violation || Infinity : (0.02 * rowGaps) / n);

@@ -1,0 +1,121 @@
+// Runs the dual ascent (program.ts), and reads its results.
+import { sumBy } from '../../../../base/lists.ts';
+import { defaultPartitionCount } from '../../../../base/world.ts';
+import { withShuffledRows } from '../../../../data/shuffle/samples.ts';
+import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import { leasedBytes } from '../../../../engine/dataset/rows/file-blocks.ts';
+import type { Session } from '../../../core/model.ts';
+import { bufferAddress, countEntries, run, viewBufferF64 } from '../../../core/run.ts';
+import {
+  countTreeVectors,
+  estimateBufferBytes,
+  type SizeEstimate,
+} from '../../../core/size-estimate.ts';
+import type { Loss, Problem, Solution, SolverRequest } from '../problem.ts';
+import {
+  computeShape,
+  countSlotBytes,
+  describeLoss,
+  dualsPiece,
+  layOutWork,
+  type DualOptions,
+} from './layout.ts';
+import { dualProgram } from './program.ts';
+import { chooseRowOrder } from './row-order.ts';
+import { residentBlocks } from './rows.ts';
+
+/** A replica needs this many vector operations in a pass, and entries for each column that it merges. */
+export const replicaLimits = {
+  operations: 1 << 22,
+  entriesPerColumn: 16,
+  min: 4,
+  max: 16,
+} as const;
+
+/**
+ * Replicas on a single host: a power of 2 that depends on the data alone, so that results do not depend on the threads.
+ * One-vs-rest classes already occupy the threads, and a loss that is not smooth takes too many short passes to merge.
+ */
+export function countReplicas(data: Samples, loss: Loss): number {
+  const { problems, width, isSmooth } = describeLoss(data, loss);
+  if (problems > 1 || !isSmooth || data.spill !== undefined) return 1;
+  const { operations, entriesPerColumn, min, max } = replicaLimits;
+  const entries = countEntries(data);
+  const count = Math.min(
+    max,
+    (entries * Math.ceil(width / 4)) / operations,
+    entries / data.columns / entriesPerColumn,
+  );
+  return count >= min ? 2 ** Math.floor(Math.log2(count)) : 1;
+}
+
+/** Several hosts must use the partitions that their rows were split by. A resumed run keeps those of its checkpoint. */
+function choosePartitions({ world, keeping }: Session, data: Samples, loss: Loss): number {
+  if (world.size > 1) return defaultPartitionCount(world);
+  const saved = keeping?.next?.parts.filter((name) => name.split(' ')[0] === dualsPiece);
+  return saved?.length || countReplicas(data, loss);
+}
+
+/** Bytes that the solver allocates on one host. */
+export function estimateDualBytes(estimate: SizeEstimate, loss: Loss): number {
+  const { data, threads, workers = threads, hosts = 1 } = estimate;
+  const partitions =
+    hosts > 1 ? defaultPartitionCount({ threads: [workers] }) : countReplicas(data, loss);
+  const setup = { data, partitions, options: { loss } as DualOptions };
+  const shape = computeShape(setup);
+  // The all-reduce stages about two more vectors.
+  const vectors =
+    partitions > 1 ? countTreeVectors(estimate, partitions) + (hosts > 1 ? 2 : 0) : shape.slots;
+  const leased = data.spill === undefined ? 0 : leasedBytes(data, threads * residentBlocks);
+  const duals = Math.ceil(partitions / hosts) * shape.slots * countSlotBytes(shape, 0);
+  const scratch = vectors * shape.length * 4 + threads * layOutWork(shape).bytes;
+  return estimateBufferBytes(dualProgram, estimate, setup) + duals + scratch + leased;
+}
+
+/**
+ * Gives up on a problem whose remaining work would exceed `budget` full passes, and returns its best weights. `bounds`: a
+ * lower bound on each problem's optimum. `passes` includes `passesDone`. Only the weights stay allocated.
+ */
+export async function solveDual(
+  session: Session,
+  request: SolverRequest,
+  problem: Problem & { readonly budget: number },
+): Promise<Solution & { readonly bounds: readonly number[]; readonly solved: readonly boolean[] }> {
+  const { host, world } = session;
+  const { arena, threads } = host;
+  const { data, seed, audit, partitions = choosePartitions(session, data, problem.loss) } = request;
+  const { problems, outputs } = describeLoss(data, problem.loss);
+  const sizes = { data, threads, workers: sumBy(world.threads), hosts: world.size };
+  // Explicit partitions give the same bits on one host as on several.
+  const needs = {
+    solverBytes: estimateDualBytes(sizes, problem.loss),
+    mayMix: request.partitions === undefined,
+  };
+  const order = partitions > 1 ? await chooseRowOrder(session, data, needs) : 'kept';
+  const options: DualOptions = { ...problem, isMixed: order === 'mixed' };
+  const stepNs = countEntries(data) * (3 + outputs);
+  const mark = arena.mark();
+  const train = (rows: Samples) =>
+    run(session, dualProgram, { data: rows, seed, audit, options, partitions, stepNs });
+  const result = await (order === 'shuffled'
+    ? withShuffledRows({ arena, world, data, seed }, train)
+    : train(data));
+  const results = viewBufferF64(session, result, 'results').subarray(0, 4 + 2 * problems);
+  const [objective = 0, gap = 0, passes = 0, wrong = 0, ...rest] = results;
+  const [bounds, solved] = [rest.slice(0, problems), rest.slice(problems).map(Boolean)];
+  arena.release(mark);
+  const [from, bytes] = [bufferAddress(result, 'solution'), (data.columns + 1) * outputs * 4];
+  const at = arena.allocate(bytes);
+  arena.u8.copyWithin(at, from, from + bytes);
+  return {
+    run: result,
+    at,
+    objective,
+    gap,
+    passes,
+    wrong,
+    converged: gap <= problem.tolerance,
+    bounds,
+    solved,
+  };
+}
