@@ -16,7 +16,7 @@ import {
 } from './designs.ts';
 import { withHost } from './hosts.ts';
 import { createTestPrng } from './lab.ts';
-import type { PhaseWork } from '../../src/models/linear/solvers/scheduled-cd/phase.ts';
+import type { TaskCall } from '../../src/models/core/solver/solver.ts';
 
 type Driven = Solution & {
   /** In order: the dispatched works, and those in flight besides. */
@@ -25,7 +25,7 @@ type Driven = Solution & {
   readonly latest: number;
 };
 
-type Flight = { readonly works: readonly PhaseWork[]; done: number };
+type Flight = { readonly works: readonly TaskCall[]; readonly replies: unknown[]; done: number };
 
 /** A host whose memory is driven. */
 export function withDrivenHost(body: (host: Host) => void): Promise<void> {
@@ -117,7 +117,7 @@ export function drive(
   const states = Array.from({ length: workers }, (_, worker) =>
     scheduledCdProgram.start({ ...context, ...rows, worker }),
   );
-  const behind = states.map((): { flight: Flight; work: PhaseWork }[] => []);
+  const behind = states.map((): { flight: Flight; work: TaskCall }[] => []);
   const flights: Flight[] = [];
   const depth = scheduledCdProgram.pipeline?.(setup) ?? 0;
   let latest = 0;
@@ -126,7 +126,7 @@ export function drive(
     const works = scheduledCdProgram.schedule!(scheduling);
     wants = works !== undefined;
     if (works === undefined) return;
-    const flight = { works, done: 0 };
+    const flight = { works, replies: [], done: 0 };
     flights.push(flight);
     works.forEach((work, worker) => behind[worker]!.push({ flight, work }));
     latest = Math.max(latest, ...behind.map(({ length }) => length));
@@ -144,7 +144,7 @@ export function drive(
       end: () => undefined,
     };
     // This program calls no collectives.
-    scheduledCdProgram.push(own as never, work);
+    flight.replies[worker] = scheduledCdProgram.push(own as never, work);
     flight.done += 1;
   };
   for (;;) {
@@ -155,7 +155,7 @@ export function drive(
     else if (oldest.done === oldest.works.length) {
       acts.push(() => {
         flights.shift();
-        scheduledCdProgram.pull!(scheduling, []);
+        scheduledCdProgram.pull!(scheduling, oldest.replies);
         wants = true;
       });
     }

@@ -17,6 +17,7 @@ import {
   type DiskColumns,
 } from './column-file.ts';
 import { call } from '../../core/parallel/call.ts';
+import type { RowReader } from '../../../engine/dataset/rows/blocks.ts';
 
 type ColumnContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll'>;
 
@@ -74,6 +75,38 @@ export function chunkRowIndex(
     },
   };
 }
+
+/** The chunks of a partition's rows, in memory or on disk. */
+export const readChunks = (
+  ctx: Pick<ColumnContext, 'poll'> & { readonly data: Samples; readonly reader: RowReader },
+  range: Range,
+): RowChunks => ({
+  *[Symbol.iterator]() {
+    const source = ctx.reader.blocks(range);
+    for (let i = 0; i < source.count; i++) {
+      const { first, last, directory } = source.lease(i);
+      for (const [count, done, at] of chunkRowIndex(ctx, ctx.data, {
+        at: directory,
+        count: last - first,
+      })) {
+        yield [count, first - range.first + done, at];
+      }
+      source.release(i);
+    }
+  },
+});
+
+/** Builds the columns of a solver's partition. `at`: memory for their entries; by default it is allocated. */
+export const transposePartition = (
+  ctx: ColumnContext & Parameters<typeof readChunks>[0],
+  range: Range,
+  at?: number,
+): Columns =>
+  buildColumns(ctx, ctx.data, {
+    rows: range.last - range.first,
+    chunks: readChunks(ctx, range),
+    allocateEntries: (bytes) => at ?? ctx.arena.allocate(bytes),
+  });
 
 /** Builds the columns of rows [first, last), which lie on this host, in the arena. */
 export function loadColumns(ctx: ColumnContext, data: Samples, range: Range): Columns {

@@ -3,69 +3,57 @@
 // from the columns, not taken from the filter's cache.
 //
 //   a partition's record   Σ x of `count` variables │ Σ x² │ Σ x_j x_k, `count` for each of `newCount`
-import type { Context } from '../../../../engine/program/program.ts';
-import type { Columns } from '../../shared/column-file.ts';
-import { addColumns, computeColumnDots } from '../../shared/columns.ts';
-import type { Flow } from './flow.ts';
-import { auditCells } from './layout.ts';
-import { sendAndWait, countRows, type Problem } from './scheduler.ts';
-import type { PhaseWork, AuditRequest, PairCorrelations } from './phase.ts';
+import { defineState, type Steps } from '../../../core/solver/solver.ts';
+import { computeColumnDots } from '../../shared/columns.ts';
+import { phaseSolver, sendPartial, sumPartials, type Driver } from './layout.ts';
+import { getPart, multiplyColumn, readsCandidates } from './worker.ts';
 
 export const pairKey = (j: number, k: number) => `${Math.min(j, k)} ${Math.max(j, k)}`;
 
-type KernelContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll' | 'scratch'>;
+/** The correlations of the phase that is about to begin, by `pairKey`: Pearson's with an intercept, else cosines. */
+export const getAuditedPairs = defineState(() => new Map<string, number>());
 
-/** Writes a partition's record at `out`. `column`: scratch vector of one f64 per row, all zeros before and after. */
-export function measurePairs(
-  ctx: KernelContext,
-  { columns, column }: { readonly columns: Columns; readonly column: number },
-  { count, newCount, list, out }: AuditRequest & { readonly list: number; readonly out: number },
-): void {
-  const { f64 } = ctx.arena;
-  const [squares, products] = [out + count * 8, out + count * 16];
-  const allColumns = { at: list, count };
-  f64.fill(1, column / 8, column / 8 + columns.rows);
-  computeColumnDots(ctx, columns, { list: allColumns, v: column, out });
-  f64.fill(0, column / 8, column / 8 + columns.rows);
-  const factor = ctx.scratch.at;
-  for (let k = 0; k < count; k++) {
-    const single = { at: list + k * 4, count: 1 };
-    f64[factor / 8] = 1;
-    addColumns(ctx, columns, { list: single, a: factor, v: column });
-    computeColumnDots(ctx, columns, { list: single, v: column, out: squares + k * 8 });
-    const line = products + k * count * 8;
-    if (k < newCount) computeColumnDots(ctx, columns, { list: allColumns, v: column, out: line });
-    // Subtracting the column again leaves exact zeros.
-    f64[factor / 8] = -1;
-    addColumns(ctx, columns, { list: single, a: factor, v: column });
-  }
-}
+const measurePairs = phaseSolver.task(
+  'audit',
+  readsCandidates,
+  (ctx, { index }, { count, newCount }) => {
+    const part = getPart(ctx, index);
+    const { columns, column } = part;
+    const out = sendPartial(ctx, index, (2 + newCount) * count);
+    const list = { at: ctx.buffers.candidates.byteOffset, count };
+    const ones = ctx.arena.f64.subarray(column / 8, column / 8 + columns.rows).fill(1);
+    computeColumnDots(ctx, columns, { list, v: column, out });
+    ones.fill(0);
+    for (let k = 0; k < count; k++) {
+      const single = list.at + k * 4;
+      multiplyColumn(ctx, part, {
+        single,
+        list: { at: single, count: 1 },
+        out: out + (count + k) * 8,
+      });
+      if (k < newCount) multiplyColumn(ctx, part, { single, list, out: out + (2 + k) * count * 8 });
+    }
+  },
+);
 
 /** Computes the correlations of the `picked` variables with each other and with the variables in flight. */
 export function* auditPairs(
-  problem: Problem,
+  ctx: Driver,
   picked: Int32Array,
   inFlight: readonly number[],
-): Flow<PhaseWork, PairCorrelations> {
-  const { ctx, shape } = problem;
-  const list = Int32Array.from([...picked, ...inFlight]);
+): Steps<void> {
+  const list = [...picked, ...inFlight];
   const [count, newCount] = [list.length, picked.length];
-  ctx.arena.i32.set(list, ctx.buffer('candidates') / 4);
-  ctx.share('candidates', 0, count * 4);
-  yield* sendAndWait(problem, { kind: 'audit', count, newCount });
-  const sum = (index: number) => {
-    let total = 0;
-    for (let p = 0; p < ctx.partitions; p++) {
-      total += ctx.arena.f64[ctx.buffer('audit') / 8 + p * auditCells(shape) + index] ?? NaN;
-    }
-    return total;
-  };
-  const n = countRows(problem);
-  const mean = (k: number) => (ctx.options.intercept ? sum(k) / n : 0);
+  ctx.buffers.candidates.set(list);
+  yield* measurePairs(ctx, { count, newCount });
+  const sums = sumPartials(ctx, (2 + newCount) * count);
+  const n = ctx.shape.rows;
+  const mean = (k: number) => (ctx.options.intercept ? sums[k]! / n : 0);
   const means = Array.from(list, (_, k) => mean(k));
-  const moment = (index: number, j: number, k: number) => sum(index) - n * means[j]! * means[k]!;
+  const moment = (index: number, j: number, k: number) => sums[index]! - n * means[j]! * means[k]!;
   const norms = means.map((_, k) => Math.sqrt(moment(count + k, k, k)));
-  const correlations = new Map<string, number>();
+  const correlations = getAuditedPairs(ctx.state);
+  correlations.clear();
   for (let j = 0; j < newCount; j++) {
     for (let k = j + 1; k < count; k++) {
       const scale = norms[j]! * norms[k]!;
@@ -73,5 +61,4 @@ export function* auditPairs(
       correlations.set(pairKey(list[j]!, list[k]!), scale > 0 ? covariance / scale : 0);
     }
   }
-  return correlations;
 }

@@ -9,64 +9,64 @@
 // If l2 is 0, s shrinks θ until no |x_jᵀθ/n| is above l1. With an intercept, Σ θ must be 0. For the squared loss
 // centred columns are enough for that. For the logistic loss, b first moves to its optimum; then θ is scaled down in
 // the class with the larger sum, until both classes balance.
-import type { Flow } from './flow.ts';
-import { cell } from './layout.ts';
-import { sendAndWait, countRows, sumCell, type Problem } from './scheduler.ts';
-import type { PhaseWork } from './phase.ts';
+import type { Steps } from '../../../core/solver/solver.ts';
+import type { Problem } from './scheduler.ts';
+import { computeGradient, measureLoss, sumEntropy, type DualPoint } from './worker.ts';
 
 export type Certificate = { readonly objective: number; readonly dual: number };
-type DualPoint = { readonly t: number; readonly s0: number; readonly s1: number };
 
 const maxNewtonSteps = 30;
 /** Tolerance on the mean slope in `balanceDuals`. Rescaling the duals of each class removes the remaining imbalance. */
 const balanceTolerance = 1e-12;
 
 /** Measures the loss at the current offset. The workers first apply the changes that they have not received yet. */
-function* measure(problem: Problem): Flow<PhaseWork> {
+function* measure(problem: Problem): Steps<readonly number[]> {
   const { delivered: from, ended: to, offset: t } = problem;
-  yield* sendAndWait(problem, { kind: 'measure', t, s0: 1, s1: 1, from, to });
+  const { sums } = yield* measureLoss(problem.ctx, { t, s0: 1, s1: 1, from, to });
   problem.delivered = to;
+  return sums;
 }
 
-/** Moves the intercept to its optimum. Returns a factor for the duals of each class, so that all duals add up to 0. */
-function* balanceDuals(problem: Problem): Flow<PhaseWork, DualPoint> {
-  const n = countRows(problem);
+/** Moves the intercept to its optimum. Returns the loss, and a factor for each class that makes the duals add up to 0. */
+function* balanceDuals(problem: Problem): Steps<DualPoint & { readonly loss: number }> {
+  let sums = yield* measure(problem);
+  if (!problem.ctx.options.intercept) return { loss: sums[0]!, t: problem.offset, s0: 1, s1: 1 };
+  const n = problem.shape.rows;
   for (let step = 0; step < maxNewtonSteps; step++) {
-    const slope = sumCell(problem, cell.slopes);
-    const curvature = sumCell(problem, cell.curvature);
+    const [, slope = 0, curvature = 0] = sums;
     if (Math.abs(slope) <= balanceTolerance * n || !(curvature > 0)) break;
     // Clamp the Newton step to ±1: it overshoots where the loss is nearly linear.
     problem.offset -= Math.max(-1, Math.min(1, slope / curvature));
-    yield* measure(problem);
+    sums = yield* measure(problem);
   }
-  const [mass1, mass0] = [sumCell(problem, cell.mass1), sumCell(problem, cell.mass0)];
+  const [loss = 0, , , mass1 = 0, mass0 = 0] = sums;
   const scaleFactor = (otherMass: number, mass: number) =>
     mass > otherMass ? otherMass / mass : 1;
-  return { t: problem.offset, s0: scaleFactor(mass1, mass0), s1: scaleFactor(mass0, mass1) };
+  return { loss, t: problem.offset, s0: scaleFactor(mass1, mass0), s1: scaleFactor(mass0, mass1) };
 }
 
 /** Writes the gradient of all variables, not divided by n, to its buffer. Returns the largest absolute value. */
-function* computeFullGradient(
-  problem: Problem,
-  at: DualPoint,
-  slopes: number,
-): Flow<PhaseWork, number> {
+function* computeFullGradient(problem: Problem, at: DualPoint, slopes: number): Steps<number> {
   const { ctx, shape } = problem;
-  yield* sendAndWait(problem, { kind: 'gradient', ...at });
+  yield* computeGradient(ctx, at);
   const { variables } = shape;
-  const buffers = ['gradients', 'means', 'inverses', 'gradient'].map((name) => ctx.buffer(name));
-  const [x = 0, m = 0, r = 0, out = 0] = buffers;
+  const { partials, means, inverses, gradient } = ctx.buffers;
+  const [x = 0, m = 0, r = 0, out = 0] = [partials, means, inverses, gradient].map(
+    (array) => array.byteOffset,
+  );
   return ctx.kernels.phase_gradient(variables, ctx.partitions, slopes, x, m, r, out);
 }
 
 function computePenalty({ ctx, shape, l1, l2 }: Problem): number {
-  return ctx.kernels.phase_penalty(shape.variables, l1, l2, ctx.buffer('weights'));
+  return ctx.kernels.phase_penalty(shape.variables, l1, l2, ctx.buffers.weights.byteOffset);
 }
 
 /** The conjugate of the penalty at θ = −s g. It is 0 if θ is feasible. */
 function computeConjugate({ ctx, shape, l1, l2 }: Problem, s: number, n: number): number {
   if (l2 === 0) return 0;
-  return ctx.kernels.phase_excess(shape.variables, s / n, l1, ctx.buffer('gradient')) / (2 * l2);
+  return (
+    ctx.kernels.phase_excess(shape.variables, s / n, l1, ctx.buffers.gradient.byteOffset) / (2 * l2)
+  );
 }
 
 /** The values of s to try: the largest feasible one, and also 1 if l2 > 0. */
@@ -76,11 +76,9 @@ function listDualScales({ l1, l2 }: Problem, largest: number): readonly number[]
   return feasible < 1 && l1 > 0 ? [1, feasible] : [1];
 }
 
-function* squareCertificate(problem: Problem): Flow<PhaseWork, Certificate> {
-  const n = countRows(problem);
-  yield* measure(problem);
-  const loss = sumCell(problem, cell.loss);
-  const products = sumCell(problem, cell.products);
+function* squareCertificate(problem: Problem): Steps<Certificate> {
+  const n = problem.shape.rows;
+  const [loss = 0, , products = 0] = yield* measure(problem);
   const at = { t: problem.offset, s0: 1, s1: 1 };
   const largest = yield* computeFullGradient(problem, at, -n * problem.offset);
   const duals = listDualScales(problem, largest / n).map(
@@ -89,22 +87,19 @@ function* squareCertificate(problem: Problem): Flow<PhaseWork, Certificate> {
   return { objective: loss / n + computePenalty(problem), dual: Math.max(...duals) };
 }
 
-function* logisticCertificate(problem: Problem): Flow<PhaseWork, Certificate> {
-  const n = countRows(problem);
-  yield* measure(problem);
-  const { intercept } = problem.ctx.options;
-  const at = intercept ? yield* balanceDuals(problem) : { t: problem.offset, s0: 1, s1: 1 };
-  const loss = sumCell(problem, cell.loss);
+function* logisticCertificate(problem: Problem): Steps<Certificate> {
+  const n = problem.shape.rows;
+  const { loss, ...at } = yield* balanceDuals(problem);
   const largest = yield* computeFullGradient(problem, at, 0);
   let dual = -Infinity;
   for (const s of listDualScales(problem, largest / n)) {
-    yield* sendAndWait(problem, { kind: 'entropy', s });
-    dual = Math.max(dual, sumCell(problem, cell.loss) / n - computeConjugate(problem, s, n));
+    const { entropy } = yield* sumEntropy(problem.ctx, s);
+    dual = Math.max(dual, entropy / n - computeConjugate(problem, s, n));
   }
   return { objective: loss / n + computePenalty(problem), dual };
 }
 
-export function* certify(problem: Problem): Flow<PhaseWork, Certificate> {
+export function* certify(problem: Problem): Steps<Certificate> {
   const { loss } = problem.ctx.options;
   return yield* loss === 'square' ? squareCertificate(problem) : logisticCertificate(problem);
 }

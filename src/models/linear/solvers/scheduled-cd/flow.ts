@@ -1,38 +1,47 @@
-// Schedules written as generators, for programs with several work items in flight. The generator yields either work to
-// send, or the number of work items that must have been pulled before it resumes.
-import type { ScheduleContext } from '../../../../engine/program/program.ts';
+// Lets a solver's driver keep several tasks in flight. An ordinary call waits for its own task and all earlier ones.
+//
+//   const ticket = yield* post(ctx, task(ctx, argument));   …   yield* waitFor(ctx, ticket);
+import type { AnyProgram } from '../../../../engine/program/program.ts';
+import { defineState, type Steps, type TaskCall } from '../../../core/solver/solver.ts';
 
-/** `pulled`: the generator resumes once this many work items have been pulled in total. */
-export type FlowStep<Work> = readonly Work[] | { readonly pulled: number };
-export type Flow<Work, T = void> = Generator<FlowStep<Work>, T, void>;
+type FlowContext = { readonly state: object };
 
-export type FlowState<Work> = {
-  flow: Flow<Work> | undefined;
-  pulled: number;
-  /** The value of `pulled` that the generator is waiting for. */
-  awaited: number;
-};
+/** Counts of clocks. The driver resumes when `pulled` reaches `awaited`. */
+const getFlow = defineState(() => ({ sent: 0, pulled: 0, awaited: 0, isPosting: false }));
 
-/** The `startSchedule`, `schedule` and `pull` of a program whose schedule is `flow`. */
-export function createFlowSchedule<Options, Work, State extends FlowState<Work>>(
-  flow: (ctx: ScheduleContext<Options, State>) => Flow<Work>,
-) {
-  type Ctx = ScheduleContext<Options, State>;
-  return {
-    startSchedule: () => ({ flow: undefined, pulled: 0, awaited: 0 }) as State,
-    schedule(ctx: Ctx): readonly Work[] | undefined {
-      const { state } = ctx;
-      state.flow ??= flow(ctx);
-      while (state.pulled >= state.awaited) {
-        const { done, value } = state.flow.next();
-        if (done === true) return undefined;
-        if (!('pulled' in value)) return value;
-        state.awaited = value.pulled;
-      }
-      return undefined;
-    },
-    pull(ctx: Ctx): void {
-      ctx.state.pulled += 1;
-    },
-  };
+const pause: readonly TaskCall[] = [];
+
+/** Starts a task that returns nothing. Returns a ticket for `waitFor`. */
+export function* post({ state }: FlowContext, call: Steps<void>): Steps<number> {
+  const flow = getFlow(state);
+  flow.isPosting = true;
+  for (let step = call.next(); step.done !== true; step = call.next([])) yield step.value;
+  flow.isPosting = false;
+  return flow.sent;
 }
+
+export function* waitFor({ state }: FlowContext, ticket: number): Steps<void> {
+  getFlow(state).awaited = ticket;
+  yield pause;
+}
+
+/** The `schedule` and `pull` of a solver's program that calls `post`. */
+export const createFlowSchedule = (
+  program: AnyProgram,
+): Required<Pick<AnyProgram, 'schedule' | 'pull'>> => ({
+  schedule(ctx) {
+    const flow = getFlow(ctx.state as object);
+    while (flow.pulled >= flow.awaited) {
+      const calls = program.schedule!(ctx) as readonly TaskCall[] | undefined;
+      if (calls === pause) continue;
+      if (calls !== undefined) flow.sent += 1;
+      if (!flow.isPosting) flow.awaited = flow.sent;
+      return calls;
+    }
+    return undefined;
+  },
+  pull(ctx, replies) {
+    getFlow(ctx.state as object).pulled += 1;
+    program.pull!(ctx, replies);
+  },
+});

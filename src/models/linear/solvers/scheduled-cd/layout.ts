@@ -1,18 +1,13 @@
 // Options, shapes and shared buffers of coordinate descent by phases (program.ts).
-//
-//   lists     a record for each phase that workers may still need: count, then variables, i32
-//   changes   for the same phases: the change of each variable's unscaled coefficient, f64
-//   sums      a record for each of these phases and each partition: x_j·g, then six sums over its rows, f64
-//   gradients a record for each partition: a sum for each variable, f64
-//   cells     a record for each partition: sums over its rows, f64
-//   audit     with --audit a record for each partition: audit.ts
 import type { InitialWeights } from '../../../core/warm-start-checks.ts';
 import type { ClassWeights } from '../../shared/class-weights.ts';
 import type { LambdaOptions } from '../../shared/lambdas.ts';
 import { defineResultTable } from '../../shared/results.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import type { BufferSpec, Context, Setup } from '../../../../engine/program/program.ts';
+import type { Setup } from '../../../../engine/program/program.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
+import { f32, f64, i32, u8, viewRecord } from '../../../core/solver/buffers.ts';
+import { Solver } from '../../../core/solver/solver.ts';
 
 export type Loss = 'square' | 'logistic';
 
@@ -60,10 +55,6 @@ export type PhasesOptions = LambdaOptions & {
   readonly from?: InitialWeights;
 };
 
-/** Indices into a partition's sums, as the kernels write them. The record of a phase ends with the same cells. */
-export const cell = { loss: 0, slopes: 1, products: 2, curvature: 2, mass1: 3, mass0: 4 } as const;
-export const cellCount = 6;
-
 /** The run's results. `rows`: number of rows in `trace`. `start`: objective at w = 0. `values`: number of λ values. */
 export const results = defineResultTable('results', [
   'objective',
@@ -90,75 +81,82 @@ export const isWeighted = ({ loss, classWeights }: PhasesOptions) =>
   loss === 'logistic' &&
   (classWeights === 'balanced' || classWeights.some((weight) => weight !== 1));
 
-export type PhasesShape = {
-  readonly rows: number;
-  readonly variables: number;
-  /** Largest number of variables in a phase. */
-  readonly size: number;
-  /** Number of records in `lists`. A phase's record is needed until all workers have applied its changes. */
-  readonly slots: number;
-  /** Largest number of variables whose moments are requested at once; 0 without a filter. */
-  readonly candidates: number;
-};
-
-type SizeContext = Pick<Setup<PhasesOptions>, 'data' | 'options'>;
-
-export function getPhasesShape({ data, options }: SizeContext): PhasesShape {
+export function getPhasesShape({ data, options, partitions }: Setup<PhasesOptions>) {
   const { rows, columns: variables } = data as Samples;
   const { pipeline, schedule } = options;
   const size = Math.min(schedule.phaseSize, variables);
-  const requested = Math.min(variables, (pipeline + 3) * size);
-  const candidates = schedule.threshold < 1 ? requested : 0;
-  return { rows, variables, size, slots: 2 * pipeline + 4, candidates };
-}
-
-/** Cells of a partition's record in `audit`. */
-export const auditCells = ({ size, candidates }: PhasesShape) => (2 + size) * candidates;
-
-export function listPhasesBuffers(setup: Setup<PhasesOptions>): readonly BufferSpec[] {
-  const shape = getPhasesShape(setup);
-  const { variables, size, slots, candidates } = shape;
-  const { partitions } = setup;
-  const vectorBytes = variables * 8;
-  return [
-    { name: 'lists', bytes: slots * (size + 1) * 4 },
-    { name: 'changes', bytes: slots * size * 8 },
-    { name: 'sums', bytes: slots * partitions * (size + cellCount) * 8 },
-    { name: 'gradients', bytes: partitions * vectorBytes },
-    { name: 'cells', bytes: partitions * cellCount * 8 },
-    { name: 'candidates', bytes: (candidates + 1) * 4 },
-    { name: 'moments', bytes: partitions * candidates * candidates * 8 },
-    { name: 'audit', bytes: setup.options.audit ? partitions * auditCells(shape) * 8 : 0 },
-    { name: 'means', bytes: vectorBytes },
-    { name: 'inverses', bytes: vectorBytes },
-    { name: 'curvatures', bytes: vectorBytes },
-    { name: 'gradient', bytes: vectorBytes },
-    { name: 'weights', bytes: vectorBytes },
-    { name: 'classWeights', bytes: 16 },
-    // The result: one coefficient per column, then the intercept. `out` holds it in f64, `coefficients` in f32.
-    { name: 'out', bytes: vectorBytes + 8 },
-    { name: 'coefficients', bytes: variables * 4 + 16 },
-    { name: 'results', bytes: results.rowBytes },
-    { name: 'trace', bytes: maxTraceRows * trace.rowBytes },
-    { name: 'path', bytes: Math.max(1, setup.options.path) * path.rowBytes },
-  ];
-}
-
-type BufferContext = Context<PhasesOptions>;
-
-/** Addresses and buffer offsets of a phase's records in `lists`, `changes` and `sums`. */
-export function locateSlot(ctx: BufferContext, phase: number) {
-  const { size, slots } = getPhasesShape(ctx);
-  const slot = phase % slots;
-  const recordBytes = (size + cellCount) * 8;
-  const list = slot * (size + 1) * 4;
   return {
-    list: { offset: list, at: ctx.buffer('lists') + list },
-    changes: { offset: slot * size * 8, at: ctx.buffer('changes') + slot * size * 8 },
-    sums: (p: number) => {
-      const offset = (slot * ctx.partitions + p) * recordBytes;
-      return { offset, at: ctx.buffer('sums') + offset };
-    },
-    line: recordBytes,
+    rows,
+    variables,
+    partitions,
+    lambdas: Math.max(1, options.path),
+    /** Largest number of variables in a phase. */
+    size,
+    /** Number of phases with records. A record is needed until all workers have applied the phase's changes. */
+    slots: 2 * pipeline + 4,
+    /** Largest number of variables whose moments are requested at once; 0 without a filter. */
+    candidates: schedule.threshold < 1 ? Math.min(variables, (pipeline + 3) * size) : 0,
   };
+}
+
+export const phaseSolver = new Solver({
+  name: 'linear-phases',
+  shape: getPhasesShape,
+  buffers: ({ variables, candidates, lambdas }) => ({
+    candidates: i32(candidates + 1),
+    means: f64(variables),
+    inverses: f64(variables),
+    curvatures: f64(variables),
+    gradient: f64(variables),
+    weights: f64(variables),
+    classWeights: f64(2),
+    // The result: one coefficient per column, then the intercept.
+    out: f64(variables + 1),
+    coefficients: f32(variables + 4),
+    results: u8(results.rowBytes),
+    trace: u8(maxTraceRows * trace.rowBytes),
+    path: u8(lambdas * path.rowBytes),
+  }),
+  constants: ['means', 'classWeights'],
+  local: ({ variables, partitions, size, slots, candidates }) => ({
+    // Rings with the records of the phases in flight: see `viewPhase`.
+    lists: i32(slots * (size + 1)),
+    changes: f64(slots * size),
+    sums: f64(slots * partitions * (size + 1)),
+    // A vector of each partition, which the driver adds up. A collective would make the workers wait for each other.
+    partials: f64(partitions * Math.max(variables, (candidates + 2) * candidates)),
+  }),
+  workBytes: () => 0,
+});
+export type Driver = typeof phaseSolver.Driver;
+export type Worker = typeof phaseSolver.Worker;
+
+/** The records of a phase. */
+export function viewPhase({ shape, buffers }: Pick<Worker, 'shape' | 'buffers'>, phase: number) {
+  const { size, slots, partitions } = shape;
+  const slot = phase % slots;
+  return {
+    /** The number of its variables, then the variables. */
+    list: viewRecord(buffers.lists, slot, size + 1),
+    /** The change of each variable's unscaled coefficient. */
+    changes: viewRecord(buffers.changes, slot, size),
+    /** For each partition: x_j·g of `size` variables, then Σ g. */
+    sums: viewRecord(buffers.sums, slot, partitions * (size + 1)),
+  };
+}
+
+/** A partition's partial sums, which are sent to the driver when the task ends. */
+export function sendPartial(ctx: Worker, partition: number, length = ctx.shape.variables): number {
+  const partial = viewRecord(ctx.buffers.partials, partition, length);
+  ctx.shareArray(partial);
+  return partial.byteOffset;
+}
+
+/** Adds up the partitions' partial sums, in order. */
+export function sumPartials(
+  { kernels, partitions, buffers: { partials } }: Driver,
+  length: number,
+): Float64Array {
+  kernels.phase_gradient(length, partitions, 0, partials.byteOffset, 0, 0, partials.byteOffset);
+  return partials.subarray(0, length);
 }

@@ -1,60 +1,46 @@
 // A whole run of coordinate descent by phases: it measures columns and rows, sets the values of λ, and solves for one
 // after the other, each from the solution of the previous one.
 import { assert } from '../../../../base/assert.ts';
+import type { Steps } from '../../../core/solver/solver.ts';
 import type { InitialWeights } from '../../../core/warm-start-checks.ts';
 import { listLambdas } from '../../shared/lambdas.ts';
 import { certify } from './certificate.ts';
-import type { Flow } from './flow.ts';
-import { cell, isWeighted, path, results, maxTraceRows } from './layout.ts';
-import {
-  sendAndWait,
-  createProblem,
-  countRows,
-  sumCell,
-  type Problem,
-  type Scheduler,
-} from './scheduler.ts';
+import { isWeighted, path, results, maxTraceRows, sumPartials, type Driver } from './layout.ts';
+import { createProblem, type Problem } from './scheduler.ts';
 import { createSolverState, solveLambda, type SolverState } from './solve.ts';
-import type { PhaseWork } from './phase.ts';
-
-/** Adds up the partitions' sums of each variable into `out`. */
-function foldSums({ ctx, shape }: Problem, out: string): void {
-  const x = ctx.buffer('gradients');
-  ctx.kernels.phase_gradient(shape.variables, ctx.partitions, 0, x, 0, 0, ctx.buffer(out));
-}
+import { addScores, openColumns, resetScores, sumSquares } from './worker.ts';
 
 /** Sets the weight of a row of each class. `sum`: the sum of the targets, which are ±1. */
 function writeClassWeights(problem: Problem, sum: number): void {
   const { ctx } = problem;
   const { classWeights, loss } = ctx.options;
-  const n = countRows(problem);
+  const n = problem.shape.rows;
   const counts = [(n - sum) / 2, (n + sum) / 2] as const;
   const balanced = classWeights === 'balanced' && loss === 'logistic';
   const weights = balanced ? counts.map((count) => n / (2 * count)) : classWeights;
   if (weights === 'balanced') return;
-  ctx.arena.f64.set(weights, ctx.buffer('classWeights') / 8);
-  ctx.share('classWeights', 0, 16);
+  ctx.buffers.classWeights.set(weights);
   if (!isWeighted(ctx.options)) return;
   problem.rowWeight = counts.reduce((total, count, k) => total + count * (weights[k] ?? 1), 0) / n;
 }
 
 /** Measures the mean and the scale of each column, and the curvature along each variable. */
-function* measureColumns(problem: Problem): Flow<PhaseWork> {
+function* measureColumns(problem: Problem): Steps<void> {
   const { ctx, means, inverses, curvatures, shape } = problem;
   const { loss, intercept, standardize } = ctx.options;
   const weighted = isWeighted(ctx.options);
   assert(!(standardize && weighted), 'no model scales columns and weighs classes');
-  const n = countRows(problem);
-  yield* sendAndWait(problem, { kind: 'start' });
+  const n = problem.shape.rows;
+  const { targets } = yield* openColumns(ctx);
   if (intercept) {
-    foldSums(problem, 'means');
+    means.set(sumPartials(ctx, shape.variables));
     means.forEach((sum, j) => (means[j] = sum / n));
-    if (loss === 'square') problem.mean = sumCell(problem, cell.slopes) / n;
+    if (loss === 'square') problem.mean = targets / n;
   }
-  writeClassWeights(problem, sumCell(problem, cell.slopes));
-  ctx.share('means', 0, shape.variables * 8);
-  yield* sendAndWait(problem, { kind: 'squares', mean: problem.mean });
-  foldSums(problem, 'curvatures');
+  writeClassWeights(problem, targets);
+  yield* resetScores(ctx, problem.mean);
+  yield* sumSquares(ctx);
+  curvatures.set(sumPartials(ctx, shape.variables));
   const bound = loss === 'square' ? 1 : 0.25;
   curvatures.forEach((squares, j) => {
     const scaled = standardize && squares > 0;
@@ -64,45 +50,39 @@ function* measureColumns(problem: Problem): Flow<PhaseWork> {
 }
 
 /** Returns the values of λ, the largest first. If no λ is given, they follow from the gradient at w = 0. */
-function* planLambdas(problem: Problem): Flow<PhaseWork, Float64Array> {
-  const { ctx, shape } = problem;
+function* planLambdas(problem: Problem): Steps<Float64Array> {
+  const { ctx } = problem;
   const { alpha, lambda } = ctx.options;
   if (lambda !== undefined) return Float64Array.of(lambda);
   yield* certify(problem);
-  const at = ctx.buffer('gradient') / 8;
-  const gradient = ctx.arena.f64.subarray(at, at + shape.variables);
+  const { gradient } = ctx.buffers;
   const maxGradient =
-    gradient.reduce((max, g) => Math.max(max, Math.abs(g)), 0) / countRows(problem);
+    gradient.reduce((max, g) => Math.max(max, Math.abs(g)), 0) / problem.shape.rows;
   // If no column varies, every λ has the same solution.
   return listLambdas(ctx.options, maxGradient / alpha || 1);
 }
 
 /** Starts from the weights of a trained model instead of 0. */
-function* loadWarmStart(
-  solve: SolverState,
-  { weights, intercept }: InitialWeights,
-): Flow<PhaseWork> {
+function* loadWarmStart(solve: SolverState, { weights, intercept }: InitialWeights): Steps<void> {
   const { problem } = solve;
   const { ctx, shape, means, inverses, curvatures } = problem;
-  const { f32, f64 } = ctx.arena;
+  const { f32 } = ctx.arena;
   // Tolerances are a fraction of the objective at w = 0.
   solve.start = (yield* certify(problem)).objective;
-  const out = ctx.buffer('out');
   let centring = 0;
   for (let j = 0; j < shape.variables; j++) {
     const weight = curvatures[j]! > 0 ? f32[weights / 4 + j]! : 0;
-    f64[out / 8 + j] = weight;
+    ctx.buffers.out[j] = weight;
     problem.weights[j] = weight / inverses[j]!;
     centring += weight * means[j]!;
   }
   problem.offset = intercept > 0 && ctx.options.intercept ? f32[intercept / 4]! : -centring;
-  ctx.share('out', 0, shape.variables * 8);
-  yield* sendAndWait(problem, { kind: 'begin' });
+  yield* addScores(ctx);
 }
 
 /** Writes the run's results. The solution of the last λ becomes the model. */
 function finish({ problem, counts, correlations, ...solve }: SolverState, lambdas: number): void {
-  const { ctx, shape } = problem;
+  const { ctx } = problem;
   results.write(ctx, {
     ...counts,
     objective: solve.best,
@@ -114,11 +94,9 @@ function finish({ problem, counts, correlations, ...solve }: SolverState, lambda
     values: lambdas,
     rows: Math.min(counts.certificates, maxTraceRows),
   });
-  ctx.share('out', 0, (shape.variables + 1) * 8);
-  ctx.share('coefficients', 0, (shape.variables + 1) * 4);
 }
 
-export function* solvePhases(ctx: Scheduler): Flow<PhaseWork> {
+export function* solvePhases(ctx: Driver): Steps<void> {
   const problem = createProblem(ctx);
   yield* measureColumns(problem);
   const lambdas = yield* planLambdas(problem);

@@ -10,44 +10,31 @@
 // The updates of one phase do not see each other, nor the updates of the phases in flight before it. Without the
 // schedule's filter such updates diverge on correlated columns (Bradley et al. 2011).
 import { assert } from '../../../../base/assert.ts';
-import { defineProgram } from '../../../../engine/program/program.ts';
 import { columnsScratchBytes } from '../../shared/columns.ts';
-import { pairKey } from './audit.ts';
+import { getAuditedPairs, pairKey } from './audit.ts';
 import { createFlowSchedule } from './flow.ts';
-import { listPhasesBuffers, type PhasesOptions } from './layout.ts';
-import type { PhasesSchedule } from './scheduler.ts';
+import { phaseSolver } from './layout.ts';
 import { solvePhases } from './path.ts';
-import { pushPhase, type PhasesState } from './worker.ts';
-import type { PhaseWork } from './phase.ts';
 
-export const scheduledCdProgram = defineProgram<
-  PhasesOptions,
-  PhaseWork,
-  PhasesState,
-  PhasesSchedule,
-  void
->({
-  name: 'linear-phases',
-  endsEarly: true,
+const program = phaseSolver.program(['out', 'coefficients'], solvePhases);
+
+export const scheduledCdProgram: typeof program = {
+  ...program,
+  ...createFlowSchedule(program),
   tables({ options: { alpha, lambda } }) {
     const isPenalized = lambda === undefined ? alpha > 0 : lambda > 0;
     assert(isPenalized, 'without a penalty there is nothing to certify');
     return [];
   },
-  buffers: listPhasesBuffers,
   scratchBytes: () => columnsScratchBytes,
-  deltaBytes: () => 0,
-  start: () => ({ parts: new Map() }),
-  push: pushPhase,
   pipeline: ({ options }) => options.pipeline,
   conflict(ctx, j, k) {
     const { threshold } = ctx.options.schedule;
     if (threshold >= 1) return undefined;
-    const correlation = ctx.state.audited?.get(pairKey(j, k));
+    const correlation = getAuditedPairs(ctx.state).get(pairKey(j, k));
     if (correlation === undefined) return 'the correlation of their columns was never measured';
     // The filter adds up in another order, so its correlations differ in the last digits.
     if (Math.abs(correlation) < threshold + 1e-9) return undefined;
     return `their columns have correlation ${correlation.toFixed(3)}, the limit is ${threshold}`;
   },
-  ...createFlowSchedule<PhasesOptions, PhaseWork, PhasesSchedule>(solvePhases),
-});
+};

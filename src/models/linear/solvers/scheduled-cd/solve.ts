@@ -20,13 +20,14 @@ import {
 } from '../../../../engine/scheduler/schedule.ts';
 import { auditPairs } from './audit.ts';
 import { certify } from './certificate.ts';
-import type { Flow } from './flow.ts';
-import { cell, locateSlot, trace, maxTraceRows } from './layout.ts';
-import { sendAndWait, countRows, send, type Problem } from './scheduler.ts';
-import type { PhaseWork } from './phase.ts';
+import type { Steps } from '../../../core/solver/solver.ts';
+import { post, waitFor } from './flow.ts';
+import { sumPartials, trace, maxTraceRows, viewPhase } from './layout.ts';
+import type { Problem } from './scheduler.ts';
+import { computeProducts, pushPhase, resetScores } from './worker.ts';
 
-/** A phase in flight. Its sums are complete once `completeAfter` work items have been pulled. */
-type PhaseInFlight = Phase & { readonly completeAfter: number; readonly offset: number };
+/** A phase in flight. Its sums are complete after `waitFor` its ticket. */
+type PhaseInFlight = Phase & { readonly ticket: number; readonly offset: number };
 
 export type SolverState = {
   readonly problem: Problem;
@@ -93,18 +94,15 @@ function* recordMoments(
   { problem }: SolverState,
   correlations: Correlations,
   list: Int32Array,
-): Flow<PhaseWork> {
+): Steps<void> {
   const { ctx, means } = problem;
   const count = list.length;
   const newCount = correlations.newOf(list);
-  ctx.arena.i32.set(list, ctx.buffer('candidates') / 4);
-  ctx.share('candidates', 0, count * 4);
-  yield* sendAndWait(problem, { kind: 'moments', count, newCount });
-  const at = ctx.buffer('moments');
-  ctx.kernels.phase_gradient(newCount * count, ctx.partitions, 0, at, 0, 0, at);
-  const gram = ctx.arena.f64.subarray(at / 8, at / 8 + newCount * count);
+  ctx.buffers.candidates.set(list);
+  yield* computeProducts(ctx, { count, newCount });
+  const gram = sumPartials(ctx, newCount * count);
   if (ctx.options.intercept) {
-    const n = countRows(problem);
+    const n = problem.shape.rows;
     for (let j = 0; j < newCount; j++) {
       const scaledMean = n * (means[list[j] ?? 0] ?? 0);
       for (let k = 0; k < count; k++)
@@ -115,7 +113,7 @@ function* recordMoments(
 }
 
 /** Returns the next phase, once its candidates have been measured; undefined if none can begin. */
-function* nextPhase(solver: SolverState): Flow<PhaseWork, Phase | undefined> {
+function* nextPhase(solver: SolverState): Steps<Phase | undefined> {
   const { schedule, correlations, prng } = solver;
   for (;;) {
     const unknown = schedule.candidates(prng);
@@ -125,21 +123,21 @@ function* nextPhase(solver: SolverState): Flow<PhaseWork, Phase | undefined> {
   }
 }
 
-function* beginPhase(solver: SolverState, phase: Phase): Flow<PhaseWork> {
+function* beginPhase(solver: SolverState, phase: Phase): Steps<void> {
   const { problem, flights, counts } = solver;
   const { ctx, delivered: from, ended: to, offset: t } = problem;
-  const { list } = locateSlot(ctx, phase.number);
-  ctx.arena.i32[list.at / 4] = phase.picked.length;
-  ctx.arena.i32.set(phase.picked, list.at / 4 + 1);
-  ctx.share('lists', list.offset, (phase.picked.length + 1) * 4);
+  const { list } = viewPhase(ctx, phase.number);
+  list[0] = phase.picked.length;
+  list.set(phase.picked, 1);
+  ctx.shareArray(list.subarray(0, phase.picked.length + 1));
   if (ctx.options.audit && ctx.options.schedule.threshold < 1) {
     const inFlight = flights.flatMap(({ picked }) => Array.from(picked));
-    ctx.state.audited = yield* auditPairs(problem, phase.picked, inFlight);
+    yield* auditPairs(ctx, phase.picked, inFlight);
   }
   ctx.began(phase);
-  yield* send(problem, { kind: 'phase', phase: phase.number, t, from, to });
+  const ticket = yield* post(ctx, pushPhase(ctx, { phase: phase.number, t, from, to }));
   problem.delivered = to;
-  flights.push({ ...phase, completeAfter: problem.sent, offset: t });
+  flights.push({ ...phase, ticket, offset: t });
   counts.updates += phase.picked.length;
   counts.phases += 1;
   counts.turnedDown += phase.turnedDown;
@@ -147,35 +145,27 @@ function* beginPhase(solver: SolverState, phase: Phase): Flow<PhaseWork> {
 
 const softThreshold = (x: number, by: number) => Math.sign(x) * Math.max(0, Math.abs(x) - by);
 
-/** Sum of the loss slopes g over all rows, at the weights that the phase saw. */
-function sumSlopes({ ctx, shape }: Problem, flight: PhaseInFlight): number {
-  const { options, partitions, arena } = ctx;
-  if (options.loss === 'square') return -(ctx.data as { rows: number }).rows * flight.offset;
-  let sum = 0;
-  const { sums } = locateSlot(ctx, flight.number);
-  for (let p = 0; p < partitions; p++) {
-    sum += arena.f64[sums(p).at / 8 + shape.size + cell.slopes] ?? 0;
-  }
-  return sum;
-}
-
 /** Moves each variable of the phase to the minimum of its quadratic bound, using the phase's own gradient. */
 function update(problem: Problem, flight: PhaseInFlight): Float64Array {
   const { ctx, means, inverses, curvatures, weights } = problem;
-  const { options, partitions, arena } = ctx;
+  const { options, shape } = ctx;
   const { l1, l2 } = problem;
-  const n = countRows(problem);
-  const { changes, sums } = locateSlot(ctx, flight.number);
-  const slopes = sumSlopes(problem, flight);
-  const records = Array.from({ length: partitions }, (_, p) => sums(p).at / 8);
+  const n = problem.shape.rows;
+  const { changes, sums } = viewPhase(ctx, flight.number);
+  const sumCell = (cell: number) => {
+    let sum = 0;
+    for (let i = cell; i < sums.length; i += shape.size + 1) sum += sums[i]!;
+    return sum;
+  };
+  // The sum of the loss slopes g over all rows, at the weights that the phase saw.
+  const slopes = options.loss === 'square' ? -n * flight.offset : sumCell(shape.size);
   const moved = Float64Array.from(flight.picked, (j, i) => {
     const [m = 0, r = 1, h = 0, w = 0] = [means[j], inverses[j], curvatures[j], weights[j]];
-    const dot = records.reduce((sum, record) => sum + (arena.f64[record + i] ?? 0), 0);
-    const gradient = ((dot - slopes * m) * r) / n;
+    const gradient = ((sumCell(i) - slopes * m) * r) / n;
     const c = problem.damping * h;
     const to = h > 0 ? softThreshold(c * w - gradient, l1) / (c + l2) : 0;
     weights[j] = to;
-    arena.f64[changes.at / 8 + i] = (to - w) * r;
+    changes[i] = (to - w) * r;
     problem.offset -= (to - w) * r * m;
     return Math.abs(to - w) * Math.sqrt(h);
   });
@@ -186,17 +176,17 @@ function update(problem: Problem, flight: PhaseInFlight): Float64Array {
       problem.offset -= (4 * slopes) / (n * problem.rowWeight);
     }
   }
-  ctx.share('changes', changes.offset, flight.picked.length * 8);
+  ctx.shareArray(changes.subarray(0, flight.picked.length));
   problem.ended += 1;
   return moved;
 }
 
 /** Waits for the oldest phase in flight, and applies its changes. */
-function* finishOldestPhase(solver: SolverState): Flow<PhaseWork> {
+function* finishOldestPhase(solver: SolverState): Steps<void> {
   const { problem, flights, schedule } = solver;
   const flight = flights.shift();
   if (flight === undefined) return;
-  yield { pulled: flight.completeAfter };
+  yield* waitFor(problem.ctx, flight.ticket);
   const moved = update(problem, flight);
   problem.ctx.ended(flight.number);
   if (moved.every(Number.isFinite)) schedule.done(flight.number, moved);
@@ -211,11 +201,10 @@ function* finishOldestPhase(solver: SolverState): Flow<PhaseWork> {
 function refreshPriorities({ problem, schedule }: SolverState): void {
   const { ctx, weights, curvatures, shape } = problem;
   const { l1, l2 } = problem;
-  const n = countRows(problem);
-  const at = ctx.buffer('gradient') / 8;
+  const n = problem.shape.rows;
   const moves = new Float64Array(shape.variables);
   moves.forEach((_, j) => {
-    const [h = 0, w = 0, g = 0] = [curvatures[j], weights[j], ctx.arena.f64[at + j]];
+    const [h = 0, w = 0, g = 0] = [curvatures[j], weights[j], ctx.buffers.gradient[j]];
     const to = h > 0 ? softThreshold(h * w - g / n, l1) / (h + l2) : 0;
     moves[j] = Math.abs(to - w) * Math.sqrt(h);
   });
@@ -234,11 +223,11 @@ function increaseDamping(problem: Problem, times: number): boolean {
 }
 
 /** Starts again from w = 0, since a diverged run leaves large rounding errors in the scores. */
-function* restart(solver: SolverState): Flow<PhaseWork> {
+function* restart(solver: SolverState): Steps<void> {
   const { problem, flights } = solver;
   const { ctx } = problem;
   flights.splice(0).forEach(({ number }) => ctx.ended(number));
-  yield* sendAndWait(problem, { kind: 'reset' });
+  yield* resetScores(ctx, 0);
   problem.weights.fill(0);
   Object.assign(problem, { offset: 0, ended: 0, delivered: 0 });
   solver.schedule = createPhaseSchedule(problem, solver.correlations);
@@ -249,7 +238,7 @@ function* restart(solver: SolverState): Flow<PhaseWork> {
 const maxGrowth = 2;
 
 /** Measures the current point with a certificate. Returns true if the run is to end. */
-function* checkConvergence(solver: SolverState): Flow<PhaseWork, boolean> {
+function* checkConvergence(solver: SolverState): Steps<boolean> {
   const { problem, flights, counts } = solver;
   const { ctx } = problem;
   const { tolerance, relativeTo, schedule, damping } = ctx.options;
@@ -284,16 +273,15 @@ function saveIfBest(solver: SolverState, objective: number): void {
   const { ctx, weights, inverses, shape } = problem;
   if (!(objective < solver.best)) return;
   solver.best = objective;
-  const out = ctx.buffer('out') / 8;
-  weights.forEach((w, j) => (ctx.arena.f64[out + j] = w * (inverses[j] ?? 1)));
-  ctx.arena.f64[out + shape.variables] = problem.mean + problem.offset;
-  const returned = ctx.arena.f64.subarray(out, out + shape.variables + 1);
-  ctx.arena.f32.set(returned, ctx.buffer('coefficients') / 4);
-  solver.nonzeros = returned.subarray(0, -1).reduce((sum, v) => sum + Number(v !== 0), 0);
+  const { out, coefficients } = ctx.buffers;
+  weights.forEach((w, j) => (out[j] = w * (inverses[j] ?? 1)));
+  out[shape.variables] = problem.mean + problem.offset;
+  coefficients.set(out);
+  solver.nonzeros = out.subarray(0, -1).reduce((sum, v) => sum + Number(v !== 0), 0);
 }
 
 /** Solves for one λ, from the current weights, in at most `passes` passes. */
-export function* solveLambda(solver: SolverState, lambda: number): Flow<PhaseWork> {
+export function* solveLambda(solver: SolverState, lambda: number): Steps<void> {
   const { problem, flights, counts } = solver;
   const { passes, certifyEvery, pipeline, alpha } = problem.ctx.options;
   const { variables } = problem.shape;

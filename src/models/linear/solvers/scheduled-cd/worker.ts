@@ -1,42 +1,22 @@
 // The workers' side of coordinate descent by phases: each step over one partition of the rows. The formulas of the
 // kernels are in assembly/linear/phases.ts.
-import { assert } from '../../../../base/assert.ts';
-import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import type { PushContext } from '../../../../engine/program/program.ts';
-import { runPartitionTask } from '../../../core/parallel/phases.ts';
-import { buildRowIndex, partitionRows } from '../../../core/parallel/rows.ts';
-import { locateColumn, type Columns } from '../../shared/column-file.ts';
-import { measurePairs } from './audit.ts';
+import { allocateArray, callKernel, f64, i32, viewRecord } from '../../../core/solver/buffers.ts';
+import { defineState } from '../../../core/solver/solver.ts';
+import { clear } from '../../../core/solver/vectors.ts';
+import { locateColumn, type ColumnList, type Columns } from '../../shared/column-file.ts';
 import {
   addColumns,
   computeColumnDots,
   computeColumnMoments,
-  loadColumns,
+  transposePartition,
 } from '../../shared/columns.ts';
-import {
-  auditCells,
-  cell,
-  cellCount,
-  isWeighted,
-  getPhasesShape,
-  locateSlot,
-  type PhasesOptions,
-} from './layout.ts';
-import { call } from '../../../core/parallel/call.ts';
-import type {
-  PhaseRange,
-  MomentsRequest,
-  DualPoint,
-  PhaseStep,
-  PhaseWork,
-  AuditRequest,
-} from './phase.ts';
+import { isWeighted, phaseSolver, sendPartial, viewPhase, type Worker } from './layout.ts';
 
 /** One partition: its columns, and vectors over its rows. */
 type Part = {
   readonly columns: Columns;
-  /** `at`: the row index of the sparse rows. `slots`: one i32 per variable, 0 except while `computeProducts` runs. */
-  readonly rows: { readonly at: number; readonly slots: number };
+  /** Address of the row index. */
+  readonly directory: number;
   /** Targets: numbers, or ±1 for classes. */
   readonly y: number;
   /** Scores without their offset. For the squared loss, the targets are subtracted. */
@@ -49,205 +29,203 @@ type Part = {
   readonly column: number;
 };
 
-export type PhasesState = { readonly parts: Map<number, Part> };
-type PhasesContext = PushContext<PhasesOptions, PhasesState>;
+/** The phases whose changes are to be applied: from `from` to `to` − 1. */
+type PhaseRange = { readonly from: number; readonly to: number };
 
-const cellsAddress = (ctx: PhasesContext, p: number) => ctx.buffer('cells') + p * cellCount * 8;
-const gradientAddress = (ctx: PhasesContext, p: number) =>
-  ctx.buffer('gradients') + p * getPhasesShape(ctx).variables * 8;
+/** The first `newCount` of the `count` candidates are new: their products with all candidates are computed. */
+export type MomentsRequest = { readonly count: number; readonly newCount: number };
 
-function clear(ctx: PhasesContext, at: number, count: number): number {
-  ctx.arena.f64.fill(0, at / 8, at / 8 + count);
-  return at;
+/** A point to measure: `t` is the offset of the scores; slopes are multiplied by s0 or s1, by the row's class. */
+export type DualPoint = { readonly t: number; readonly s0: number; readonly s1: number };
+
+/** `cells`: the kernels' sums over rows. `marks`: 0 for each variable, except while `computeProducts` runs. */
+const getState = defineState((ctx: Worker) => ({
+  parts: [] as Part[],
+  cells: allocateArray(ctx, f64(6)),
+  marks: clear(ctx, allocateArray(ctx, i32(ctx.shape.candidates > 0 ? ctx.shape.variables : 0))),
+}));
+
+export const getPart = (ctx: Worker, index: number): Part => getState(ctx).parts[index]!;
+
+/** Σ (z + t)²/2, Σ (z + t) and Σ (z + t) y. */
+function sumSquaredLoss(ctx: Worker, { columns, y, z }: Part, t: number): Float64Array {
+  const cells = getState(ctx).cells.fill(0);
+  ctx.kernels.phase_square_sums(columns.rows, t, y, z, cells.byteOffset);
+  return cells;
 }
 
-function getPart(ctx: PhasesContext, p: number): Part {
-  const part = ctx.state.parts.get(p);
-  assert(part !== undefined, 'a partition stays with the worker that opened it');
-  return part;
-}
+const sumVector = (ctx: Worker, part: Part, z: number) =>
+  sumSquaredLoss(ctx, { ...part, z }, 0)[1]!;
 
-/** Memory for the slots of sparse rows. All partitions of this worker share it, as only one is used at a time. */
-function allocateSlots(ctx: PhasesContext, { dense, columns }: Columns): number {
-  if (dense || getPhasesShape(ctx).candidates === 0) return 0;
-  const [existing] = ctx.state.parts.values();
-  if (existing !== undefined) return existing.rows.slots;
-  const at = ctx.arena.allocate(columns * 4);
-  ctx.arena.i32.fill(0, at / 4, at / 4 + columns);
-  return at;
-}
-
-/** Opens the columns of partition p; adds up each column, and the targets. */
-function start(ctx: PhasesContext, p: number): void {
-  const { arena, kernels, state, options } = ctx;
-  const data = ctx.data as Samples;
-  const range = partitionRows(data.rows, ctx.partitions, p);
-  const columns = loadColumns(ctx, data, range);
-  const directory = buildRowIndex(ctx, data, range);
-  const vector = () => clear(ctx, arena.allocate(columns.length * 8 + 16), columns.length + 2);
+/** Builds the columns; adds up each of them, and the targets. */
+export const openColumns = phaseSolver.task('start', {}, (ctx, rows) => {
+  const { kernels, options, data } = ctx;
+  const columns = transposePartition(ctx, rows);
+  const { directory } = ctx.reader.blocks(rows).lease(0);
+  const vector = () => clear(ctx, allocateArray(ctx, f64(columns.length + 2))).byteOffset;
   const [y, z, column] = [vector(), vector(), vector()];
   const g = options.loss === 'square' ? z : vector();
   const weights = isWeighted(options) ? vector() : 0;
-  const rows = { at: directory.at, slots: allocateSlots(ctx, columns) };
-  state.parts.set(p, { columns, rows, y, z, weights, g, column });
-  kernels.phase_targets(data.labels === 'number' ? 1 : 0, columns.rows, directory.at, y);
-  kernels.phase_square_sums(columns.rows, 0, z, y, clear(ctx, cellsAddress(ctx, p), cellCount));
-  computeColumnMoments(ctx, columns, { sums: gradientAddress(ctx, p), squares: 0 });
-}
+  const part = { columns, directory, y, z, weights, g, column };
+  getState(ctx).parts[rows.index] = part;
+  kernels.phase_targets(data.labels === 'number' ? 1 : 0, columns.rows, directory, y);
+  computeColumnMoments(ctx, columns, { sums: sendPartial(ctx, rows.index), squares: 0 });
+  return { targets: sumVector(ctx, part, y) };
+});
 
-/** Resets the scores to w = 0. For the squared loss, the centred targets are subtracted. */
-function reset(ctx: PhasesContext, p: number, { mean = 0 }: { readonly mean?: number }): void {
-  const { columns, y, z } = getPart(ctx, p);
+/** Resets the scores to w = 0. For the squared loss, the targets are first centred by `mean`, and then subtracted. */
+export const resetScores = phaseSolver.task('reset', {}, (ctx, { index }, mean: number) => {
+  const { columns, y, z } = getPart(ctx, index);
   if (ctx.options.loss === 'square') ctx.kernels.phase_residuals(columns.rows, mean, y, z);
-  else clear(ctx, z, columns.rows);
-}
+  else ctx.arena.wipe(z, columns.rows * 8);
+});
 
-const readClassWeights = (ctx: PhasesContext) => {
-  const at = ctx.buffer('classWeights') / 8;
-  return [ctx.arena.f64[at] ?? 1, ctx.arena.f64[at + 1] ?? 1] as const;
-};
+/** Adds the weights in `out` to the scores. */
+export const addScores = phaseSolver.task('begin', { reads: ['out'] }, (ctx, { index }) => {
+  const { columns, z } = getPart(ctx, index);
+  addColumns(ctx, columns, { list: 'all', a: ctx.buffers.out.byteOffset, v: z });
+});
 
 /** Adds up the weighted squares of each column about its mean. */
-function sumSquares(ctx: PhasesContext, p: number, point: { readonly mean: number }): void {
-  const { columns, weights, y } = getPart(ctx, p);
-  reset(ctx, p, point);
-  const out = { centres: ctx.buffer('means'), sums: 0, squares: gradientAddress(ctx, p) };
-  if (weights === 0) return computeColumnMoments(ctx, columns, out);
-  ctx.kernels.phase_row_weights(columns.rows, ...readClassWeights(ctx), y, weights);
-  // The kernel adds up the row weights Σ w in the cell for slopes.
-  const sums = clear(ctx, cellsAddress(ctx, p), cellCount);
-  ctx.kernels.phase_square_sums(columns.rows, 0, y, weights, sums);
-  const total = ctx.arena.f64[sums / 8 + cell.slopes] ?? 0;
-  computeColumnMoments(ctx, columns, { ...out, weights, total });
+export const sumSquares = phaseSolver.task(
+  'squares',
+  { reads: ['means', 'classWeights'] },
+  (ctx, { index }) => {
+    const part = getPart(ctx, index);
+    const { columns, weights, y } = part;
+    const { means, classWeights } = ctx.buffers;
+    const out = { centres: means.byteOffset, sums: 0, squares: sendPartial(ctx, index) };
+    if (weights === 0) return computeColumnMoments(ctx, columns, out);
+    ctx.kernels.phase_row_weights(columns.rows, classWeights[0]!, classWeights[1]!, y, weights);
+    computeColumnMoments(ctx, columns, { ...out, weights, total: sumVector(ctx, part, weights) });
+  },
+);
+
+/** Writes the dot products of the column whose number is at `single` with the listed columns. */
+export function multiplyColumn(
+  ctx: Worker,
+  { columns, column }: Part,
+  { single, list, out }: { single: number; list: ColumnList; out: number },
+): void {
+  const { cells } = getState(ctx);
+  const term = { list: { at: single, count: 1 }, a: cells.byteOffset, v: column };
+  cells[0] = 1;
+  addColumns(ctx, columns, term);
+  computeColumnDots(ctx, columns, { list, v: column, out });
+  // Subtracting the column again leaves exact zeros.
+  cells[0] = -1;
+  addColumns(ctx, columns, term);
 }
+
+export const readsCandidates = {
+  reads: ['candidates'],
+  extents: (_: unknown, { count }: MomentsRequest) => ({ candidates: count }),
+} as const;
 
 /**
  * Computes the dot product of each new candidate's column with every candidate's column: `newCount` × `count` values.
  * It takes the cheaper of two ways: scanning the columns of all candidates, or scanning the rows in which the new
  * candidate occurs. So a rare column costs only its own few rows.
  */
-function computeProducts(ctx: PhasesContext, p: number, { count, newCount }: MomentsRequest): void {
-  const { columns, rows, column } = getPart(ctx, p);
-  const { i32, f64 } = ctx.arena;
-  const list = ctx.buffer('candidates');
-  const out = ctx.buffer('moments') + p * newCount * count * 8;
-  const entries = (k: number) => {
-    const whole = { count: columns.rows, at: 0 };
-    return columns.dense ? whole : locateColumn(ctx, columns, i32[list / 4 + k] ?? 0);
-  };
-  let totalEntries = 0;
-  for (let k = 0; k < count; k++) totalEntries += entries(k).count;
-  const rowLength = columns.nonzeros / Math.max(1, columns.rows);
-  const one = ctx.scratch.at;
-  const slots = rows.slots;
-  if (!columns.dense) ctx.kernels.phase_mark(count, list, slots, 1);
-  for (let k = 0; k < newCount; k++) {
-    const to = out + k * count * 8;
-    const candidate = entries(k);
-    if (!columns.dense && candidate.count * rowLength < totalEntries) {
-      ctx.kernels.phase_products(count, candidate.count, candidate.at, rows.at, slots, to);
-      continue;
+export const computeProducts = phaseSolver.task(
+  'moments',
+  readsCandidates,
+  (ctx, { index }, { count, newCount }) => {
+    const part = getPart(ctx, index);
+    const { columns, directory } = part;
+    const { candidates } = ctx.buffers;
+    const list = { at: candidates.byteOffset, count };
+    const products = sendPartial(ctx, index, newCount * count);
+    const entries = (k: number) =>
+      columns.dense ? { count: columns.rows, at: 0 } : locateColumn(ctx, columns, candidates[k]!);
+    let totalEntries = 0;
+    for (let k = 0; k < count; k++) totalEntries += entries(k).count;
+    const rowLength = columns.nonzeros / Math.max(1, columns.rows);
+    const marks = getState(ctx).marks.byteOffset;
+    if (!columns.dense) ctx.kernels.phase_mark(count, list.at, marks, 1);
+    for (let k = 0; k < newCount; k++) {
+      const out = products + k * count * 8;
+      const candidate = entries(k);
+      if (!columns.dense && candidate.count * rowLength < totalEntries) {
+        ctx.kernels.phase_products(count, candidate.count, candidate.at, directory, marks, out);
+      } else multiplyColumn(ctx, part, { single: list.at + k * 4, list, out });
     }
-    const single = { list: { at: list + k * 4, count: 1 }, a: one, v: column };
-    f64[one / 8] = 1;
-    addColumns(ctx, columns, single);
-    computeColumnDots(ctx, columns, { list: { at: list, count }, v: column, out: to });
-    // Subtracting the column again leaves exact zeros.
-    f64[one / 8] = -1;
-    addColumns(ctx, columns, single);
-  }
-  if (!columns.dense) ctx.kernels.phase_mark(count, list, slots, 0);
-}
+    if (!columns.dense) ctx.kernels.phase_mark(count, list.at, marks, 0);
+  },
+);
 
-const getPhaseList = (ctx: PhasesContext, phase: number) => {
-  const { list } = locateSlot(ctx, phase);
-  return { at: list.at + 4, count: ctx.arena.i32[list.at / 4] ?? 0 };
-};
+const toColumnList = (list: Int32Array): ColumnList => ({
+  at: list.byteOffset + 4,
+  count: list[0]!,
+});
 
-function applyChanges(ctx: PhasesContext, { columns, z }: Part, { from, to }: PhaseRange): void {
+function applyChanges(ctx: Worker, { columns, z }: Part, { from, to }: PhaseRange): void {
   for (let phase = from; phase < to; phase++) {
-    const { changes } = locateSlot(ctx, phase);
-    addColumns(ctx, columns, { list: getPhaseList(ctx, phase), a: changes.at, v: z });
+    const { list, changes } = viewPhase(ctx, phase);
+    addColumns(ctx, columns, { list: toColumnList(list), a: changes.byteOffset, v: z });
   }
 }
 
+/** Computes the slopes g of the logistic loss. Returns the sums of the loss, g, the curvature, and |g| by class. */
 function computeSlopes(
-  ctx: PhasesContext,
+  ctx: Worker & { readonly buffers: { readonly classWeights: Float64Array } },
   { columns, y, z, g }: Part,
-  { t, s0, s1 }: DualPoint,
-  sums: number,
-) {
-  const [c0, c1] = readClassWeights(ctx);
-  call(ctx, 'phase_logistic_slopes', { n: columns.rows, t, c0, c1, s0, s1, y, z, g, sums });
+  point: DualPoint,
+): Float64Array {
+  const [c0 = 1, c1 = 1] = ctx.buffers.classWeights;
+  const sums = getState(ctx).cells.fill(0);
+  callKernel(ctx, 'phase_logistic_slopes', { n: columns.rows, c0, c1, y, z, g, sums }, point);
+  return sums;
 }
 
-function runPhase(
-  ctx: PhasesContext,
-  p: number,
-  work: PhaseStep & { readonly kind: 'phase' },
-): void {
-  const part = getPart(ctx, p);
-  applyChanges(ctx, part, work);
-  const { size } = getPhasesShape(ctx);
-  const { sums: locateSums, line } = locateSlot(ctx, work.phase);
-  const { at, offset } = locateSums(p);
-  const sums = clear(ctx, at + size * 8, cellCount);
-  if (ctx.options.loss === 'logistic') computeSlopes(ctx, part, { t: work.t, s0: 1, s1: 1 }, sums);
-  computeColumnDots(ctx, part.columns, { list: getPhaseList(ctx, work.phase), v: part.g, out: at });
-  ctx.share('sums', offset, line);
-}
+const readsWeights = { reads: ['classWeights'] } as const;
 
-function measure(ctx: PhasesContext, p: number, work: DualPoint & PhaseRange): void {
-  const part = getPart(ctx, p);
-  applyChanges(ctx, part, work);
-  const sums = clear(ctx, cellsAddress(ctx, p), cellCount);
-  if (ctx.options.loss === 'logistic') computeSlopes(ctx, part, work, sums);
-  else ctx.kernels.phase_square_sums(part.columns.rows, work.t, part.y, part.z, sums);
-}
+export const pushPhase = phaseSolver.task(
+  'phase',
+  readsWeights,
+  (ctx, { index }, work: PhaseRange & Readonly<Record<'phase' | 't', number>>) => {
+    const part = getPart(ctx, index);
+    applyChanges(ctx, part, work);
+    const { size } = ctx.shape;
+    const { list, sums } = viewPhase(ctx, work.phase);
+    const record = viewRecord(sums, index, size + 1);
+    if (ctx.options.loss === 'logistic')
+      record[size] = computeSlopes(ctx, part, { t: work.t, s0: 1, s1: 1 })[1]!;
+    computeColumnDots(ctx, part.columns, {
+      list: toColumnList(list),
+      v: part.g,
+      out: record.byteOffset,
+    });
+    ctx.shareArray(record);
+  },
+);
 
-function computeGradient(ctx: PhasesContext, p: number, at: DualPoint): void {
-  const part = getPart(ctx, p);
-  const { loss } = ctx.options;
-  if (loss === 'logistic')
-    computeSlopes(ctx, part, at, clear(ctx, cellsAddress(ctx, p), cellCount));
-  computeColumnDots(ctx, part.columns, { list: 'all', v: part.g, out: gradientAddress(ctx, p) });
-}
+export const measureLoss = phaseSolver.task(
+  'measure',
+  readsWeights,
+  (ctx, { index }, work: DualPoint & PhaseRange) => {
+    const part = getPart(ctx, index);
+    applyChanges(ctx, part, work);
+    const sums =
+      ctx.options.loss === 'logistic'
+        ? computeSlopes(ctx, part, work)
+        : sumSquaredLoss(ctx, part, work.t);
+    return { sums: [...sums] };
+  },
+);
 
-function computeEntropy(ctx: PhasesContext, p: number, { s }: { readonly s: number }): void {
-  const { columns, y, g } = getPart(ctx, p);
-  const cells = cellsAddress(ctx, p) / 8;
-  const [c0, c1] = readClassWeights(ctx);
-  ctx.arena.f64[cells] = ctx.kernels.phase_logistic_entropy(columns.rows, s, c0, c1, y, g);
-}
+export const computeGradient = phaseSolver.task(
+  'gradient',
+  readsWeights,
+  (ctx, { index }, point: DualPoint) => {
+    const part = getPart(ctx, index);
+    if (ctx.options.loss === 'logistic') computeSlopes(ctx, part, point);
+    computeColumnDots(ctx, part.columns, { list: 'all', v: part.g, out: sendPartial(ctx, index) });
+  },
+);
 
-/** Adds the weights in `out` to the scores. */
-function begin(ctx: PhasesContext, p: number): void {
-  const { columns, z } = getPart(ctx, p);
-  addColumns(ctx, columns, { list: 'all', a: ctx.buffer('out'), v: z });
-}
-
-function audit(ctx: PhasesContext, p: number, { count, newCount }: AuditRequest): void {
-  const out = ctx.buffer('audit') + p * auditCells(getPhasesShape(ctx)) * 8;
-  measurePairs(ctx, getPart(ctx, p), { count, newCount, list: ctx.buffer('candidates'), out });
-}
-
-const steps = {
-  start: { run: start, writes: ['cells', 'gradients'] },
-  squares: { run: sumSquares, writes: ['cells', 'gradients'] },
-  reset: { run: reset, writes: [] },
-  begin: { run: begin, writes: [] },
-  moments: { run: computeProducts, writes: ['moments'] },
-  audit: { run: audit, writes: ['audit'] },
-  phase: { run: runPhase, writes: [] },
-  measure: { run: measure, writes: ['cells'] },
-  gradient: { run: computeGradient, writes: ['cells', 'gradients'] },
-  entropy: { run: computeEntropy, writes: ['cells'] },
-};
-
-export const pushPhase = (ctx: PhasesContext, work: PhaseWork): void =>
-  runPartitionTask(ctx, steps, work, {
-    cells: cellCount * 8,
-    gradients: getPhasesShape(ctx).variables * 8,
-    audit: auditCells(getPhasesShape(ctx)) * 8,
-    moments: work.kind === 'moments' ? work.newCount * work.count * 8 : 0,
-  });
+export const sumEntropy = phaseSolver.task('entropy', readsWeights, (ctx, { index }, s: number) => {
+  const { columns, y, g } = getPart(ctx, index);
+  const [c0 = 1, c1 = 1] = ctx.buffers.classWeights;
+  return { entropy: ctx.kernels.phase_logistic_entropy(columns.rows, s, c0, c1, y, g) };
+});
