@@ -41,6 +41,10 @@ export * from './logistic/cycle';
 export * from './logistic/violations';
 export * from './logistic/centre';
 export * from './logistic/fields';
+export * from './primal/features';
+export * from './primal/gram';
+export * from './primal/losses';
+export * from './primal/products';
 export { logistic_gram, gram_square, f32_widen } from './logistic/gram';
 export {
   margin_costs, margin_open, margin_ascent, margin_measure, weights_round, weights_narrow, weights_map,

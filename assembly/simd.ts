@@ -62,3 +62,10 @@ export function dot(bytes: usize, x: usize, y: usize): f32 {
   }
   return hsum(f32x4.add(low, high));
 }
+
+/** a·b + c for two f64 lanes, with the same bits in every build. */
+// @ts-ignore: decorator
+@inline
+export function madd64(a: v128, b: v128, c: v128): v128 {
+  return f64x2.add(f64x2.mul(a, b), c);
+}

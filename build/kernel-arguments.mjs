@@ -9,7 +9,7 @@ const folder = join(root, 'assembly');
 const isReader = (source) => source.startsWith('parse/') && source !== 'parse/images';
 /** Models name the arguments of long calls: of solvers, and of other kernels with many arguments. */
 const isNamed = (source, count) =>
-  /^(margin\/|logistic\/(ascent|rows)|linear\/(lasso|orthant)|models\/softmax-(dual|coordinates))/.test(
+  /^(primal\/|margin\/|logistic\/(ascent|rows)|linear\/(lasso|orthant)|models\/softmax-(dual|coordinates))/.test(
     source,
   ) ||
   (!/^(wire|parse|nets)\//.test(source) && count >= 8);

@@ -118,3 +118,8 @@ export function f64_reaching(n: i32, limit: f64, x: usize): i32 {
 export function f64_slots(n: i32, x: usize, out: usize): void {
   for (let i: usize = 0; i < <usize>n << 2; i += 4) store<i32>(out + i, <i32>load<f64>(x + (i << 1)) - 1);
 }
+
+/** x ← a·x */
+export function f64_scale(n: i32, a: f64, x: usize): void {
+  for (let i: usize = 0; i < <usize>n << 3; i += 8) store<f64>(x + i, a * load<f64>(x + i));
+}

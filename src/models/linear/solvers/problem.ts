@@ -60,3 +60,9 @@ export function countOutputs(data: Pick<Samples, 'classes'>, { kind }: Loss) {
   const problems = (kind === 'hinge' || kind === 'squared-hinge') && length > 2 ? length : 1;
   return { classes, problems, outputs: classes * problems };
 }
+
+export const isPiecewiseLinear = ({ kind }: Loss): boolean =>
+  kind === 'hinge' || kind === 'epsilon-insensitive' || kind === 'crammer-singer';
+
+export const isQuadratic = ({ kind, parameter = 0 }: Loss): boolean =>
+  kind === 'squared' || (kind === 'squared-epsilon-insensitive' && parameter === 0);

@@ -1,0 +1,227 @@
+// Products of rows X of any storage with f64 matrices of `width` columns; `width` is 1 or even. A matrix over the
+// features has d + 1 rows: the last belongs to the intercept, whose feature is 1.
+//
+// Dense f32 rows are multiplied in register tiles of four rows. Other rows are (column, value) pairs; `work` has room
+// to unpack one.
+
+import { STORAGE_F32, openRow, rowColumns, rowValues } from '../data';
+import { f64_sum } from '../linalg/vector64';
+import { addRow, dotRow } from '../logistic/row';
+import { addGradient, computeScores } from '../models/row-products';
+import { hsum64, low64, madd64 } from '../simd';
+
+// @ts-ignore: decorator
+@inline
+function loadTwo(x: usize): v128 {
+  return low64(v128.load64_zero(x));
+}
+
+// @ts-ignore: decorator
+@inline
+function loadSplat(x: usize): v128 {
+  return low64(v128.load32_splat(x));
+}
+
+/** z ← the products of the rows a, b, c and e with the vector v. */
+function multiplyFour(d: i32, a: usize, b: usize, c: usize, e: usize, v: usize, z: usize): void {
+  let s0 = f64x2.splat(0), s1 = s0, s2 = s0, s3 = s0, j: usize = 0;
+  for (const end = <usize>(d & ~1) << 2; j < end; j += 8, v += 16) {
+    const w = v128.load(v);
+    s0 = madd64(loadTwo(a + j), w, s0);
+    s1 = madd64(loadTwo(b + j), w, s1);
+    s2 = madd64(loadTwo(c + j), w, s2);
+    s3 = madd64(loadTwo(e + j), w, s3);
+  }
+  if (d & 1) {
+    const w = v128.load64_zero(v);
+    s0 = madd64(loadSplat(a + j), w, s0);
+    s1 = madd64(loadSplat(b + j), w, s1);
+    s2 = madd64(loadSplat(c + j), w, s2);
+    s3 = madd64(loadSplat(e + j), w, s3);
+  }
+  store<f64>(z, hsum64(s0));
+  store<f64>(z, hsum64(s1), 8);
+  store<f64>(z, hsum64(s2), 16);
+  store<f64>(z, hsum64(s3), 24);
+}
+
+/** The same for two columns of a matrix, or four if `isWide`. */
+// @ts-ignore: decorator
+@inline
+function multiplyTile(
+  isWide: bool, d: i32, rowBytes: usize, a: usize, b: usize, c: usize, e: usize, v: usize, z: usize,
+): void {
+  let s0 = f64x2.splat(0), s1 = s0, s2 = s0, s3 = s0, t0 = s0, t1 = s0, t2 = s0, t3 = s0;
+  for (let j: usize = 0; j < <usize>d << 2; j += 4, v += rowBytes) {
+    const low = v128.load(v), high = isWide ? v128.load(v, 16) : low;
+    const x0 = loadSplat(a + j), x1 = loadSplat(b + j), x2 = loadSplat(c + j), x3 = loadSplat(e + j);
+    s0 = madd64(x0, low, s0);
+    if (isWide) t0 = madd64(x0, high, t0);
+    s1 = madd64(x1, low, s1);
+    if (isWide) t1 = madd64(x1, high, t1);
+    s2 = madd64(x2, low, s2);
+    if (isWide) t2 = madd64(x2, high, t2);
+    s3 = madd64(x3, low, s3);
+    if (isWide) t3 = madd64(x3, high, t3);
+  }
+  v128.store(z, s0);
+  v128.store(z + rowBytes, s1);
+  v128.store(z + 2 * rowBytes, s2);
+  v128.store(z + 3 * rowBytes, s3);
+  if (!isWide) return;
+  v128.store(z, t0, 16);
+  v128.store(z + rowBytes, t1, 16);
+  v128.store(z + 2 * rowBytes, t2, 16);
+  v128.store(z + 3 * rowBytes, t3, 16);
+}
+
+function multiplyFourByMatrix(
+  d: i32, rowBytes: usize, a: usize, b: usize, c: usize, e: usize, v: usize, z: usize,
+): void {
+  let k: usize = 0;
+  for (; k + 32 <= rowBytes; k += 32) multiplyTile(true, d, rowBytes, a, b, c, e, v + k, z + k);
+  if (k < rowBytes) multiplyTile(false, d, rowBytes, a, b, c, e, v + k, z + k);
+}
+
+/** Z ← X V. Z has room for three more rows. */
+export function rows_multiply(
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, width: i32, V: usize, Z: usize, work: usize,
+): void {
+  const rowBytes = <usize>width << 3, bias = V + <usize>d * rowBytes, end = directory + (<usize>count << 4);
+  if (storage != STORAGE_F32) {
+    for (; directory < end; directory += 16, Z += rowBytes) {
+      const n = openRow(storage, directory, d, scale, work);
+      const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
+      if (width == 1) store<f64>(Z, dotRow(max(0, n), columns, values, d, 1, V) + load<f64>(bias));
+      else computeScores<f64>(n, columns, values, V, rowBytes, bias, Z);
+    }
+    return;
+  }
+  const factor = f64x2.splat(<f64>scale);
+  for (const last = end - 16; directory < end; directory += 64) {
+    const a = load<usize>(directory), b = load<usize>(min(directory + 16, last));
+    const c = load<usize>(min(directory + 32, last)), e = load<usize>(min(directory + 48, last));
+    if (width == 1) {
+      multiplyFour(d, a, b, c, e, V, Z);
+      for (const next = Z + 32; Z < next; Z += 8) store<f64>(Z, <f64>scale * load<f64>(Z) + load<f64>(bias));
+      continue;
+    }
+    multiplyFourByMatrix(d, rowBytes, a, b, c, e, V, Z);
+    for (let i = 0; i < 4; i++) {
+      for (let k: usize = 0; k < rowBytes; k += 16, Z += 16) v128.store(Z, madd64(factor, v128.load(Z), v128.load(bias + k)));
+    }
+  }
+}
+
+// @ts-ignore: decorator
+@inline
+function raise(x: v128, squared: bool): v128 {
+  return squared ? f64x2.mul(x, x) : x;
+}
+
+/** g += Σ u_i x_i for four dense rows. */
+// @ts-ignore: decorator
+@inline
+function addFour(squared: bool, d: i32, factor: f64, directory: usize, u: usize, g: usize): void {
+  const a = load<usize>(directory), b = load<usize>(directory, 16), c = load<usize>(directory, 32), e = load<usize>(directory, 48);
+  const u0 = f64x2.splat(factor * load<f64>(u)), u1 = f64x2.splat(factor * load<f64>(u, 8));
+  const u2 = f64x2.splat(factor * load<f64>(u, 16)), u3 = f64x2.splat(factor * load<f64>(u, 24));
+  // An odd d also changes the intercept's cell, which the caller overwrites.
+  for (let j: usize = 0; j < <usize>d << 2; j += 8, g += 16) {
+    let sum = madd64(raise(loadTwo(a + j), squared), u0, v128.load(g));
+    sum = madd64(raise(loadTwo(b + j), squared), u1, sum);
+    sum = madd64(raise(loadTwo(c + j), squared), u2, sum);
+    v128.store(g, madd64(raise(loadTwo(e + j), squared), u3, sum));
+  }
+}
+
+/** The same for two columns of a matrix, or four if `isWide`. */
+// @ts-ignore: decorator
+@inline
+function addTile(
+  isWide: bool, squared: bool, d: i32, rowBytes: usize, factor: v128, directory: usize, u: usize, g: usize,
+): void {
+  const a = load<usize>(directory), b = load<usize>(directory, 16), c = load<usize>(directory, 32), e = load<usize>(directory, 48);
+  const v = isWide ? u + 16 : u;
+  const u0 = f64x2.mul(factor, v128.load(u)), u1 = f64x2.mul(factor, v128.load(u + rowBytes));
+  const u2 = f64x2.mul(factor, v128.load(u + 2 * rowBytes)), u3 = f64x2.mul(factor, v128.load(u + 3 * rowBytes));
+  const v0 = f64x2.mul(factor, v128.load(v)), v1 = f64x2.mul(factor, v128.load(v + rowBytes));
+  const v2 = f64x2.mul(factor, v128.load(v + 2 * rowBytes)), v3 = f64x2.mul(factor, v128.load(v + 3 * rowBytes));
+  for (let j: usize = 0; j < <usize>d << 2; j += 4, g += rowBytes) {
+    const x0 = raise(loadSplat(a + j), squared), x1 = raise(loadSplat(b + j), squared);
+    const x2 = raise(loadSplat(c + j), squared), x3 = raise(loadSplat(e + j), squared);
+    v128.store(g, madd64(x3, u3, madd64(x2, u2, madd64(x1, u1, madd64(x0, u0, v128.load(g))))));
+    if (isWide) v128.store(g, madd64(x3, v3, madd64(x2, v2, madd64(x1, v1, madd64(x0, v0, v128.load(g, 16))))), 16);
+  }
+}
+
+function addFourToMatrix(squared: bool, d: i32, rowBytes: usize, factor: f64, directory: usize, U: usize, G: usize): void {
+  const both = f64x2.splat(factor);
+  let k: usize = 0;
+  for (; !squared && k + 32 <= rowBytes; k += 32) addTile(true, false, d, rowBytes, both, directory, U + k, G + k);
+  for (; k < rowBytes; k += 16) addTile(false, squared, d, rowBytes, both, directory, U + k, G + k);
+}
+
+/** G_j += x_j u, or x_j² u, for a row of pairs. Without `columns` the row is dense. */
+function addScalars(squared: bool, n: i32, columns: usize, values: usize, factor: f64, rowBytes: usize, u: usize, G: usize): void {
+  for (let i: usize = 0; i < <usize>n; i++) {
+    const x = <f64>load<f32>(values + (i << 2)), by = factor * (squared ? x * x : x);
+    const g = G + (columns ? <usize>load<u32>(columns + (i << 2)) : i) * rowBytes;
+    for (let k: usize = 0; k < rowBytes; k += 8) store<f64>(g + k, load<f64>(g + k) + by * load<f64>(u + k));
+  }
+}
+
+/** G += Xᵀ U. If `squared`, the elements of X are squared first. */
+export function rows_multiply_transposed(
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, width: i32, squared: i32, U: usize, G: usize, work: usize,
+): void {
+  const rowBytes = <usize>width << 3, bias = G + <usize>d * rowBytes, end = directory + (<usize>count << 4);
+  let u = U;
+  const before = load<f64>(bias);
+  if (storage == STORAGE_F32) {
+    const factor = squared ? <f64>scale * <f64>scale : <f64>scale;
+    for (; directory + 64 <= end; directory += 64, u += 4 * rowBytes) {
+      if (width > 1) addFourToMatrix(squared != 0, d, rowBytes, factor, directory, u, G);
+      else if (squared) addFour(true, d, factor, directory, u, G);
+      else addFour(false, d, factor, directory, u, G);
+    }
+    for (; directory < end; directory += 16, u += rowBytes) {
+      if (width == 1 && !squared) addRow(-1, load<usize>(directory), 0, d, scale, load<f64>(u), G);
+      else addScalars(squared != 0, d, 0, load<usize>(directory), factor, rowBytes, u, G);
+    }
+  }
+  for (; directory < end; directory += 16, u += rowBytes) {
+    const n = openRow(storage, directory, d, scale, work);
+    const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
+    if (squared) addScalars(true, n, columns, values, 1, rowBytes, u, G);
+    else if (width == 1) addRow(max(0, n), columns, values, d, 1, load<f64>(u), G);
+    else addGradient<f64>(n, columns, values, u, G, rowBytes);
+  }
+  if (width == 1) store<f64>(bias, before + f64_sum(count, U));
+  else {
+    while (U < u) {
+      for (let k: usize = 0; k < rowBytes; k += 16, U += 16) v128.store(bias + k, f64x2.add(v128.load(bias + k), v128.load(U)));
+    }
+  }
+}
+
+/**
+ * Keeps the rows whose `width` values in U are not all 0: copies their index entries to `kept`, and moves their values to
+ * the front. Returns their number.
+ */
+export function rows_keep_nonzero(count: i32, directory: usize, width: i32, U: usize, kept: usize): i32 {
+  const rowBytes = <usize>width << 3;
+  let length: usize = 0;
+  for (let i = 0, u = U; i < count; i++, directory += 16, u += rowBytes) {
+    const to = U + length * rowBytes;
+    let bits = load<i64>(u);
+    store<i64>(to, bits);
+    for (let k: usize = 8; k < rowBytes; k += 8) {
+      bits |= load<i64>(u + k);
+      store<i64>(to + k, load<i64>(u + k));
+    }
+    v128.store(kept + (length << 4), v128.load(directory));
+    length += usize(bits << 1 != 0);
+  }
+  return <i32>length;
+}

@@ -1,0 +1,148 @@
+// The direct solve: a Cholesky factor of the Hessian SᵀS + l2 I on the smaller side of S, the centred rows with
+// curvature. Conjugate gradients use it as their preconditioner, and so correct for sampling, rounding and age.
+//
+//   fewer features   factor SᵀS + l2 I itself; with several outputs, its block of each
+//   fewer rows       (SᵀS + l2 I)⁻¹ = (I − Sᵀ (S Sᵀ + l2 I)⁻¹ S) / l2           (Woodbury)
+//
+// Without a penalty, both keep their results in the row space of S. That gives the minimum-norm solution.
+import { upTo } from '../../../../base/lists.ts';
+import { storageCode } from '../../../../engine/dataset/rows/row-index.ts';
+import { align } from '../../../../engine/memory/address.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
+import type { Steps } from '../../../core/solver/solver.ts';
+import { axpy, clear, copy, dot } from '../../../core/solver/vectors.ts';
+import { computeFeatureGram, computeRowGram, estimateGramCost } from './gram.ts';
+import { solver, type Driver } from './layout.ts';
+import { getPenalty, type Run } from './state.ts';
+
+/** Relative to a diagonal entry: what is added against rounding, and the pivot below which a column is collinear. */
+const [jitter, rankTolerance] = [1e-12, 1e-10];
+
+/** Columns of the factor that take one clock. */
+const blockColumns = 64;
+
+type Matrix = { readonly offset: number; readonly stride: number };
+
+function factorRows({ kernels, buffers }: Pick<Driver, 'kernels' | 'buffers'>, { offset, stride }: Matrix, left: number, first: number): void {
+  const [last, right] = [Math.min(stride, first + blockColumns), left + blockColumns];
+  kernels.factor_block(first, last, left, right, buffers.floors.byteOffset, stride, buffers.gram.byteOffset + offset * 8);
+}
+
+const factorBelow = solver.parallelFor('factor', (ctx, { first, last }, [matrix, left]: [Matrix, number]) => {
+  for (let block = first; block < last; block++) {
+    ctx.poll();
+    factorRows(ctx, matrix, left, left + (block + 1) * blockColumns);
+  }
+});
+
+/** Factorizes the matrix + l2 I in place. Returns the function that solves with it. */
+function* factorize(ctx: Driver, matrix: Matrix, l2: number) {
+  const { gram, floors } = ctx.buffers;
+  const { offset, stride } = matrix;
+  for (let i = 0, cell = offset; i < stride; i++, cell += stride + 1) {
+    floors[i] = l2 > 0 ? 0 : rankTolerance * gram[cell]!;
+    if (l2 > 0) gram[cell]! += l2 + jitter * gram[cell]!;
+  }
+  for (let left = 0; left < stride; left += blockColumns) {
+    factorRows(ctx, matrix, left, left);
+    yield* factorBelow(ctx, Math.ceil((stride - left) / blockColumns) - 1, [matrix, left]);
+  }
+  return (x: Float64Array): void => {
+    for (const transposed of [0, 1]) {
+      ctx.kernels.factor_substitute(x.length, transposed, stride, gram.byteOffset + offset * 8, x.byteOffset);
+    }
+  };
+}
+
+function removeComponents(ctx: Driver, basis: readonly Float64Array[], x: Float64Array): void {
+  for (const unit of basis) {
+    const head = x.subarray(0, unit.length);
+    axpy(ctx, -dot(ctx, unit, head), unit, head);
+  }
+}
+
+/** An orthonormal basis of the factor's null space. */
+function findNullSpace(ctx: Driver): readonly Float64Array[] {
+  const { gram } = ctx.buffers;
+  const stride = align(ctx.shape.columns, 4);
+  const basis: Float64Array[] = [];
+  for (let j = 0; j < ctx.shape.columns; j++) {
+    if (gram[j * (stride + 1)] !== 0) continue;
+    ctx.poll();
+    // Row j has j + 1 values, which fit above the diagonal in the row that mirrors it.
+    const end = (stride - 1 - j) * stride;
+    const x = end > 0 ? gram.subarray(end - j - 1, end) : ctx.buffers.floors.subarray(0, j + 1);
+    copy(ctx, gram.subarray(j * stride, j * stride + j + 1), x);
+    ctx.kernels.factor_substitute(j, 1, stride, gram.byteOffset, x.byteOffset);
+    x[j] = -1;
+    // Gram–Schmidt is accurate if it is applied twice.
+    removeComponents(ctx, basis, x);
+    removeComponents(ctx, basis, x);
+    const norm = Math.sqrt(dot(ctx, x, x));
+    x.set(x.map((value) => value / norm));
+    basis.push(x);
+  }
+  return basis;
+}
+
+/** Rows of the sample: enough for each feature, and more while they cost less than a Hessian-vector product. */
+function countSampleRows(run: Run): number {
+  const { data, rows, columns } = run.ctx.shape;
+  const needsAll = getPenalty(run).l2 === 0 || data.storage === 'csr';
+  const sample = needsAll ? rows : Math.max(8 * columns, (8 * rows) / (columns + 16));
+  return sample < run.point.active ? sample : rows;
+}
+
+function* factorFeatures(run: Run): Steps<(x: Float64Array) => void> {
+  const { ctx } = run;
+  const { columns, classes, width } = ctx.shape;
+  const { l2 } = getPenalty(run);
+  const [stride, features, rows] = [align(columns, 4), upTo(columns), countSampleRows(run)];
+  const solvers: ((x: Float64Array) => void)[] = [];
+  for (let output = 0; output < classes; output++) {
+    const offset = output * stride ** 2;
+    yield* computeFeatureGram(ctx, ctx.buffers.gram.subarray(offset), { features, output, rows });
+    solvers.push(yield* factorize(ctx, { offset, stride }, l2));
+  }
+  const nullSpace = l2 > 0 ? [] : findNullSpace(ctx);
+  const column = ctx.buffers.column.subarray(0, columns);
+  return (x) =>
+    solvers.forEach((solve, output) => {
+      for (let j = 0; j < columns; j++) column[j] = x[j * width + output]!;
+      removeComponents(ctx, nullSpace, column);
+      solve(column);
+      removeComponents(ctx, nullSpace, column);
+      for (let j = 0; j < columns; j++) x[j * width + output] = column[j]!;
+    });
+}
+
+function* factorActiveRows(run: Run): Steps<(x: Float64Array) => void> {
+  const { ctx } = run;
+  const { l2 } = getPenalty(run);
+  const count = yield* computeRowGram(ctx);
+  const solve = yield* factorize(ctx, { offset: 0, stride: align(count, 4) }, l2);
+  const [d, y] = [ctx.shape.columns, ctx.buffers.column.subarray(0, count)];
+  const rows = { storage: storageCode.f32, count, directory: ctx.buffers.activeIndex, d, width: 1, work: 0 };
+  return (x) => {
+    x[d] = 0;
+    callKernel(ctx, 'rows_multiply', { scale: 1, V: x, Z: y }, rows);
+    solve(y);
+    // The pseudoinverse is Sᵀ (S Sᵀ)⁻² S.
+    if (l2 === 0) solve(y);
+    const [scale, G] = l2 > 0 ? [-1, x] : [1, clear(ctx, x)];
+    callKernel(ctx, 'rows_multiply_transposed', { scale, squared: 0, U: y, G }, rows);
+    if (l2 > 0) ctx.kernels.f64_scale(d, 1 / l2, x.byteOffset);
+  };
+}
+
+/** The cheaper side, and its cost in multiply-adds: Infinity if neither fits into memory. */
+export function planFactor(run: Run) {
+  const { ctx, point } = run;
+  const { columns: d, classes, maxFeatures, maxRows } = ctx.shape;
+  const m = point.active;
+  const gram = estimateGramCost(ctx, d, Math.min(m, countSampleRows(run)));
+  const byFeatures = maxFeatures > 0 ? classes * (gram + d ** 3 / 6) : Infinity;
+  // A solve over rows also multiplies by them twice, and a factor serves several solves.
+  const byRows = m > 0 && m <= maxRows ? m * d * (m / 2 + 200) + m ** 3 / 6 : Infinity;
+  return byRows < byFeatures ? { cost: byRows, build: factorActiveRows } : { cost: byFeatures, build: factorFeatures };
+}

@@ -1,0 +1,158 @@
+// Gram matrices of the centred rows, weighted by their curvature: over features, or over rows.
+import { sumBy } from '../../../../base/lists.ts';
+import type { Range } from '../../../../base/ranges.ts';
+import { align } from '../../../../engine/memory/address.ts';
+import { rangeItems } from '../../../core/parallel/phases.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
+import type { Chunk } from '../../../core/solver/partition.ts';
+import type { Steps } from '../../../core/solver/solver.ts';
+import { clear, copy } from '../../../core/solver/vectors.ts';
+import { sliceCells, solver, vectors, type Driver, type Rows, type Worker } from './layout.ts';
+import { getMemory, locateRow, panel } from './row-state.ts';
+
+/** Rows whose curvature in `output` is below `spacing` are sampled. */
+type Sample = Readonly<Record<'output' | 'spacing', number>>;
+const allRows: Sample = { output: 0, spacing: 0 };
+
+/** Visits the sampled rows. Their index entries are in the scratch `kept`, and their weights in U. */
+function scanSample(ctx: Worker, rows: Rows, { output, spacing }: Sample, visit: (chunk: Chunk<unknown>, count: number) => void): void {
+  const [{ kernels }, { width }, { U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
+  const isSoftmax = Number(ctx.options.loss.kind === 'softmax');
+  let carry = spacing / 2;
+  rows.scan((chunk) => {
+    const { count, directory, weights } = chunk;
+    const H = locateRow(ctx, rows, chunk.row).curvature;
+    carry = kernels.curvature_sample(count, width, output, spacing, carry, isSoftmax, weights, H, U);
+    visit(chunk, kernels.rows_keep_nonzero(count, directory, 1, U, kept));
+  });
+}
+
+/** Sums rows [first, last) of the matrix, each padded like the last. Sparse rows are not centred. */
+const sumBand = solver.task(
+  'gram',
+  {
+    reads: ['features', 'slots', 'centre'],
+    sums: 'band',
+    length: (_, { first, last }: Range & Sample) => align(last - first, 4) * align(last, 4),
+  },
+  (ctx, rows, band) => {
+    const { kernels, buffers, data } = ctx;
+    const { first, last } = band;
+    const [stride, G] = [align(last, 4), rows.term.byteOffset];
+    const { U, kept, panel: packed } = getMemory(ctx);
+    const [features, centre, slots] = [buffers.features.byteOffset, buffers.centre.byteOffset, buffers.slots.byteOffset];
+    let filled = 0;
+    const flush = () => {
+      if (filled > 0) kernels.panel_square(first, last, filled, packed, stride, G);
+      filled = 0;
+    };
+    scanSample(ctx, rows, band, ({ storage, scale, work }, count) => {
+      if (data.storage === 'csr') kernels.gram_add_sparse(count, kept, U, slots, first, last, stride, G, work);
+      for (let i = 0; data.storage !== 'csr' && i < count; ) {
+        const n = Math.min(count - i, panel.depth - filled);
+        kernels.panel_append(storage, n, kept + i * 16, scale, U + i * 8, last, features, centre, filled, packed);
+        [i, filled] = [i + n, filled + n];
+        if (filled === panel.depth) flush();
+      }
+    });
+    flush();
+  },
+);
+
+/** Multiply-adds, or their equivalent in time, of a Gram matrix over `order` features and `rows` rows. */
+export function estimateGramCost({ shape, partitions }: Driver, order: number, rows: number): number {
+  const { data, rowEntries } = shape;
+  const bands = Math.ceil(order ** 2 / 2 / sliceCells);
+  const perRow = data.storage === 'csr' ? 6 * Math.min(order, rowEntries) ** 2 + 12 * bands * rowEntries : order * (order / 2 + 8 * bands);
+  return rows * perRow + 30 * bands * shape.rows + 3 * partitions * order ** 2;
+}
+
+/**
+ * Writes the Hessian of the loss for one output over the listed `features` to G, from a sample of about `rows` rows.
+ * `means` and `diagonal` must be up to date.
+ */
+export function* computeFeatureGram(
+  ctx: Driver,
+  G: Float64Array,
+  { features, output, rows }: { features: readonly number[]; output: number; rows: number },
+): Steps<void> {
+  const { kernels, buffers, shape, data } = ctx;
+  const { means, diagonal, cells, width } = vectors.view(ctx);
+  const [order, stride, total] = [features.length, align(features.length, 4), means[cells + output]!];
+  buffers.features.set(features);
+  buffers.slots.fill(-1);
+  features.forEach((j, slot) => {
+    if (data.storage === 'csr') buffers.slots[j] = slot;
+    buffers.centre[slot] = means[j * width + output]!;
+  });
+  // Sparse rows are centred afterwards, which is exact only for all of them.
+  const spacing = rows < shape.rows && data.storage !== 'csr' ? total / rows : 0;
+  for (let first = 0; first < order; ) {
+    const height = (Math.sqrt(first ** 2 + 4 * sliceCells) - first) / 2;
+    const last = Math.min(order, first + 4 * Math.floor(height / 4));
+    yield* sumBand(ctx, { first, last, output, spacing });
+    const [bytes, to] = [align(last, 4) * 8, G.byteOffset + first * stride * 8];
+    kernels.rows_repack(align(last - first, 4), bytes, bytes, stride * 8, buffers.band.byteOffset, to);
+    first = last;
+  }
+  features.forEach((j, slot) => {
+    const [row, cell, exact] = [G.byteOffset + slot * stride * 8, slot * (stride + 1), diagonal[j * width + output]!];
+    const { centre } = buffers;
+    if (data.storage === 'csr') kernels.f64_axpy(slot + 1, -total * centre[slot]!, centre.byteOffset, row);
+    // A sample can miss a rare feature.
+    if (G[cell]! < exact / 4 || exact === 0) G[cell] = exact;
+  });
+}
+
+const countActiveRows = solver.workerTask('count-active', {}, (ctx, partitions) =>
+  rangeItems(partitions).map((index) => {
+    let sum = 0;
+    scanSample(ctx, ctx.partition(index), allRows, (_, count) => (sum += count));
+    return sum;
+  }),
+);
+
+const gatherActiveRows = solver.task('gather-active', { reads: ['centre'] }, (ctx, rows, counts: readonly number[]) => {
+  const { activeRows, centre: means } = ctx.buffers;
+  const [stride, { U, kept: directory }] = [align(ctx.shape.columns, 4), getMemory(ctx)];
+  const first = sumBy(counts.slice(0, rows.index)) * stride * 4;
+  let out = activeRows.byteOffset + first;
+  scanSample(ctx, rows, allRows, (chunk, count) => {
+    callKernel(ctx, 'rows_centre', { count, directory, U, means, stride, out }, chunk);
+    out += count * stride * 4;
+  });
+  ctx.share('activeRows', first, counts[rows.index]! * stride * 4);
+});
+
+/** The triangle is divided among threads in this many bands of equal area. */
+const rowBands = 64;
+
+const squareActiveRows = solver.parallelFor('row-gram', (ctx, bands, order: number) => {
+  const { arena, kernels, buffers, shape } = ctx;
+  const [stride, rowBytes] = [align(order, 4), align(shape.columns, 4) * 4];
+  const [first = 0, last = 0] = [bands.first, bands.last].map((band) => align(Math.ceil(order * Math.sqrt(band / rowBands)), 4));
+  const G = clear(ctx, buffers.gram.subarray(first * stride, last * stride)).byteOffset;
+  const packed = getMemory(ctx).panel;
+  arena.wipe(packed, last * panel.rowBytes);
+  for (let left = 0; first < last && left < shape.columns; left += panel.depth) {
+    const [depth, from] = [Math.min(panel.depth, shape.columns - left), buffers.activeRows.byteOffset + left * 4];
+    for (let i = 0; i < Math.min(last, order); i++) kernels.f32_widen(depth, from + i * rowBytes, packed + i * panel.rowBytes);
+    for (let top = first; top < last; top += 128) {
+      ctx.poll();
+      kernels.panel_square(top, Math.min(last, top + 128), depth, packed, stride, G + (top - first) * stride * 8);
+    }
+  }
+});
+
+/** Gathers S, the rows with curvature, in `activeRows`, and writes S Sᵀ to `gram`. Returns their number. */
+export function* computeRowGram(ctx: Driver): Steps<number> {
+  const { centre, activeRows, activeIndex } = ctx.buffers;
+  const { means, columns } = vectors.view(ctx);
+  copy(ctx, means.subarray(0, columns), centre);
+  const counts = (yield* countActiveRows(ctx)).flat();
+  const order = sumBy(counts);
+  yield* gatherActiveRows(ctx, counts);
+  for (let i = 0; i < order; i++) activeIndex[4 * i] = activeRows.byteOffset + i * align(columns, 4) * 4;
+  yield* squareActiveRows(ctx, rowBands, order);
+  return order;
+}

@@ -1,0 +1,127 @@
+// Options, sizes and buffers of the primal solver (program.ts).
+import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import { align } from '../../../../engine/memory/address.ts';
+import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
+import type { PathPoint } from '../../../core/options.ts';
+import { unpackBytes } from '../../../core/parallel/rows.ts';
+import { countEntries } from '../../../core/run.ts';
+import { f32, f64, i32, u8 } from '../../../core/solver/buffers.ts';
+import { FeatureVectors } from '../../../core/solver/feature-vectors.ts';
+import { listVectorBuffers, shardPieces } from '../../../core/solver/shards.ts';
+import { Solver } from '../../../core/solver/solver.ts';
+import { blockBytes } from '../../shared/block.ts';
+import type { LambdaOptions } from '../../shared/lambdas.ts';
+import { defineResultTable } from '../../shared/results.ts';
+import { countOutputs, isPiecewiseLinear, type Problem } from '../problem.ts';
+
+/** The result for one λ, or for one one-vs-rest class. Its gap is absolute. */
+export type Found = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonzeros'>;
+
+export type PrimalOptions = Omit<Problem, 'lambda'> &
+  LambdaOptions & {
+    /** Fraction of the L1 penalty, for smooth losses with one output. */
+    readonly alpha: number;
+    /** Chooses the features that join the working set of the L1 penalty. */
+    readonly schedule: ScheduleKind;
+    /** If given, the tolerance is relative to this value instead of the objective. */
+    readonly scale?: number;
+    /** Lower bounds of the problems' optima, from an earlier method. */
+    readonly bounds?: readonly number[];
+    /** The beginning of a path that an earlier solver has finished. */
+    readonly finished?: { readonly lambdas: readonly number[]; readonly found: readonly Found[] };
+    readonly isSharded: boolean;
+  };
+
+/** The first `savedVectors` outlive an iteration. `anchor`: the weights at which the Hessian was factorized. */
+export const vectorNames = [
+  'weights', 'anchor', 'means', 'diagonal',
+  'gradient', 'previous', 'direction', 'residual', 'search', 'product',
+] as const;
+export const savedVectors = 4;
+
+/** Values of a vector that is summed in slices: a band of a Gram matrix, or some of the final weights. */
+export const sliceCells = 1 << 19;
+
+/** Dense matrices may take a few times the data's memory, within these numbers of values. */
+const matrixCells = { min: 1 << 20, max: 1 << 26, onDisk: 1 << 21 } as const;
+
+/** Most features in the working set of the L1 penalty. */
+const maxWorkingSet = 4096;
+
+/** The largest Gram matrices that fit: over features, and over rows. */
+function planMatrices(data: Samples, { alpha, isSharded }: PrimalOptions, classes: number) {
+  const { rows, columns, spill } = data;
+  const { min, max, onDisk } = matrixCells;
+  const cells = isSharded ? 0 : Math.min(spill ? onDisk : max, Math.max(min, 4 * countEntries(data)));
+  const order = Math.floor(Math.sqrt(cells / classes));
+  if (alpha > 0) return { maxFeatures: Math.min(columns, order, maxWorkingSet), maxRows: 0 };
+  const smaller = Math.min(rows, columns);
+  return {
+    maxFeatures: columns <= order ? columns : 0,
+    maxRows: classes === 1 && smaller * columns <= cells ? smaller : 0,
+  };
+}
+
+export function computeShape({ data, options }: { data: Samples; options: PrimalOptions }) {
+  const { rows, columns } = data;
+  const { loss, alpha, isSharded, path } = options;
+  const { classes, problems, outputs } = countOutputs(data, loss);
+  const width = classes === 1 ? 1 : align(classes, 2);
+  const rowEntries = countEntries(data) / Math.max(1, rows);
+  return {
+    data, rows, columns, classes, problems, outputs, width, rowEntries, isSharded,
+    ...planMatrices(data, options, classes),
+    hasL1: alpha > 0,
+    hasMultipliers: isPiecewiseLinear(loss),
+    /** A softmax rarely needs a line search, and its scores could outgrow the data. */
+    keepsScores: loss.kind !== 'softmax',
+    solutions: Math.max(problems, path),
+    /** A chunk stays in the cache between its two products. */
+    chunkRows: align(Math.ceil(2 ** 16 / (rowEntries + 4 * width + 16)), 4),
+  };
+}
+export type Shape = ReturnType<typeof computeShape>;
+
+/** `exhausted`: number of solutions that used up their iterations. */
+export const results = defineResultTable('results', ['passes', 'wrong', 'solved', 'exhausted']);
+export const solutionRecords = defineResultTable('solutions', ['lambda', 'objective', 'gap', 'nonzeros']);
+
+function listBuffers(shape: Shape) {
+  const { data, columns, classes, maxFeatures, maxRows, hasL1 } = shape;
+  const order = align(Math.max(maxFeatures, maxRows), 4);
+  return {
+    ...listVectorBuffers(shape, vectorNames.length),
+    labelSums: f64(Math.max(2, data.classes.length)),
+    gram: f64(classes * order ** 2),
+    band: f64(Math.min(order ** 2, sliceCells)),
+    features: i32(maxFeatures),
+    slots: i32(maxFeatures > 0 && data.storage === 'csr' ? columns : 0),
+    centre: f64(maxRows > 0 ? columns : maxFeatures),
+    activeIndex: i32(4 * maxRows),
+    floors: f64(order),
+    column: f64(order + 4),
+    subproblem: u8(hasL1 ? blockBytes(order) + order * (4 * order + 48) : 0),
+    results: u8(results.rowBytes),
+    solutions: u8(shape.solutions * solutionRecords.rowBytes),
+  };
+}
+
+export const solver = new Solver({
+  name: 'newton-cg',
+  shape: computeShape,
+  buffers: listBuffers,
+  local: ({ columns, outputs, isSharded, maxRows }) => ({
+ activeRows: f32(maxRows * align(columns, 4)),
+    model: f32((columns + 1) * outputs),
+    slice: f32(isSharded ? sliceCells : 0),
+  }),
+  pieces: [...shardPieces, 'multipliers'],
+  chunkRows: ({ chunkRows }) => chunkRows,
+  workBytes: ({ data, isSharded }) => (isSharded ? 16 : unpackBytes(data, 0)),
+});
+
+export const vectors = new FeatureVectors(solver, vectorNames);
+
+export type Driver = typeof solver.Driver;
+export type Worker = typeof solver.Worker;
+export type Rows = typeof solver.Partition;

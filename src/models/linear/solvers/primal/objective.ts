@@ -1,0 +1,162 @@
+// The objective as Newton's method sees it: value and gradient, Hessian-vector products, and its slope along a line.
+// Each is X V, a function of the scores, and Xᵀ U, one chunk of rows at a time.
+import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import type { RowVectors } from '../../../core/solver/feature-vectors.ts';
+import type { Chunk } from '../../../core/solver/partition.ts';
+import type { Steps } from '../../../core/solver/solver.ts';
+import type { LossKind } from '../problem.ts';
+import { solver, vectors, type Rows, type Worker } from './layout.ts';
+import { getMemory, locateRow } from './row-state.ts';
+import { getPenalty, getProblem, lossSumNames, type LossSums, type Run } from './state.ts';
+
+/** The codes of assembly/primal/losses.ts. The squared loss is Huber's with δ = ∞. */
+const lossCodes: Readonly<Record<LossKind, number>> = {
+  logistic: 0,
+  'squared-hinge': 1,
+  hinge: 2,
+  'squared-epsilon-insensitive': 3,
+  'epsilon-insensitive': 4,
+  huber: 5,
+  squared: 5,
+  deviance: 6,
+  softmax: 7,
+  'crammer-singer': 8,
+};
+
+export const hasClassLabels = (kind: LossKind): boolean =>
+  lossCodes[kind] <= lossCodes.hinge || lossCodes[kind] >= lossCodes.softmax;
+
+export const getPositiveClass = (run: Run): number => (run.ctx.shape.problems > 1 ? getProblem(run) : 1);
+
+export function describeLoss(run: Run) {
+  const { kind, parameter = kind === 'squared' ? Number.MAX_VALUE : 0 } = run.ctx.options.loss;
+  const { sigma, slack } = run.state.progress;
+  return { code: lossCodes[kind], parameter: hasClassLabels(kind) ? getPositiveClass(run) : parameter, sigma, slack };
+}
+type LossArguments = ReturnType<typeof describeLoss>;
+
+export const locateOffsets = ({ offsets, first }: Samples, row: number): number =>
+  offsets === undefined ? 0 : offsets + (row - first) * 8;
+
+/** Evaluates the scores at `Z` into the scratch U, the curvatures at `H`, and the worker's sums. */
+function evaluateScores(
+  ctx: Worker,
+  { row, count, directory, weights }: Chunk<unknown>,
+  { code, parameter, sigma, slack }: LossArguments,
+  { Z, H, multipliers }: Readonly<Record<'Z' | 'H' | 'multipliers', number>>,
+): void {
+  const { kernels, shape, data } = ctx;
+  const { U, sums } = getMemory(ctx);
+  const rows = [sigma, slack, count, directory, weights] as const;
+  const cells = [multipliers, Z, U, H, sums.byteOffset] as const;
+  if (shape.classes > 1) kernels.loss_evaluate_classes(code, shape.classes, ...rows, ...cells);
+  else kernels.loss_evaluate(code, parameter, ...rows, locateOffsets(data, row), ...cells);
+}
+
+function evaluateRows(ctx: Worker, rows: Rows, { d, input, terms }: RowVectors, loss: LossArguments) {
+  const { arena, kernels, shape } = ctx;
+  const { width } = shape;
+  const { Z, U, kept, sums } = getMemory(ctx);
+  sums.fill(0);
+  rows.scan((chunk) => {
+    const { storage, count, directory, scale, work } = chunk;
+    const { scores, previous, curvature, multipliers } = locateRow(ctx, rows, chunk.row);
+    kernels.rows_multiply(storage, count, directory, d, scale, width, input.byteOffset, Z, work);
+    evaluateScores(ctx, chunk, loss, { Z, H: curvature, multipliers });
+    if (terms.length === 0) return;
+    if (shape.keepsScores) {
+      arena.copy(previous, scores, count * width * 8);
+      arena.copy(scores, Z, count * width * 8);
+    }
+    const [n, G] = [kernels.rows_keep_nonzero(count, directory, width, U, kept), terms[0]!.byteOffset];
+    kernels.rows_multiply_transposed(storage, n, kept, d, scale, width, 0, U, G, work);
+  });
+  return { sums: Array.from(sums) };
+}
+
+const sumLoss = vectors.rowTask('loss', { reads: 'weights' }, evaluateRows);
+const sumGradient = vectors.rowTask('gradient', { reads: 'weights', sums: ['gradient'] }, evaluateRows);
+
+const addPenalty = vectors.reduce(
+  'penalty',
+  ({ kernels }, { cells, weights, gradient }, { l1, l2 }: ReturnType<typeof getPenalty>) => {
+    const w = weights.byteOffset;
+    kernels.f64_axpy(cells, l2, w, gradient.byteOffset);
+    return { penalty: (l2 / 2) * kernels.f64_dot(cells, w, w) + (l1 && l1 * kernels.f64_sum_abs(cells, w)) };
+  },
+);
+
+/** Updates `run.point` and the rows' curvatures; on request also `gradient`, which includes the L2 penalty. */
+export function* evaluate(run: Run, what: 'gradient' | 'value' = 'gradient'): Steps<void> {
+  const { ctx } = run;
+  const { sums } = yield* (what === 'gradient' ? sumGradient : sumLoss)(ctx, describeLoss(run));
+  const rows = Object.fromEntries(lossSumNames.map((name, i) => [name, sums[i]])) as LossSums;
+  const { penalty } = yield* addPenalty(ctx, getPenalty(run));
+  if (!ctx.options.intercept) vectors.intercepts(ctx, 'gradient').fill(0);
+  run.point = { ...rows, value: rows.smoothed + penalty, objective: rows.loss + penalty };
+}
+
+/** Visits the rows with curvature. Their index entries are in the scratch `kept`, and their curvatures in U. */
+function scanActive(ctx: Worker, rows: Rows, visit: (chunk: Chunk<unknown>, count: number) => void): void {
+  const { kernels, shape } = ctx;
+  const { U, kept } = getMemory(ctx);
+  rows.scan((chunk) => {
+    kernels.f32_widen(chunk.count * shape.width, locateRow(ctx, rows, chunk.row).curvature, U);
+    visit(chunk, kernels.rows_keep_nonzero(chunk.count, chunk.directory, shape.width, U, kept));
+  });
+}
+
+/** `product` ← the Hessian of the loss times `search`. */
+export const multiplyHessian = vectors.rowTask(
+  'hessian',
+  { reads: 'search', sums: ['product'], precision: (precision: 'f32' | 'f64') => precision },
+  (ctx, rows, { d, input, terms }) => {
+    const [{ kernels }, { width }, { Z, U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
+    const G = terms[0]!.byteOffset;
+    scanActive(ctx, rows, ({ storage, scale, work }, n) => {
+      kernels.rows_multiply(storage, n, kept, d, scale, width, input.byteOffset, Z, work);
+      kernels.curvature_multiply(n, width, U, Z);
+      kernels.rows_multiply_transposed(storage, n, kept, d, scale, width, 0, Z, G, work);
+    });
+  },
+);
+
+/** `means` ← Σ h x, and `diagonal` ← Σ h x². */
+export const sumMoments = vectors.rowTask('moments', { sums: ['means', 'diagonal'] }, (ctx, rows, { d, terms }) => {
+  const [{ kernels }, { width }, { U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
+  scanActive(ctx, rows, ({ storage, scale, work }, n) => {
+    kernels.curvature_diagonal(n, width, U);
+    terms.forEach(({ byteOffset: G }, squared) => {
+      kernels.rows_multiply_transposed(storage, n, kept, d, scale, width, squared, U, G, work);
+    });
+  });
+});
+
+/** Loss and slope at the fraction `step` of the way between the last two evaluations, from the scores alone. */
+export const probeScores = solver.task('probe', {}, (ctx, rows, [loss, step]: [LossArguments, number]) => {
+  const { arena, kernels, shape } = ctx;
+  const { Z, U, H, change, sums } = getMemory(ctx);
+  let slope = 0;
+  sums.fill(0);
+  rows.scan((chunk) => {
+    const cells = chunk.count * shape.width;
+    const { scores, previous, multipliers } = locateRow(ctx, rows, chunk.row);
+    arena.copy(change, scores, cells * 8);
+    kernels.f64_axpy(cells, -1, previous, change);
+    arena.copy(Z, previous, cells * 8);
+    kernels.f64_axpy(cells, step, change, Z);
+    evaluateScores(ctx, chunk, loss, { Z, H, multipliers });
+    slope += kernels.f64_dot(cells, U, change);
+  });
+  return { value: sums[0]!, slope };
+});
+
+/** The multipliers become the rows' gradients at the last evaluation. */
+export const storeMultipliers = solver.task('multipliers', {}, (ctx, rows, loss: LossArguments) => {
+  const { U, H } = getMemory(ctx);
+  rows.scan((chunk) => {
+    const { scores, multipliers } = locateRow(ctx, rows, chunk.row);
+    evaluateScores(ctx, chunk, loss, { Z: scores, H, multipliers });
+    ctx.arena.copy(multipliers, U, chunk.count * ctx.shape.width * 8);
+  });
+});

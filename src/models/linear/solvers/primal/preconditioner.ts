@@ -1,0 +1,137 @@
+// The preconditioner of conjugate gradients: centred features (assembly/primal/features.ts), divided by the Hessian's
+// diagonal or solved with its factor (direct.ts).
+import { TUNE } from './tune.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
+import type { Steps } from '../../../core/solver/solver.ts';
+import { copy } from '../../../core/solver/vectors.ts';
+import { deflate, sumFields } from './deflation.ts';
+import { planFactor } from './direct.ts';
+import { vectors } from './layout.ts';
+import { evaluate, sumMoments } from './objective.ts';
+import { getPenalty, type Field, type Run } from './state.ts';
+
+/** A smoothed piecewise linear loss can have a slope but no curvature along the intercepts. */
+export function getInterceptRidge({ ctx, point, state }: Run): number {
+  const { hasMultipliers, classes } = ctx.shape;
+  return hasMultipliers && (classes > 1 || point.active === 0) ? 0.01 * state.progress.sigma : 0;
+}
+
+/** The inverse curvature of each intercept; 0 for one that does not move. */
+export function invertIntercepts(run: Run): readonly number[] {
+  const [{ ctx }, ridge] = [run, getInterceptRidge(run)];
+  return Array.from(vectors.intercepts(ctx, 'means'), (total) =>
+    ctx.options.intercept && total + ridge > 0 ? 1 / (total + ridge) : 0,
+  );
+}
+
+const centreMoments = vectors.update('centre', (ctx, shard, inverses: readonly number[]) => {
+  shard.operands.set(inverses);
+  callKernel(ctx, 'moments_centre', { inverses: shard.operands }, shard);
+});
+
+const sumDiagonal = vectors.reduce('trace', ({ kernels }, { cells, diagonal }, limit: number) => ({
+  sum: kernels.f64_sum_capped(cells, limit, diagonal.byteOffset),
+}));
+
+/**
+ * With more features than rows, most of the Hessian's eigenvalues equal l2, and dividing by its diagonal would spread
+ * them out. So only the largest features are scaled: the floor τ solves Σ min(1, diagonal / τ) = effective rows.
+ */
+function* chooseFloor(run: Run): Steps<number> {
+  const { ctx, point } = run;
+  const { columns, classes } = ctx.shape;
+  const { l1, l2 } = getPenalty(run);
+  if (l1 > 0) return 1e-300;
+  // Any scaling would lead away from the minimum-norm solution.
+  const rows = l2 > 0 ? TUNE('theta', 0.5) * point.curvature ** 2 / point.curvatureSquares : 1;
+  let floor = Number.MAX_VALUE;
+  if (l2 > 0 && !(rows < columns)) return l2;
+  for (let i = 0; i < 8; i++) {
+    const next = (yield* sumDiagonal(ctx, floor)).sum / (rows * Math.max(1, classes - 1));
+    if (next <= l2) return l2 || 1;
+    if (next > 0.8 * floor) break;
+    floor = next;
+  }
+  return l2 + floor;
+}
+
+export function* updateDiagonal(run: Run): Steps<void> {
+  const { progress } = run.state;
+  yield* sumMoments(run.ctx);
+  centreMoments(run.ctx, invertIntercepts(run));
+  progress.floor = yield* chooseFloor(run);
+  progress.preconditioner = 'diagonal';
+}
+
+/** The diagonal must be up to date. */
+export function* updateFactor(run: Run): Steps<void> {
+  const { progress } = run.state;
+  const { weights, anchor } = vectors.view(run.ctx);
+  run.solveFactor = yield* planFactor(run).build(run);
+  copy(run.ctx, weights, anchor);
+  progress.preconditioner = 'factor';
+  progress.anchorSigma = progress.sigma;
+  progress.spent = 0;
+}
+
+/** Computes the factor of a checkpoint again. */
+export function* restoreFactor(run: Run): Steps<void> {
+  const { ctx, state } = run;
+  const { weights, anchor, previous } = vectors.view(ctx);
+  const { progress } = state;
+  state.progress = { ...progress, sigma: progress.anchorSigma };
+  copy(ctx, weights, previous);
+  copy(ctx, anchor, weights);
+  yield* evaluate(run);
+  yield* updateFactor(run);
+  copy(ctx, previous, weights);
+  state.progress = progress;
+}
+
+type Division = {
+  readonly from: 'residual' | 'gradient';
+  readonly bias: readonly number[];
+  /** Absent: the vector is only centred. */
+  readonly by?: { readonly ridge: number; readonly floor: number; readonly fields: readonly Field[] };
+};
+
+const divide = vectors.reduce('precondition', (ctx, shard, { from, bias, by }: Division) => {
+  const { operands, results, product: z } = shard;
+  const { ridge = 0, floor = 0, fields = [] } = by ?? {};
+  operands.set(bias);
+  const [diagonal, sums] = [by ? shard.diagonal : null, results.fill(0)];
+  callKernel(ctx, 'gradient_precondition', { ridge, floor, bias: operands, diagonal, r: shard[from], z, sums }, shard);
+  const [squares = 0, product = 0, ...shifts] = results;
+  return { squares, product, shifts, fieldSums: sumFields(ctx, shard, z, fields) };
+});
+
+/** `product` ← the gradient of the centred features. Returns its squared norm. */
+export function* centreGradient({ ctx }: Run): Steps<number> {
+  const bias = Array.from(vectors.intercepts(ctx, 'gradient'));
+  return (yield* divide(ctx, { from: 'gradient', bias })).squares;
+}
+
+function* divideByFactor(run: Run, bias: readonly number[]): ReturnType<typeof divide> {
+  const { ctx } = run;
+  const shard = vectors.view(ctx);
+  const { cells, residual, product: z, means, results } = shard;
+  const { squares } = yield* divide(ctx, { from: 'residual', bias });
+  run.solveFactor!(z);
+  callKernel(ctx, 'outputs_dot', { x: z, y: means, sums: results.fill(0) }, shard);
+  const product = ctx.kernels.f64_dot(cells, residual.byteOffset, z.byteOffset);
+  return { squares, product, shifts: Array.from(results), fieldSums: sumFields(ctx, shard, z, run.fields) };
+}
+
+/** `product` ← M⁻¹ `residual`. Returns their dot product, and the centred residual's squared norm. */
+export function* precondition(run: Run): Steps<Readonly<Record<'rho' | 'squares', number>>> {
+  const { ctx, fields } = run;
+  const { preconditioner, floor } = run.state.progress;
+  const bias = Array.from(vectors.intercepts(ctx, 'residual'));
+  const { squares, product, shifts, fieldSums } = yield* preconditioner === 'factor'
+    ? divideByFactor(run, bias)
+    : divide(ctx, { from: 'residual', bias, by: { ridge: getPenalty(run).l2, floor, fields } });
+  const steps = invertIntercepts(run).map((inverse, k) => inverse * bias[k]! - shifts[k]!);
+  vectors.intercepts(ctx, 'product').set(steps);
+  deflate(run, 'product', fieldSums);
+  return { squares, rho: steps.reduce((sum, step, k) => sum + step * bias[k]!, product) };
+}

@@ -1,0 +1,147 @@
+// The direction of a proximal Newton method (Yuan, Ho and Lin 2012): it minimizes the quadratic model of the loss plus
+// the exact L1 penalty. Whichever is estimated to be cheaper solves that problem:
+//
+//   coordinate descent    on the Gram matrix of a working set (shared/block.ts)
+//   conjugate gradients   within an orthant, on Hessian-vector products (Byrd, Chin, Nocedal and Oztoprak 2016)
+import { TUNE } from './tune.ts';
+import { createPrng } from '../../../../base/prng.ts';
+import { align } from '../../../../engine/memory/address.ts';
+import { viewArray } from '../../../../engine/memory/arrays.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
+import type { Steps } from '../../../core/solver/solver.ts';
+import { axpy, clear, copy, dot } from '../../../core/solver/vectors.ts';
+import { solveBlock } from '../../shared/block.ts';
+import { multiply, runConjugateGradients } from './conjugate-gradients.ts';
+import { computeFeatureGram, estimateGramCost } from './gram.ts';
+import { vectors } from './layout.ts';
+import { estimateProductCost } from './newton.ts';
+import { centreGradient, invertIntercepts, updateDiagonal } from './preconditioner.ts';
+import { getPenalty, type Run } from './state.ts';
+
+/** A working set may double, or grow by this many features. */
+const minNewFeatures = 256;
+
+/** The features with a nonzero weight, and the next ones of the schedule. `product` has the centred gradient. */
+function selectWorkingSet(run: Run): readonly number[] {
+  const { ctx, state } = run;
+  const { columns, weights, product: gradient, diagonal } = vectors.view(ctx);
+  const { l1 } = getPenalty(run);
+  const [support, candidates]: [number[], number[]] = [[], []];
+  for (let j = 0; j < columns; j++) {
+    if (weights[j] !== 0) support.push(j);
+    // Features near their threshold may cross it during the step.
+    else if (Math.abs(gradient[j]!) > 0.9 * l1 && diagonal[j]! > 0) candidates.push(j);
+  }
+  const { uniform } = createPrng(ctx.seed, state.drawn);
+  const rank = (j: number) => {
+    const violation = Math.abs(gradient[j]!) - l1;
+    if (ctx.options.schedule === 'dynamic' || violation <= 0) return violation / Math.sqrt(diagonal[j]!);
+    return ctx.options.schedule === 'random' ? uniform() : columns - ((j + state.drawn) % columns);
+  };
+  const ranked = candidates.map((j) => ({ j, rank: rank(j) })).sort((a, b) => b.rank - a.rank);
+  const added = ranked.slice(0, Math.max(minNewFeatures, support.length)).map(({ j }) => j);
+  state.drawn += added.length;
+  return [...support, ...added].sort((a, b) => a - b);
+}
+
+/** Relative accuracy of a direction: the quadratic model's error grows with the step. */
+const chooseAccuracy = ({ state, point }: Run): number =>
+  Math.max(1e-3, Math.min(0.1, Math.sqrt(state.progress.decrease / point.value)));
+
+/** Sparse rows are not sampled. A sample of dense ones grows as the steps shrink. */
+const countSampleRows = (run: Run, features: number): number =>
+  Math.min(run.ctx.shape.rows, run.ctx.data.storage === 'csr' ? Infinity : (0.8 * (features + 100)) / chooseAccuracy(run));
+
+/** Solves in variables that are centred and have unit curvature. */
+function* solveWorkingSet(run: Run, features: readonly number[]): Steps<void> {
+  const { ctx } = run;
+  const { gram, subproblem } = ctx.buffers;
+  const { cells, weights, product: centred, gradient, direction, means } = vectors.view(ctx);
+  const [penalty, count, stride] = [getPenalty(run), features.length, align(features.length, 4)];
+  yield* computeFeatureGram(ctx, gram, { features, output: 0, rows: countSampleRows(run, count) });
+  const at = (index: number) => subproblem.byteOffset + index * stride * 8;
+  const view = (index: number) => viewArray(ctx.arena, 'f64', { at: at(index), length: stride }).fill(0);
+  const [scales, l1, l2, g, u] = [view(0), view(1), view(2), view(3), view(4)];
+  features.forEach((j, slot) => {
+    const scale = (scales[slot] = 1 / Math.sqrt(gram[slot * (stride + 1)]! + penalty.l2 || 1));
+    l1[slot] = penalty.l1 * scale;
+    // Rounded to f32, the matrix could be indefinite.
+    l2[slot] = penalty.l2 * scale ** 2 + 1e-6;
+    g[slot] = centred[j]! * scale;
+    u[slot] = weights[j]! / scale;
+  });
+  const block = { count, stride, l1: at(1), l2: at(2), g: at(3), u: at(4), G: at(5), work: at(5 + stride / 2) };
+  callKernel(ctx, 'gram_scale', { stride, scales, G: gram, out: block.G });
+  solveBlock(ctx, block, chooseAccuracy(run) * ctx.kernels.block_violation(count, block.g, block.u, block.l1, 0));
+  clear(ctx, direction);
+  features.forEach((j, slot) => (direction[j] = u[slot]! * scales[slot]! - weights[j]!));
+  direction[cells] = -gradient[cells]! * invertIntercepts(run)[0]! - dot(ctx, means, direction);
+}
+
+/** `anchor`, which no factor needs here, gets the steepest descent. */
+const enterOrthant = vectors.update('orthant', (ctx, shard, l1: number) => {
+  const { cells, weights: w, gradient, anchor: descent, residual, direction } = shard;
+  axpy(ctx, -1, gradient, clear(ctx, descent));
+  ctx.kernels.logistic_free(cells, l1, 0, w.byteOffset, gradient.byteOffset, descent.byteOffset);
+  copy(ctx, descent, residual);
+  callKernel(ctx, 'orthant_clip', { w, descent, step: clear(ctx, direction) }, shard);
+});
+
+const clipDirection = vectors.reduce('clip', (ctx, shard) => {
+  const { weights: w, anchor: descent, direction: step } = shard;
+  const clipped = callKernel(ctx, 'orthant_clip', { w, descent, step }, shard);
+  copy(ctx, step, shard.search);
+  return { clipped };
+});
+
+const restartResidual = vectors.update('restart', (ctx, { anchor, product, residual }) => {
+  copy(ctx, anchor, residual);
+  axpy(ctx, -1, product, residual);
+});
+
+/** Weights that would change their sign stop at 0, and the others are solved for again. */
+function* solveOrthant(run: Run): Steps<void> {
+  const { ctx } = run;
+  const accuracy = Math.max(TUNE('oacc', 0.03), chooseAccuracy(run));
+  enterOrthant(ctx, getPenalty(run).l1);
+  for (let round = 0; ; round++) {
+    yield* runConjugateGradients(run, ({ ratio }) => ratio <= (round === 0 ? accuracy : 0.3));
+    if ((yield* clipDirection(ctx)).clipped === 0 || round === TUNE('rounds', 3)) return;
+    yield* multiply(run);
+    restartResidual(ctx);
+  }
+}
+
+const predictChange = vectors.reduce('predict', (ctx, shard, l1: number) => {
+  const { cells, weights, gradient, direction } = shard;
+  const change = ctx.kernels.l1_change(cells, weights.byteOffset, direction.byteOffset);
+  return { change: dot(ctx, gradient, direction) + l1 * change };
+});
+
+/** Returns the first-order change of the objective by the direction. */
+export function* computeProximalDirection(run: Run): Steps<number> {
+  const { ctx, state } = run;
+  const { progress, products } = state;
+  const { l1 } = getPenalty(run);
+  yield* updateDiagonal(run);
+  if (!ctx.shape.isSharded) {
+    yield* centreGradient(run);
+    const features = selectWorkingSet(run);
+    const { length } = features;
+    const cost = estimateGramCost(ctx, length, countSampleRows(run, length)) + 200 * length ** 2;
+    if (length <= ctx.shape.maxFeatures && cost <= Math.max(TUNE('l1p', 20), 2 * progress.lastProducts) * estimateProductCost(run)) {
+      yield* solveWorkingSet(run, features);
+      return (yield* predictChange(ctx, l1)).change;
+    }
+  }
+  progress.damping = Math.max(1e-10, progress.damping * (progress.step < 1 ? 4 : TUNE('damp', 0.25)));
+  // Clipping can turn a direction uphill, but not one that is damped enough.
+  for (;;) {
+    yield* solveOrthant(run);
+    const { change } = yield* predictChange(ctx, l1);
+    progress.lastProducts = state.products - products;
+    if (change < 0 || progress.damping > 1e3) return change;
+    progress.damping *= 30;
+    yield* updateDiagonal(run);
+  }
+}

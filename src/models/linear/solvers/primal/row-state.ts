@@ -1,0 +1,57 @@
+// A worker's memory: the scores and curvatures of its rows, and scratch for one chunk of them.
+import { align } from '../../../../engine/memory/address.ts';
+import { viewArray } from '../../../../engine/memory/arrays.ts';
+import type { Rows, Shape, Worker } from './layout.ts';
+import { lossSumNames } from './state.ts';
+
+/** Values in a row of a panel, and its bytes (assembly/primal/gram.ts). */
+export const panel = { depth: 256, rowBytes: 2112 } as const;
+
+export const countPanelBytes = ({ maxFeatures, maxRows }: Shape): number =>
+  align(Math.max(maxFeatures, maxRows), 4) * panel.rowBytes;
+
+export const countRowBytes = ({ width, keepsScores, hasMultipliers }: Shape): number =>
+  width * (4 + (keepsScores ? 16 : 0) + (hasMultipliers ? 8 : 0));
+
+function createMemory({ arena, shape }: Worker) {
+  const cells = (shape.chunkRows + 4) * shape.width;
+  const { length } = lossSumNames;
+  return {
+    Z: arena.allocate(cells * 8),
+    U: arena.allocate(cells * 8),
+    H: arena.allocate(cells * 4),
+    change: arena.allocate(cells * 8),
+    kept: arena.allocate(shape.chunkRows * 16),
+    panel: arena.allocate(countPanelBytes(shape)),
+    sums: viewArray(arena, 'f64', { at: arena.allocate(length * 8), length }),
+    partitions: [] as number[],
+  };
+}
+
+const memories = new WeakMap<Worker, ReturnType<typeof createMemory>>();
+
+export function getMemory(ctx: Worker) {
+  if (!memories.has(ctx)) memories.set(ctx, createMemory(ctx));
+  return memories.get(ctx)!;
+}
+
+export function allocateRows(ctx: Worker, { index, first, last }: Rows): void {
+  const { width, hasMultipliers } = ctx.shape;
+  const multiplierBytes = hasMultipliers ? (last - first) * width * 8 : 0;
+  const bytes = (last - first) * countRowBytes(ctx.shape) - multiplierBytes;
+  getMemory(ctx).partitions[index] = ctx.arena.allocate(bytes);
+  if (hasMultipliers) ctx.pieces('multipliers').make(index, multiplierBytes + 16);
+}
+
+/** Addresses of a row's values. `previous`: its scores at the evaluation before the last. */
+export function locateRow(ctx: Worker, { index, first, last }: Rows, row: number) {
+  const { width, keepsScores, hasMultipliers } = ctx.shape;
+  const [at, cell] = [getMemory(ctx).partitions[index]!, (row - first) * width];
+  const scoreBytes = keepsScores ? (last - first) * width * 8 : 0;
+  return {
+    scores: at + cell * 8,
+    previous: at + scoreBytes + cell * 8,
+    curvature: at + 2 * scoreBytes + cell * 4,
+    multipliers: hasMultipliers ? ctx.pieces('multipliers').at(index) + cell * 8 : 0,
+  };
+}

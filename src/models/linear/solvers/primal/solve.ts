@@ -1,0 +1,98 @@
+// Runs the primal solver (program.ts), and reads its results.
+import { SystemError } from '../../../../base/errors.ts';
+import { sumBy, upTo } from '../../../../base/lists.ts';
+import { defaultPartitionCount } from '../../../../base/world.ts';
+import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import type { Session } from '../../../core/model.ts';
+import { bufferAddress, countEntries, run } from '../../../core/run.ts';
+import { countTreeVectors, estimateBufferBytes, type SizeEstimate } from '../../../core/size-estimate.ts';
+import { estimateShardBytes } from '../../../core/solver/shards.ts';
+import { countOutputs, type Loss, type Solution, type SolverRequest } from '../problem.ts';
+import { computeShape, results, sliceCells, solutionRecords, vectorNames, type Found, type PrimalOptions } from './layout.ts';
+import { primalProgram } from './program.ts';
+import { countPanelBytes, countRowBytes } from './row-state.ts';
+
+export type PrimalProblem = Omit<PrimalOptions, 'isSharded'>;
+
+/** From this many columns on, vectors may be sharded; from that many on, whole ones take too much memory. */
+export const shardedColumns = { min: 1 << 14, always: 1 << 20 } as const;
+
+export const canShardVectors = ({ storage, columns, spill }: Samples): boolean =>
+  storage === 'csr' && columns >= shardedColumns.min && spill === undefined;
+
+/**
+ * Partitions of the rows; undefined for the default. Each clears and adds a vector in every product, which should take
+ * little time beside its rows.
+ */
+export function countPrimalPartitions(data: Samples): number | undefined {
+  if (canShardVectors(data) && data.columns >= shardedColumns.always) return undefined;
+  const affordable = Math.max(2 ** 16, countEntries(data)) / (4 * data.columns);
+  return affordable >= 16 ? undefined : 2 ** Math.max(1, Math.floor(Math.log2(affordable)));
+}
+
+/** Shards pay if whole vectors for all partitions would outweigh the rows. With L1 they rule out the working set. */
+function shouldShard(data: Samples, { partitions, hosts, alpha }: Readonly<Record<'partitions' | 'hosts' | 'alpha', number>>): boolean {
+  const isHuge = data.columns >= shardedColumns.always;
+  const pays = alpha > 0 ? isHuge && hosts > 1 : isHuge || (partitions > 2 && 2 * partitions * data.columns > data.nonzeros);
+  return canShardVectors(data) && pays;
+}
+
+/** Bytes that the solver allocates on one host. */
+export function estimatePrimalBytes(estimate: SizeEstimate, { loss, alpha }: { loss: Loss; alpha: number }): number {
+  const { data, threads, hosts = 1 } = estimate;
+  const partitions = countPrimalPartitions(data) ?? Math.max(16, threads);
+  const isSharded = shouldShard(data, { partitions, hosts, alpha });
+  const options = { loss, alpha, path: 0, isSharded } as PrimalOptions;
+  const shape = computeShape({ data, options });
+  const { width, columns, maxFeatures } = shape;
+  const termCells = Math.max(2 * columns * width, Math.min(sliceCells, maxFeatures ** 2));
+  const sums = isSharded
+    ? estimateShardBytes(data, { vectors: vectorNames.length, width, partitions, hosts })
+    : countTreeVectors(estimate, partitions) * termCells * 8;
+  const workers = data.rows * countRowBytes(shape) + Math.min(threads, partitions) * countPanelBytes(shape);
+  return sums + workers + estimateBufferBytes(primalProgram, estimate, { options, partitions });
+}
+
+/** A resumed run keeps the partitions and the layout of its checkpoint. */
+function chooseLayout({ world, keeping }: Session, request: SolverRequest, alpha: number) {
+  const { data } = request;
+  const saved = keeping?.next?.program === primalProgram.name ? keeping.next.parts : undefined;
+  const countPieces = (name: string) => saved?.filter((part) => part.split(' ')[0] === name).length ?? 0;
+  const preferred = countPieces('shards') || countPieces('multipliers') || countPrimalPartitions(data);
+  const partitions = request.partitions ?? (world.size === 1 ? preferred : undefined) ?? defaultPartitionCount(world);
+  const isSharded = saved ? countPieces('shards') > 0 : shouldShard(data, { partitions, hosts: world.size, alpha });
+  if (isSharded && data.spill !== undefined) {
+    const rule = '--checkpoint: the checkpoint is from an in-memory run, but this run is out of core';
+    throw new SystemError('ERR_CONFIG', `${rule}\nallow as much memory as before, or start over with --fresh`);
+  }
+  return { partitions, isSharded };
+}
+
+/** The solution of the last λ. `values`: the results of all. */
+export async function solvePrimal(
+  session: Session,
+  request: SolverRequest,
+  problem: PrimalProblem,
+): Promise<Solution & { readonly values: readonly Found[] }> {
+  const { arena } = session.host;
+  const { data, seed, audit } = request;
+  const { tolerance, scale, path } = problem;
+  const { partitions, isSharded } = chooseLayout(session, request, problem.alpha);
+  const { classes, problems, outputs } = countOutputs(data, problem.loss);
+  const [options, stepNs, mark] = [{ ...problem, isSharded }, (3 + classes) * countEntries(data), arena.mark()];
+  const result = await run(session, primalProgram, { data, seed, audit, options, partitions, stepNs });
+  const { passes, wrong, solved, exhausted } = results.read(session, result);
+  const values = upTo(solved).map((row) => solutionRecords.read(session, result, row));
+  // Only the weights outlive the run.
+  arena.release(mark);
+  const bytes = (data.columns + 1) * outputs * 4;
+  const at = arena.allocate(bytes);
+  arena.copy(at, bufferAddress(result, 'model'), bytes);
+  const sum = (name: 'objective' | 'gap') => sumBy(values.slice(-problems), (value) => value[name]);
+  const total = { objective: sum('objective'), gap: sum('gap') };
+  const converged =
+    solved >= path && (problems > 1 ? [total] : values).every(({ gap, objective }) => gap <= tolerance * (scale ?? objective));
+  const stalled = !converged && exhausted === 0 && ({ stalled: 'rounding' } as const);
+  const { objective } = total;
+  return { run: result, at, objective, gap: objective > 0 ? total.gap / objective : 0, converged, passes, wrong, values, ...stalled };
+}

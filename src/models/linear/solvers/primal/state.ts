@@ -1,0 +1,95 @@
+// The state of the primal solver. All its objectives and gaps are sums over the n rows, not means.
+import type { Range } from '../../../../base/ranges.ts';
+import type { Driver, Found } from './layout.ts';
+
+/** What a checkpoint holds besides the saved vectors and the multipliers. */
+export type State = {
+  lambdas: readonly number[];
+  found: readonly Found[];
+  exhausted: number;
+  /** Newton iterations and Hessian-vector products so far. */
+  passes: number;
+  products: number;
+  /** Features that a static, cyclic or random schedule has drawn. */
+  drawn: number;
+  progress: Progress;
+};
+
+/** The state of the current λ, or one-vs-rest class. */
+export type Progress = {
+  iterations: number;
+  /** The last step's length, and the decrease of the objective by it. */
+  step: number;
+  decrease: number;
+  /** The smallest gap so far, and the number of iterations since then that did not lower the objective either. */
+  bestGap: number;
+  idle: number;
+  /** How often rounding the weights to f32 has pushed the gap above the tolerance. */
+  retries: number;
+  /** ‖g‖ before the last step, and as the quadratic model predicted it after. */
+  gradientNorm: number;
+  predictedNorm: number;
+  /** See assembly/primal/losses.ts. */
+  sigma: number;
+  slack: number;
+  /** Iterations since the multipliers were updated. */
+  inner: number;
+  /** Levenberg–Marquardt damping of directions under the L1 penalty. */
+  damping: number;
+  preconditioner: 'none' | 'diagonal' | 'factor';
+  /** Lower limit of the diagonal preconditioner. */
+  floor: number;
+  /** σ at the anchor. */
+  anchorSigma: number;
+  /** Products that the last direction took, and their cost in multiply-adds. */
+  lastProducts: number;
+  spent: number;
+};
+
+export const createProgress = (iterations: number): Progress => ({
+  iterations,
+  step: 1,
+  decrease: Number.MAX_VALUE,
+  bestGap: Number.MAX_VALUE,
+  idle: 0,
+  retries: 0,
+  gradientNorm: 0,
+  predictedNorm: 0,
+  sigma: 1,
+  slack: 0,
+  inner: 0,
+  damping: 0.1,
+  preconditioner: 'none',
+  floor: 0,
+  anchorSigma: 1,
+  lastProducts: 0,
+  spent: 0,
+});
+
+/** The sums of assembly/primal/losses.ts, in its order. */
+export const lossSumNames = ['smoothed', 'loss', 'rowGaps', 'wrong', 'mass', 'curvature', 'curvatureSquares', 'active'] as const;
+export type LossSums = Readonly<Record<(typeof lossSumNames)[number], number>>;
+
+/** `value` is what Newton's method minimizes. It equals the `objective`, unless the loss is smoothed. */
+export type Point = LossSums & Readonly<Record<'value' | 'objective', number>>;
+
+/** Columns in which every row has exactly one entry, of this value. */
+export type Field = Range & { readonly value: number };
+
+export type Run = {
+  readonly ctx: Driver;
+  readonly state: State;
+  readonly fields: readonly Field[];
+  /** The last evaluation of the weights. */
+  point: Point;
+  /** Multiplies the features of a whole vector by the inverse of the factorized Hessian. */
+  solveFactor?: (x: Float64Array) => void;
+};
+
+/** Index of the current one-vs-rest class; 0 for a single problem. */
+export const getProblem = ({ ctx, state }: Run): number => (ctx.shape.problems > 1 ? state.found.length : 0);
+
+export function getPenalty({ ctx, state }: Run): Readonly<Record<'l1' | 'l2', number>> {
+  const strength = ctx.shape.rows * (state.lambdas[state.found.length] ?? 0);
+  return { l1: strength * ctx.options.alpha, l2: strength * (1 - ctx.options.alpha) };
+}
