@@ -20,7 +20,7 @@ function addPair(sign: v128, a: v128, b: v128, c: usize): void {
 /** C (4 × 2) += sign · A Bᵀ, over the first `bytes` of four rows of A and two of B; `bytes` is a multiple of 16. */
 function addTile(sign: f64, bytes: usize, rowBytes: usize, a: usize, b: usize, cBytes: usize, c: usize): void {
   let s0 = f64x2.splat(0), s1 = s0, s2 = s0, s3 = s0, t0 = s0, t1 = s0, t2 = s0, t3 = s0;
-  for (const end = a + bytes, twice = 2 * rowBytes, thrice = 3 * rowBytes; a < end; a += 16, b += 16) {
+  for (const end = a + bytes, twice = rowBytes << 1, thrice = twice + rowBytes; a < end; a += 16, b += 16) {
     const y = v128.load(b), z = v128.load(b + rowBytes);
     const x0 = v128.load(a), x1 = v128.load(a + rowBytes), x2 = v128.load(a + twice), x3 = v128.load(a + thrice);
     s0 = madd64(x0, y, s0);

@@ -6,7 +6,6 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'dual-ascent': async () => (await import('./linear/solvers/dual/program.ts')).dualProgram,
   'column-moments': async () => (await import('./core/parallel/moments.ts')).columnMoments,
   'host-sums': async () => (await import('./core/parallel/host-sums.ts')).hostSumsProgram,
-  consensus: async () => (await import('./linear/solvers/consensus/program.ts')).consensusProgram,
   'occurring-columns': async () =>
     (await import('./core/non-empty-columns.ts')).nonEmptyColumnsProgram,
   'boost-grow': async () => (await import('./trees/boosting/program.ts')).boostGrow,
@@ -17,17 +16,15 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'linear-phases': async () =>
     (await import('./linear/solvers/scheduled-cd/program.ts')).scheduledCdProgram,
   'linear-score': async () => (await import('./linear/shared/score.ts')).linearScore,
-  logistic: async () => (await import('./linear/solvers/newton/program.ts')).newtonProgram,
+  'newton-cg': async () => (await import('./linear/solvers/primal/program.ts')).primalProgram,
   'likeness-rows': async () => (await import('./linear/svm/kernel/program.ts')).rbfRows,
   'turn-points': async () => (await import('./linear/svm/kernel/program.ts')).whitenPoints,
-  margin: async () => (await import('./linear/solvers/dual-svm/program.ts')).dualSvmProgram,
   'medlda-rotation': async () => (await import('./topics/medlda/program.ts')).medldaRotation,
   'mf-predict': async () => (await import('./factors/mf/predict.ts')).mfPredict,
   'mf-rank': async () => (await import('./factors/mf/evaluate-ranking.ts')).mfRank,
   'mf-recommend': async () => (await import('./factors/mf/top-items.ts')).mfRecommend,
   'mf-rows': async () => (await import('./factors/mf/rows/program.ts')).mfRows,
   'mf-sgd': async () => (await import('./factors/mf/sgd.ts')).mfSgd,
-  'mlr-batch': async () => (await import('./linear/solvers/softmax-batch/program.ts')).mlrBatch,
   'mlr-evaluate': async () => (await import('./linear/mlr/evaluate.ts')).mlrEvaluate,
   'mlr-sgd': async () => (await import('./linear/solvers/sgd/program.ts')).mlrSgd,
   'neighbours-entries': async () =>

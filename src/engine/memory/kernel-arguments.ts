@@ -27,6 +27,7 @@ export const kernelArguments = {
   f64_shift: ['n', 'a', 'x'],
   f64_reaching: ['n', 'limit', 'x'],
   f64_slots: ['n', 'x', 'out'],
+  f64_scale: ['n', 'a', 'x'],
   rows_gather: ['count', 'rowBytes', 'rows', 'base', 'out'],
   rows_oldest: ['count', 'rows', 'clocks', 'first', 'last'],
   f32_add_checked: ['n', 'x', 'y'],

@@ -88,6 +88,7 @@ export const modelArguments = {
   weights_transfer: ['stores', 'columns', 'classes', 'width', 'ids', 'base', 'x', 'stride', 'model'],
   orthant_clip: ['columns', 'w', 'descent', 'step', 'diagonal'],
   diagonal_axpy: ['n', 'a', 'diagonal', 'x', 'y'],
+  l1_change: ['n', 'w', 'step'],
   panel_append: ['storage', 'count', 'directory', 'scale', 'U', 'order', 'features', 'centre', 'filled', 'panel'],
   panel_square: ['first', 'last', 'depth', 'panel', 'stride', 'G'],
   gram_add_sparse: ['count', 'directory', 'U', 'slots', 'first', 'last', 'stride', 'G', 'work'],

@@ -1,10 +1,10 @@
-// All losses of elastic-net but the squared loss: as options, and as codes for the solver. The formulas are in
-// assembly/logistic/losses.ts, and for evaluations in src/models/metrics/losses.ts.
+// All losses of elastic-net but the squared loss: as options, and for the solver. The formulas are in
+// assembly/primal/losses.ts, and for evaluations in src/models/metrics/losses.ts.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
 import { lossOptions } from '../../core/regression-loss.ts';
 import { choice, type OptionValues } from '../../core/options.ts';
-import { losses, type Loss } from '../solvers/newton/losses.ts';
+import type { Loss } from '../solvers/problem.ts';
 
 export const generalLossOptions = {
   ...lossOptions,
@@ -35,9 +35,9 @@ export function resolveLoss({
   return { kind: kind === 'gamma' ? 'gamma' : 'poisson' };
 }
 
-/** The loss as a code and a parameter, for the solver and its kernel. */
+/** The loss as the solver names it. */
 export function encodeLoss(loss: RegressionLoss): Loss {
-  if (loss.kind === 'huber') return { code: losses.huber, shape: loss.delta };
+  if (loss.kind === 'huber') return { kind: 'huber', parameter: loss.delta };
   const power = loss.kind === 'tweedie' ? loss.power : loss.kind === 'gamma' ? 2 : 1;
-  return { code: losses.deviance, shape: power };
+  return { kind: 'deviance', parameter: power };
 }

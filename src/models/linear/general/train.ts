@@ -6,7 +6,7 @@
 //   poisson, gamma, tweedie   f is half the unit deviance of y from the mean: exp(z), or e exp(z) with --exposure e
 //   huber                     f is (y − z)²/2 up to |y − z| = δ, and its tangent beyond
 //
-// The solver of logistic regression minimizes these losses (assembly/logistic/losses.ts). The duality gap is relative
+// Newton's method minimizes these losses (assembly/primal/losses.ts). The duality gap is relative
 // to the objective.
 import { throwConfigError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -16,7 +16,6 @@ import type { Session, TrainRequest } from '../../core/model.ts';
 import { checkTargets } from '../../core/regression-loss.ts';
 import type { OptionValues } from '../../core/options.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
-import { solveNewton } from '../solvers/newton/solve.ts';
 import { defaultLambdaRatio } from '../lasso/options.ts';
 import { encodeLoss, resolveLoss } from './losses.ts';
 import { balancePenalties, pathIgnoresWarmStart } from '../shared/lambdas.ts';
@@ -24,6 +23,7 @@ import { loadWarmStartWeights, storeInterceptAsMetadata } from '../shared/regres
 import { addStandardization } from '../shared/standardize.ts';
 import { estimateDeviation } from '../../../data/label-scaling.ts';
 import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
+import { solveLinear, splitWeights } from '../solvers/solve.ts';
 
 type Values = OptionValues<typeof elasticNetOptions>;
 type Request = TrainRequest<Samples, Values>;
@@ -53,7 +53,7 @@ async function solve(session: Session, request: Request, loss: RegressionLoss): 
     loss.kind === 'huber' && options.lambda === undefined && session.keeping?.hasRawLabels !== true;
   const alpha = isBalanced ? balancePenalties(l1Ratio, estimateDeviation(data)) : l1Ratio;
   const gapScale = loss.kind === 'huber' ? await computeInlierFraction(session, data) : 1;
-  const solved = await solveNewton(session, request, {
+  const solved = await solveLinear(session, request, {
     ...options,
     loss: encodeLoss(loss),
     alpha,
@@ -62,14 +62,15 @@ async function solve(session: Session, request: Request, loss: RegressionLoss): 
     passes,
     ...(from && { from: loadWarmStartWeights(session, from) }),
   });
-  const { at, values, nonzeros, wrong: _, ...solution } = solved;
+  const { at, values, wrong: _, ...solution } = solved;
   const chosen = values.at(-1)!;
+  const { nonzeros } = chosen;
   return {
     ...solution,
     tolerance,
     ...(gapScale < 1 && { gapScale }),
     facts: { intercept, lambda: chosen.lambda, alpha, nonzeros, path: values, loss },
-    tensors: { weights: at, intercept: at + data.columns * 4 },
+    tensors: splitWeights(at, data),
     metrics: { lambda: chosen.lambda, nonzeros },
     ...(values.length > 1 && { path: { values, chosen: values.length - 1 } }),
   };
@@ -85,7 +86,6 @@ export async function trainGeneralLoss(session: Session, request: Request): Prom
   const train = addStandardization(
     (innerSession, innerRequest: Request) => solve(innerSession, innerRequest, loss),
     () => 1,
-    ({ l1Ratio }) => l1Ratio > 0,
   );
   const trainOnce = storeInterceptAsMetadata(train);
   if (options.folds === 0) return trainOnce(session, request);

@@ -53,11 +53,11 @@ import {
 } from '../solvers/working-set/disk-columns.ts';
 import { rejectSampleWeights } from '../shared/independent.ts';
 import { workingSetProgram } from '../solvers/working-set/program.ts';
-import { canShardLasso, chooseLassoSolver } from '../solvers/choose.ts';
-import { solveSharded } from './sharded.ts';
-import { estimateNewtonBytes } from '../solvers/newton/solve.ts';
 import { warnOfCopiesInFolds } from '../../core/duplicate-rows.ts';
 import { planFolds } from '../../core/inner-splits.ts';
+import { chooseMethod } from '../solvers/choose.ts';
+import { estimateLinearBytes } from '../solvers/solve.ts';
+import { solveByNewton } from './newton.ts';
 
 const defaultTolerance = 1e-6;
 /** Maximum number of block solves per λ. */
@@ -89,9 +89,13 @@ export type LassoMetadata = {
 type Kind = 'lasso' | 'elastic-net';
 type Request = TrainRequest<Samples, LassoValues>;
 
-function checkOptions(kind: Kind, options: LassoOptions, data: Samples): void {
+function checkOptions(
+  kind: Kind,
+  options: LassoOptions,
+  { data, options: { updates } }: Request,
+): void {
   if (data.rows === 0) throw new SystemError('ERR_DATA', `${kind} needs at least 1 row, got 0`);
-  const { folds, path, alpha, lambda, slots } = options;
+  const { folds, path, alpha, lambda } = options;
   if (folds === 1 || folds > data.rows) {
     throwConfigError(`--folds must be 0, or 2 to the number of rows, ${data.rows}; got ${folds}`);
   }
@@ -105,12 +109,16 @@ function checkOptions(kind: Kind, options: LassoOptions, data: Samples): void {
       '--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --lambda',
     );
   }
-  if (alpha === 0 && data.columns > slots) {
-    const rule = `--l1-ratio 0 solves all columns together, up to --working-set ${slots}`;
-    throwConfigError(
-      `${rule}, the data has ${data.columns}: use --l1-ratio 0.01, or a larger --working-set`,
-    );
-  }
+  if (lambda === 0 && updates === 'independent')
+    throwConfigError('--updates independent needs --lambda > 0: use --updates joint');
+}
+
+/** Folds, scaled columns and other schedules of an L1 penalty exist only in the working-set solver. */
+function usesNewton(data: Samples, options: LassoOptions, hosts: number): boolean {
+  const { lambda, folds, standardize, schedule } = options;
+  const alpha = lambda === 0 ? 0 : options.alpha;
+  const isPlain = alpha === 0 || (folds === 0 && !standardize && schedule === 'dynamic');
+  return isPlain && chooseMethod(data, { loss: { kind: 'squared' }, alpha }, hosts) === 'primal';
 }
 
 /** Reads the solver's results for every λ. */
@@ -174,9 +182,11 @@ async function solveJointly(
   options: LassoOptions,
 ): Promise<LassoSolution> {
   const { data, seed, audit } = request;
-  if (chooseLassoSolver(session, data, options) === 'newton') {
-    return solveSharded(session, request, options);
-  }
+  const { keeping, world } = session;
+  const resumesNewton =
+    keeping?.next !== undefined && keeping.next.program !== workingSetProgram.name;
+  if (resumesNewton || usesNewton(data, options, keeping?.hosts ?? world.size))
+    return solveByNewton(session, request, options);
   if (audit) session.warn(nothingToAudit);
   const partitions = choosePartitionCount(session.world, request);
   const runResult = await run(session, workingSetProgram, {
@@ -268,7 +278,7 @@ async function train(kind: Kind, session: Session, request: Request): Promise<Fi
   // Also in a warm start: with few rows the usual single λ is far worse than the one that folds choose.
   const resolved = applyDefaultFolds(request.options, data);
   const baseOptions = toLassoSolverOptions(resolved, { tolerance, passes: maxPasses });
-  checkOptions(kind, baseOptions, data);
+  checkOptions(kind, baseOptions, request);
   if (baseOptions.folds > 0) warnOfCopiesInFolds(session, data);
   const folds = await planFolds(session, data, { count: baseOptions.folds, seed: request.seed });
   const options = {
@@ -316,7 +326,12 @@ function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: st
   if (loss !== 'squared' || updates === 'independent') return 0;
   const limits = { tolerance: defaultTolerance, passes: defaultPasses };
   const options = toLassoSolverOptions(applyDefaultFolds(values, data), limits);
-  if (canShardLasso(hosts, data, options)) return estimateNewtonBytes(estimate, options);
+  if (usesNewton(data, options, hosts))
+    return estimateLinearBytes(
+      estimate,
+      { loss: { kind: 'squared' }, alpha: options.alpha },
+      options,
+    );
   const partitions = chooseColumnPartitions(data);
   const buffers = estimateBufferBytes(
     workingSetProgram,

@@ -20,8 +20,8 @@ const defaultFolds = 5;
 export const maxAutoCvCells = 1e7;
 
 export const lassoOptions = {
-  lambda: number('regularization strength: larger values select fewer features', {
-    above: 0,
+  lambda: number('regularization strength: larger values select fewer features; 0: no penalty', {
+    min: 0,
     max: maxAllowedLambda,
     defaultText: 'by --lambda-ratio',
   }),

@@ -2,37 +2,42 @@
 //
 //   objective   `formula` below
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
-//   solver      src/models/linear/solvers/newton/program.ts
+//   solver      ../solvers/choose.ts
 //   warm start  weights and intercept, for one λ; a path begins at its first λ, where weights are 0
 import { linearAxes } from '../axes.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { dualityGapTolerance, type OptionValues } from '../../core/options.ts';
-import { resolveClassWeights } from '../shared/class-weights.ts';
+import { resolveClassWeights, applyClassWeights } from '../shared/class-weights.ts';
 import { pathIgnoresWarmStart, type LambdaOptions } from '../shared/lambdas.ts';
 import { explainLinearClassifier } from '../shared/explain.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import { addStandardization } from '../shared/standardize.ts';
 import { unusedIfJoint, rejectSampleWeights, solveIndependent } from '../shared/independent.ts';
-import { loadSoftmax, layOutWeights, predictSoftmax, evaluateSoftmax } from '../shared/predict.ts';
+import { loadSoftmax, predictSoftmax, computeLinearAccuracy } from '../shared/predict.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { estimateNewtonBytes, solveNewton, type NewtonSolution } from '../solvers/newton/solve.ts';
-import { canShardVectors } from '../solvers/newton/layout.ts';
-import { chooseLogisticPartitions } from '../shared/sharding-policy.ts';
 import { tensorAddress } from '../../core/warm-start-checks.ts';
 import { requireTwoClasses } from '../../core/labels.ts';
-import { columnMetadata, defineModel } from '../../core/define.ts';
+import { defineModel } from '../../core/define.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import { logisticOptions } from './options.ts';
 import { checkLogisticState } from '../stored.ts';
 import { lockStepOnly } from '../../core/unused.ts';
 import { weightOf, weightsInMemory } from '../../core/sample-weights.ts';
+import {
+  type LinearSolution,
+  estimateLinearBytes,
+  solveLinear,
+  splitWeights,
+} from '../solvers/solve.ts';
+import { canShardVectors } from '../solvers/primal/solve.ts';
+import { chooseLinearPartitions } from '../solvers/hosts.ts';
 
 type Values = OptionValues<typeof logisticOptions>;
 type Request = TrainRequest<Samples, Values>;
 
 const defaultTolerance = 1e-5;
-/** Maximum passes for one λ. Coordinate descent over the columns counts as passes too. */
+/** Maximum iterations for one λ. */
 const defaultPasses = 10_000;
 /** The requested λ: a path, a fraction of λmax, or one value. The default 1/n is C = 1 in scikit-learn and liblinear. */
 function resolveLambdas(options: Values, data: Samples): LambdaOptions {
@@ -61,18 +66,25 @@ function checkLambdas(options: Values, data: Samples): void {
   }
 }
 
-function solve(session: Session, request: Request): Promise<NewtonSolution> {
-  const { data, options } = request;
-  return solveNewton(session, request, {
-    alpha: options.l1Ratio,
-    ...resolveLambdas(options, data),
-    schedule: options.schedule,
-    intercept: options.intercept,
-    classWeights: resolveClassWeights(options, 2),
-    tolerance: request.tolerance ?? defaultTolerance,
-    passes: request.passes ?? defaultPasses,
-    ...warmStartOptions(request),
-  });
+const loss = { kind: 'logistic' } as const;
+
+async function solve(session: Session, request: Request): Promise<LinearSolution> {
+  const { options } = request;
+  const data = await applyClassWeights(session, request.data, resolveClassWeights(options, 2));
+  return solveLinear(
+    session,
+    { ...request, data },
+    {
+      loss,
+      alpha: options.l1Ratio,
+      ...resolveLambdas(options, data),
+      schedule: options.schedule,
+      intercept: options.intercept,
+      tolerance: request.tolerance ?? defaultTolerance,
+      passes: request.passes ?? defaultPasses,
+      ...warmStartOptions(request),
+    },
+  );
 }
 
 /** Weights of the model that training continues from. */
@@ -81,11 +93,6 @@ function warmStartOptions({ from }: Request) {
   return {
     from: { weights: tensorAddress(from, 'weights'), intercept: tensorAddress(from, 'intercept') },
   };
-}
-
-/** The weights start at `at`, and the intercept follows them. */
-function locateTensors(at: number, { columns }: Samples) {
-  return { weights: at, intercept: at + columns * 4 };
 }
 
 /** Trains with --updates independent, which runs the program linear-phases. */
@@ -107,13 +114,12 @@ async function trainScheduled(session: Session, request: Request): Promise<FitRe
   const { found, coefficients, metrics, passes, converged, path: values } = solved;
   const { objective, gap, diverged, nonzeros } = found;
   const facts = { intercept: options.intercept };
-  const tensors = locateTensors(coefficients, data);
-  const softmax = layOutWeights(
-    session,
-    { ...tensors, width: 1 },
-    { ...columnMetadata(data), ...facts },
-  );
-  const { wrong } = await evaluateSoftmax(session, data, softmax);
+  const tensors = splitWeights(coefficients, data);
+  const trainAccuracy = await computeLinearAccuracy(session, data, {
+    ...tensors,
+    width: 1,
+    hasIntercept: options.intercept,
+  });
   return {
     run: solved.run,
     facts,
@@ -127,7 +133,7 @@ async function trainScheduled(session: Session, request: Request): Promise<FitRe
     ...(values.length > 1 && { path: { values, chosen: values.length - 1 } }),
     metrics: {
       ...(penalty.lambda === undefined && { lambda: values.at(-1)?.lambda ?? NaN }),
-      trainAccuracy: 1 - wrong / data.rows,
+      trainAccuracy,
       nonzeros,
       ...metrics,
     },
@@ -143,18 +149,21 @@ async function train(session: Session, request: Request): Promise<FitResult> {
     rejectSampleWeights(data);
     return trainScheduled(session, request);
   }
-  const { at, wrong, nonzeros, values, ...solution } = await solve(session, request);
+  const { at, wrong, values, ...solution } = await solve(session, request);
+  const tensors = splitWeights(at, data);
+  const model = { ...tensors, width: 1, hasIntercept: options.intercept };
   const { path, lambda } = resolveLambdas(options, data);
   const chosen = values.length - 1;
   return {
     ...solution,
-    tensors: locateTensors(at, data),
+    tensors,
+    tolerance: request.tolerance ?? defaultTolerance,
     facts: { intercept: options.intercept, ...(path > 1 && { path: values }) },
     ...(path > 1 && { path: { values, chosen } }),
     metrics: {
       ...(lambda === undefined && { lambda: values[chosen]?.lambda ?? NaN }),
-      trainAccuracy: 1 - wrong / data.rows,
-      nonzeros,
+      trainAccuracy: await computeLinearAccuracy(session, data, model, wrong),
+      nonzeros: values[chosen]!.nonzeros,
     },
   };
 }
@@ -183,20 +192,16 @@ export const logistic = defineModel({
     if (weights !== undefined) return weightsInMemory;
     return updates === 'independent' ? '--updates independent keeps rows' : undefined;
   },
-  needs: (estimate, { l1Ratio: alpha, path, intercept, standardize }) =>
-    estimateNewtonBytes(estimate, { alpha, path, intercept, standardize }),
+  needs: (estimate, options) =>
+    estimateLinearBytes(estimate, { loss, alpha: options.l1Ratio }, options),
   spreads: canShardVectors,
   cutBy: (data, { l1Ratio, updates }, hosts) =>
-    updates === 'joint' ? chooseLogisticPartitions(data, hosts, l1Ratio) : undefined,
+    updates === 'joint' ? chooseLinearPartitions(data, { loss, alpha: l1Ratio }, hosts) : undefined,
   state: checkLogisticState,
   axes: linearAxes,
   perColumn: {},
   train: addEstimates(
-    addStandardization(
-      train,
-      () => 1,
-      ({ l1Ratio, updates }) => l1Ratio > 0 && updates === 'joint',
-    ),
+    addStandardization(train, () => 1),
     ({ classes }, { classWeight, positiveWeight }) =>
       classes.length === 2 && classWeight === 'none' && positiveWeight === 1 ? 1 : undefined,
   ),

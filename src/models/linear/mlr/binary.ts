@@ -3,12 +3,6 @@
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress, type InitialWeights } from '../../core/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
-import { isVeryWide } from '../solvers/newton/layout.ts';
-import { mlrShape } from './shape.ts';
-
-/** True if the solver of logistic is faster. On very wide sparse rows, mlr's dual ascent measured faster. */
-export const useBinarySolver = (data: Samples): boolean =>
-  data.classes.length === 2 && !isVeryWide(data);
 
 /** Converts a trained two-class mlr model to logistic weights u = w₂ − w₁. */
 export function toBinaryWeights(
@@ -31,13 +25,13 @@ export function toBinaryWeights(
   };
 }
 
-/** Writes −u/2 and u/2 to padded rows, one per column with the intercepts last; returns their address. */
+/** Writes −u/2 and u/2 to rows, one per column with the intercepts last; returns their address. */
 export function toSoftmaxWeights(
   { host: { arena } }: Session,
   data: Samples,
   binaryWeights: number,
 ): number {
-  const { rows, rowBytes } = mlrShape(data, true);
+  const [rows, rowBytes] = [data.columns + 1, 8];
   const at = arena.allocate(rows * rowBytes);
   for (let row = 0; row < rows; row++) {
     const half = arena.f32[binaryWeights / 4 + row]! / 2;

@@ -16,7 +16,7 @@ export const mlrOptions = {
   ),
   method: choice(
     'with --solver batch; ascent: dual coordinate ascent, for wide sparse data; descent: ' +
-      'preconditioned L-BFGS, for other data',
+      "Newton's method, for other data",
     ['auto', 'ascent', 'descent'],
   ),
   intercept: flag('fit an intercept per class, which is not regularized', true),

@@ -1,7 +1,11 @@
 // Weights of rows by their class.
 import { SystemError } from '../../../base/errors.ts';
 import { number, type OptionValues } from '../../core/options.ts';
-import { classWeightOption } from '../../core/sample-weights.ts';
+import { classWeightOption, balanceClassWeights, weightOf } from '../../core/sample-weights.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session } from '../../core/model.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
+import { readLabels } from '../../core/read-labels.ts';
 
 export const classWeightOptions = {
   ...classWeightOption,
@@ -30,3 +34,24 @@ export function resolveClassWeights(
   if (classWeight === 'balanced') return 'balanced';
   return [1, positive, ...Array.from({ length: Math.max(0, classes - 2) }, () => 1)];
 }
+
+/** The data with a new array of row weights: the sample weights times the class weights. */
+export async function computeRowCosts(session: Session, data: Samples, classWeights: ClassWeights) {
+  const { arena } = session.host;
+  const rows = countLocalRows(data);
+  const at = arena.allocate(rows * 8);
+  const costs = arena.f64.subarray(at / 8, at / 8 + rows).fill(1);
+  if (data.weights !== undefined) arena.copy(at, data.weights.at, rows * 8);
+  if (classWeights === 'balanced') await balanceClassWeights(session, data, costs);
+  else readLabels(arena, data).forEach((k, row) => (costs[row]! *= classWeights[k]!));
+  return { ...data, weights: { at, total: data.rows, sum: weightOf(data) } };
+}
+
+export const applyClassWeights = async (
+  session: Session,
+  data: Samples,
+  classWeights: ClassWeights,
+): Promise<Samples> =>
+  classWeights !== 'balanced' && classWeights[1] === 1
+    ? data
+    : computeRowCosts(session, data, classWeights);

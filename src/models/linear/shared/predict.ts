@@ -112,3 +112,17 @@ export async function predictSoftmax(
     }),
   };
 }
+
+/** The weighted accuracy. `errors`: the number of misclassified rows, if known; it suffices without weights. */
+export async function computeLinearAccuracy(
+  session: Session,
+  data: Samples,
+  { hasIntercept, ...addresses }: WeightAddresses & { readonly hasIntercept: boolean },
+  errors?: number,
+): Promise<number> {
+  if (errors !== undefined && data.weights === undefined) return 1 - errors / data.rows;
+  const { columns: features, classes } = data;
+  const softmax = layOutWeights(session, addresses, { features, classes, intercept: hasIntercept });
+  const { wrong } = await evaluateSoftmax(session, data, softmax);
+  return 1 - wrong / data.rows;
+}

@@ -5,9 +5,11 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../../core/warm-start-checks.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { weightOf } from '../../core/sample-weights.ts';
-import { solveMargin } from './solve.ts';
-import { holdoutStride, type MarginOptions } from '../solvers/dual-svm/layout.ts';
-import { planFolds } from '../../core/inner-splits.ts';
+import { solveMargin, type MarginProblem } from './solve.ts';
+import { planFolds, writeFoldMask } from '../../core/inner-splits.ts';
+import { type ClassWeights, computeRowCosts } from '../shared/class-weights.ts';
+import { computeMachineScores, scoreStride } from './scores.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
 
 type Request = Omit<TrainRequest<Samples>, 'options'> & {
   readonly options: { readonly calibrationFolds: number };
@@ -15,7 +17,8 @@ type Request = Omit<TrainRequest<Samples>, 'options'> & {
 /** Scores of this host's rows, `width` f32 each. `at`: where row 0 would be, even if another host has that row. */
 type Scores = { readonly at: number; readonly width: number };
 type Machine = {
-  readonly problem: Omit<MarginOptions, 'tolerance' | 'passes' | 'fold'>;
+  readonly problem: MarginProblem;
+  readonly classWeights: ClassWeights;
   /** Number of scores per row. */
   readonly width: number;
 };
@@ -26,7 +29,7 @@ function scoresAsSamples(
   { at, width }: Scores,
   weights: Samples['weights'],
 ): Samples {
-  const stride = holdoutStride(width);
+  const stride = scoreStride(width);
   let row = data.first;
   const blocks = data.blocks.map((block) => {
     const x = at + row * stride * 4;
@@ -97,21 +100,31 @@ export async function fitScoreMap(
 export async function calibrate(
   session: Session,
   request: Request,
-  { problem, width }: Machine,
+  { problem, classWeights, width }: Machine,
 ): Promise<number> {
   const { arena, kernels } = session.host;
   const { data, options, seed } = request;
-  const cells = data.rows * holdoutStride(width);
+  const cells = data.rows * scoreStride(width);
   const scores = arena.allocate(cells * 4);
   arena.wipe(scores, cells * 4);
   const folds = await planFolds(session, data, { count: options.calibrationFolds, seed });
-  for (let fold = 0; fold < folds.count; fold++) {
-    const { held } = await solveMargin(session, request, {
-      ...problem,
-      fold: { ...folds, index: fold },
-    });
-    // Each row has a score in one fold, and 0 in the others.
-    kernels.f32_add(cells, held, scores);
+  const [rows, rowBytes] = [countLocalRows(data), scoreStride(width) * 4];
+  const mask = arena.allocate(rows * 8);
+  for (let index = 0; index < folds.count; index++) {
+    const mark = arena.mark();
+    const training = await computeRowCosts(session, data, classWeights);
+    writeFoldMask(
+      { arena, kernels, seed },
+      { ...folds, index },
+      { first: data.first, last: data.first + rows, mask },
+    );
+    kernels.mask_weigh(rows, mask, training.weights.at);
+    const { tensors } = await solveMargin(session, { ...request, data: training }, problem);
+    const all = await computeMachineScores(session, data, { ...tensors, width });
+    for (let row = 0, at = data.first * rowBytes; row < rows; row++, at += rowBytes) {
+      if (arena.f64[mask / 8 + row] === 0) arena.copy(scores + at, all + at, rowBytes);
+    }
+    arena.release(mark);
   }
   const { weights } = data;
   return fitScoreMap(

@@ -6,8 +6,7 @@ import type { Session, TrainRequest } from '../../core/model.ts';
 import { weightOf } from '../../core/sample-weights.ts';
 import { fitScoreMap } from './calibrate.ts';
 import type { WeightAddresses } from '../shared/predict.ts';
-import { computeMachineScores } from './scores.ts';
-import { holdoutStride } from '../solvers/dual-svm/layout.ts';
+import { computeMachineScores, scoreStride } from './scores.ts';
 
 /** Addresses of the weights, and of the map from scores to probabilities (`calibration`, 0 if there is no map). */
 type CalibratedAddresses = Omit<WeightAddresses, 'width'> & { readonly calibration: number };
@@ -27,7 +26,7 @@ export const shouldCouple = (data: Samples, errorRate: number): boolean =>
 
 /** Extra memory for fitting the map: the scores, and the per-row state of softmax regression. */
 export const estimateCouplingBytes = (data: Pick<Samples, 'rows' | 'classes'>): number =>
-  canHaveMap(data) ? data.rows * (holdoutStride(data.classes.length) * 12 + 40) : 0;
+  canHaveMap(data) ? data.rows * (scoreStride(data.classes.length) * 12 + 40) : 0;
 
 function createIdentityMap({ host: { arena } }: Session, K: number): number {
   const map = arena.allocate((K + 1) * K * 4);
@@ -38,17 +37,17 @@ function createIdentityMap({ host: { arena } }: Session, K: number): number {
 
 /**
  * Returns weights whose scores are comparable. If the machines were calibrated, the scores are log probabilities.
- * `costs`: address of the row weights, one f64 per row of the data set; 0 if the rows are unweighted.
+ * `costs`: the rows' sample weights times their class weights.
  */
 export async function coupleMachines(
   session: Session,
   request: Request,
   addresses: CalibratedAddresses,
-  costs: number,
+  costs: Samples['weights'],
 ): Promise<CalibratedAddresses> {
   const { data } = request;
   const { arena, kernels } = session.host;
-  const { columns, first } = data;
+  const { columns } = data;
   const K = data.classes.length;
   let map = addresses.calibration;
   if (map === 0) {
@@ -57,10 +56,10 @@ export async function coupleMachines(
       width: K,
     };
     const sum = weightOf(data);
-    const weights = { at: costs + first * 8, total: data.rows, sum };
+
     map = await fitScoreMap(session, request, scores, {
       lambda: 1 / sum,
-      ...(costs > 0 && { weights }),
+      ...(costs && { weights: { at: costs.at, total: data.rows, sum } }),
     });
   }
   const weights = arena.allocate((columns + 1) * K * 4);

@@ -5,20 +5,18 @@
 //               couple.ts makes their scores comparable
 //               crammer-singer: (1/n) Σ_i c_i max_k (z_ik + [k ≠ y_i] − z_iy) + λ/2 ‖W‖²
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
-//   solver      ../solvers/dual-svm/program.ts; squared-loss.ts for the squared loss on large or wide sparse data
-//   warm start  weights and intercepts: kept until better ones are found; squared-loss.ts starts from them
+//   solver      ../solvers/choose.ts
+//   warm start  weights and intercepts
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { linearAxes } from '../axes.ts';
-import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
-import { preferSingleHost } from '../shared/sharding-policy.ts';
+import { checkShape } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import { requireClasses, warnIfNumericLabels } from '../../core/labels.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { dualityGapTolerance, type OptionValues } from '../../core/options.ts';
-import { resolveClassWeights } from '../shared/class-weights.ts';
-import { estimateStandardizeBytes } from '../shared/scaled-rows.ts';
+import { resolveClassWeights, applyClassWeights } from '../shared/class-weights.ts';
 import { addStandardization } from '../shared/standardize.ts';
 import { checkSvmState } from '../stored.ts';
 import { calibrate } from './calibrate.ts';
@@ -26,11 +24,16 @@ import { coupleMachines, estimateCouplingBytes, shouldCouple } from './couple.ts
 import { explainUncalibrated } from './calibrated.ts';
 import { svmOptions } from './options.ts';
 import { kernelTolerance, trainKernel } from './kernel/machine.ts';
-import type { WeightAddresses } from '../shared/predict.ts';
-import { computeLinearAccuracy, explainSvm, predictSvm } from './predict.ts';
-import { defaultPasses, defaultTolerance, estimateMarginBytes, solveMargin } from './solve.ts';
+import { type WeightAddresses, computeLinearAccuracy, locateWeights } from '../shared/predict.ts';
+import { explainSvm, predictSvm } from './predict.ts';
+import { defaultPasses, defaultTolerance, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/unused.ts';
 import { weightOf, weightsInMemory } from '../../core/sample-weights.ts';
+import type { Objective } from '../solvers/choose.ts';
+import { chooseLinearPartitions } from '../solvers/hosts.ts';
+import { countOutputs } from '../solvers/problem.ts';
+import { estimateLinearBytes } from '../solvers/solve.ts';
+import { scoreStride } from './scores.ts';
 
 type Request = TrainRequest<Samples, OptionValues<typeof svmOptions>>;
 
@@ -45,10 +48,6 @@ async function checkData(session: Session, { data, options }: Request): Promise<
   }
 }
 
-/** Number of weight columns: one per class. Two classes need only one, except with Crammer–Singer. */
-const countWeightColumns = ({ classes }: Samples, { multiClass }: Request['options']): number =>
-  classes.length === 2 && multiClass !== 'crammer-singer' ? 1 : classes.length;
-
 /** The default is the squared hinge where possible: it trains in a fraction of the time, and is more accurate. */
 const resolveLoss = ({
   loss,
@@ -56,6 +55,17 @@ const resolveLoss = ({
   multiClass,
 }: Pick<Request['options'], 'loss' | 'kernel' | 'multiClass'>) =>
   loss ?? (kernel === 'linear' && multiClass !== 'crammer-singer' ? 'squared' : 'hinge');
+
+function describeObjective(options: Request['options']): Objective {
+  const kind = resolveLoss(options) === 'squared' ? 'squared-hinge' : 'hinge';
+  return {
+    loss: { kind: options.multiClass === 'crammer-singer' ? 'crammer-singer' : kind },
+    alpha: 0,
+  };
+}
+
+const countWeightColumns = (data: Samples, options: Request['options']): number =>
+  countOutputs(data, describeObjective(options).loss).outputs;
 
 async function train(session: Session, request: Request): Promise<FitResult> {
   await checkData(session, request);
@@ -67,46 +77,34 @@ async function train(session: Session, request: Request): Promise<FitResult> {
     const rule = '--multi-class crammer-singer has no squared loss';
     throw new SystemError('ERR_CONFIG', `${rule}: remove --loss squared`);
   }
-  const problem = {
-    ...({
-      task: isCrammerSinger ? 'together' : 'rest',
-      squared: loss === 'squared',
-      epsilon: 0,
-    } as const),
-    lambda,
-    intercept,
-    classWeights: resolveClassWeights(options, data.classes.length),
-  };
+  const problem = { loss: describeObjective(options).loss, lambda, intercept };
+  const classWeights = resolveClassWeights(options, data.classes.length);
+  const weighted = await applyClassWeights(session, data, classWeights);
   const {
     fit: found,
-    out,
+    tensors: solved,
     wrong,
-    costs,
-  } = await solveMargin(session, request, {
-    ...problem,
-    ...(from && {
-      from: {
-        weights: tensorAddress(from, 'weights'),
-        intercept: tensorAddress(from, 'intercept'),
-      },
-    }),
-  });
+  } = await solveMargin(
+    session,
+    { ...request, data: weighted },
+    { ...problem, ...(from && { from: locateWeights(from) }) },
+  );
   const facts = { intercept, together: isCrammerSinger, calibrated: folds > 0 };
   const width = countWeightColumns(data, options);
-  const calibration = folds > 0 ? await calibrate(session, request, { problem, width }) : 0;
-  const solved = { weights: out, intercept: out + data.columns * width * 4 };
-  const measureAccuracy = (addresses: typeof solved) =>
-    computeLinearAccuracy(session, data, { ...addresses, width, hasIntercept: intercept });
-  // The solver's error count gives the accuracy only for a single problem on unweighted rows.
-  const isKnown = (width === 1 || isCrammerSinger) && data.weights === undefined;
-  const accuracy = isKnown ? 1 - wrong / data.rows : await measureAccuracy(solved);
+  const calibration =
+    folds > 0 ? await calibrate(session, request, { problem, classWeights, width }) : 0;
+  const measureAccuracy = (addresses: typeof solved, errors?: number) =>
+    computeLinearAccuracy(session, data, { ...addresses, width, hasIntercept: intercept }, errors);
+  const accuracy = await measureAccuracy(
+    solved,
+    width === 1 || isCrammerSinger ? wrong : undefined,
+  );
   const tensors = { ...solved, calibration };
   const mayCouple = multiClass === 'coupled' && options.kernel === 'linear' && intercept;
   if (!mayCouple || !shouldCouple(data, 1 - accuracy)) {
     return { ...found, facts, tensors, metrics: { trainAccuracy: accuracy } };
   }
-  const isWeighted = data.weights !== undefined || options.classWeight === 'balanced';
-  const coupled = await coupleMachines(session, request, tensors, isWeighted ? costs : 0);
+  const coupled = await coupleMachines(session, request, tensors, weighted.weights);
   const metrics = { trainAccuracy: await measureAccuracy(coupled) };
   return { ...found, facts, tensors: coupled, metrics };
 }
@@ -152,19 +150,17 @@ export const svm = defineModel({
   },
   cutBy: (data, options, hosts) =>
     options.kernel === 'linear'
-      ? preferSingleHost(data, hosts, resolveLoss(options) === 'squared')
+      ? chooseLinearPartitions(data, describeObjective(options), hosts)
       : undefined,
   mustNotSpill({ kernel, weights }) {
     if (weights !== undefined) return weightsInMemory;
     return kernel === 'linear' ? undefined : '--kernel rbf keeps rows';
   },
   needs: (estimate, options) =>
-    estimateStandardizeBytes(estimate.data, options) +
-    estimateMarginBytes(estimate, {
-      task: options.multiClass === 'crammer-singer' ? 'together' : 'rest',
-      squared: resolveLoss(options) === 'squared',
-      folds: options.calibrationFolds,
-    }) +
+    estimateLinearBytes(estimate, describeObjective(options), options) +
+    (options.calibrationFolds > 0
+      ? estimate.data.rows * (16 + 8 * scoreStride(countWeightColumns(estimate.data, options)))
+      : 0) +
     (options.multiClass === 'coupled' ? estimateCouplingBytes(estimate.data) : 0),
   state: checkSvmState,
   startsAnew: ({ kernel }) =>

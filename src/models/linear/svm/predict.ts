@@ -11,7 +11,6 @@ import { explainLinearModel } from '../shared/explain.ts';
 import { createClassifierModel } from '../shared/linear-model.ts';
 import {
   predictSoftmax,
-  evaluateSoftmax,
   loadSoftmax,
   locateWeights,
   layOutWeights,
@@ -54,18 +53,6 @@ export function explainSvm(
     : ({ scoreLabel: 'score of', unit: 'distance' } as const);
   const linear = createClassifierModel(session, addresses, labels);
   return explainLinearModel(session, trained, { linear, classIndex, data });
-}
-
-/** The fraction of rows whose true class has the largest score. */
-export async function computeLinearAccuracy(
-  session: Session,
-  data: Samples,
-  { hasIntercept, ...addresses }: WeightAddresses & { readonly hasIntercept: boolean },
-): Promise<number> {
-  const { columns: features, classes } = data;
-  const softmax = layOutWeights(session, addresses, { features, classes, intercept: hasIntercept });
-  const { wrong } = await evaluateSoftmax(session, data, softmax);
-  return 1 - wrong / data.rows;
 }
 
 /** Predicts with an RBF machine, in batches of rows. */

@@ -5,7 +5,10 @@ import { bufferAddress, runLocal } from '../../core/run.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { WeightAddresses } from '../shared/predict.ts';
 import { linearScore } from '../shared/score.ts';
-import { holdoutStride } from '../solvers/dual-svm/layout.ts';
+import { align } from '../../../engine/memory/address.ts';
+
+/** Values in a row of scores: the stride of dense samples. */
+export const scoreStride = (width: number): number => align(width, 4);
 
 /** Scores (f32) of this host's rows by `width` machines. Returns the address of the scores of the data set's row 0. */
 export async function computeMachineScores(
@@ -14,7 +17,7 @@ export async function computeMachineScores(
   { weights: from, intercept, width }: WeightAddresses,
 ): Promise<number> {
   const { arena, kernels } = session.host;
-  const rowBytes = holdoutStride(width) * 4;
+  const rowBytes = scoreStride(width) * 4;
   const scores = arena.allocate(data.rows * rowBytes);
   arena.wipe(scores, data.rows * rowBytes);
   const weights = arena.allocate(data.columns * 4 + 16);

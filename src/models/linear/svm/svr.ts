@@ -2,8 +2,8 @@
 //
 //   objective   `formula` below; with --loss hinge max(…) itself, not its square
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
-//   solver      ../solvers/dual-svm/program.ts; squared-loss.ts for the squared loss on large or wide sparse data
-//   warm start  weights and intercept: kept as the best so far until better ones are found
+//   solver      ../solvers/choose.ts
+//   warm start  weights and intercepts
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
@@ -18,15 +18,16 @@ import {
   addIntervalSupport,
   storeInterceptAsMetadata,
 } from '../shared/regression.ts';
-import { preferSingleHost } from '../shared/sharding-policy.ts';
-import { estimateStandardizeBytes } from '../shared/scaled-rows.ts';
 import { addStandardization } from '../shared/standardize.ts';
 import { svrOptions } from './options.ts';
-import { defaultPasses, defaultTolerance, estimateMarginBytes, solveMargin } from './solve.ts';
+import { defaultPasses, defaultTolerance, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/unused.ts';
 import { weightOf, weightsInMemory } from '../../core/sample-weights.ts';
 import { estimateDeviation } from '../../../data/label-scaling.ts';
 import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
+import type { Loss } from '../solvers/problem.ts';
+import { chooseLinearPartitions } from '../solvers/hosts.ts';
+import { estimateLinearBytes } from '../solvers/solve.ts';
 
 type Request = TrainRequest<Samples, OptionValues<typeof svrOptions>>;
 
@@ -36,6 +37,11 @@ const epsilonFraction = 0.1;
 /** By default errors are squared, which predicts the mean. With a given ε, errors up to ε cost nothing. */
 const isSquared = ({ loss, epsilon }: Pick<Request['options'], 'loss' | 'epsilon'>): boolean =>
   (loss ?? (epsilon === undefined ? 'squared' : 'hinge')) === 'squared';
+
+const describeLoss = (options: Request['options'], parameter = options.epsilon ?? 0): Loss => ({
+  kind: isSquared(options) ? 'squared-epsilon-insensitive' : 'epsilon-insensitive',
+  parameter,
+});
 
 /** λ and ε. Their defaults follow the labels' scale, so that the model does not depend on the labels' unit. */
 async function resolveLambdaEpsilon(session: Session, { data, options }: Request) {
@@ -59,22 +65,20 @@ async function solve(session: Session, request: Request): Promise<FitResult> {
   const { lambda, epsilon } = await resolveLambdaEpsilon(session, request);
   const { tolerance = defaultTolerance } = request;
   const gapScale = isSquared(options) ? 1 : await computeInlierFraction(session, data);
-  const { fit: found, out } = await solveMargin(
+  const { fit: found, tensors } = await solveMargin(
     session,
     { ...request, tolerance: tolerance * gapScale },
     {
-      ...({ task: 'numbers', squared: isSquared(options) } as const),
+      loss: describeLoss(options, epsilon),
       lambda,
-      epsilon,
       intercept: options.intercept,
-      classWeights: [1, 1],
       ...(from && { from: loadWarmStartWeights(session, from) }),
     },
   );
-  const tensors = { weights: out, intercept: out + data.columns * 4 };
+
   const intercept = session.host.arena.f32[tensors.intercept / 4]!;
   // Compute the RMSE here: with --standardize, the weights match the scaled `data` only until they are converted back.
-  const { rmse = 0 } = await evaluateRegression(session, { weights: out, intercept }, data);
+  const { rmse = 0 } = await evaluateRegression(session, { ...tensors, intercept }, data);
   const metrics = { trainRmse: rmse };
   const facts = { intercept: options.intercept, lambda, epsilon, path: [] };
   return { ...found, tolerance, ...(gapScale < 1 && { gapScale }), facts, tensors, metrics };
@@ -101,14 +105,14 @@ export const svr = defineModel({
   tolerance: dualityGapTolerance(defaultTolerance),
   options: svrOptions,
   unused: () => lockStepOnly,
-  cutBy: (data, options, hosts) => preferSingleHost(data, hosts, isSquared(options)),
+  cutBy: (data, options, hosts) =>
+    chooseLinearPartitions(data, { loss: describeLoss(options), alpha: 0 }, hosts),
   mustNotSpill({ weights, interval }) {
     if (weights !== undefined) return weightsInMemory;
     return interval === undefined ? undefined : '--interval keeps rows';
   },
   needs: (estimate, options) =>
-    estimateStandardizeBytes(estimate.data, options) +
-    estimateMarginBytes(estimate, { task: 'numbers', squared: isSquared(options) }),
+    estimateLinearBytes(estimate, { loss: describeLoss(options), alpha: 0 }, options),
   perColumn: {},
   train: addIntervalSupport(train),
 });
