@@ -9,7 +9,7 @@
 //
 // P exceeds the optimum by at most P − D. Screening: Ndiaye et al. 2017, "Gap safe screening rules".
 
-import { resolveColumn, openRow, rowColumns, rowValues } from '../data';
+import { resolveColumn, openRow, rowColumns, rowValues, STORAGE_F32 } from '../data';
 
 /** Copies the labels of a directory's rows, from f32 to f64. */
 export function targets_widen(count: i32, directory: usize, out: usize): void {
@@ -307,12 +307,18 @@ export function linear_scores(
 ): void {
   let errors: f64 = 0, labels: f64 = 0, squares: f64 = 0;
   for (let i = 0; i < count; i++) {
-    const n = openRow(storage, directory, d, scale, work);
-    const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
     let score = intercept;
-    for (let k: usize = 0; k < <usize>n << 2; k += 4) {
-      const weight = load<f32>(w + (<usize>load<u32>(columns + k) << 2));
-      score += <f64>weight * <f64>load<f32>(values + k);
+    if (storage == STORAGE_F32) {
+      for (let x = load<usize>(directory), k: usize = 0; k < <usize>d << 2; k += 4) {
+        score += <f64>load<f32>(w + k) * <f64>(scale * load<f32>(x + k));
+      }
+    } else {
+      const n = openRow(storage, directory, d, scale, work);
+      const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
+      for (let k: usize = 0; k < <usize>n << 2; k += 4) {
+        const weight = load<f32>(w + (<usize>load<u32>(columns + k) << 2));
+        score += <f64>weight * <f64>load<f32>(values + k);
+      }
     }
     const y = <f64>load<f32>(directory, 12);
     store<f64>(scores + (<usize>i << 3), score);

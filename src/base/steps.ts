@@ -11,7 +11,7 @@ export function runToCompletion<T>(steps: Iterator<void, T>): T {
 }
 
 /** Numbers that a step handles: well below a millisecond of work. */
-const STEP_NUMBERS = 1 << 15;
+export const STEP_NUMBERS = 1 << 15;
 
 /** Calls `step` with consecutive ranges of 0 … count − 1, and yields after each. `width`: numbers per index. */
 export function* forEachRange(

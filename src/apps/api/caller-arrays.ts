@@ -30,3 +30,10 @@ export const copyArray = <T>(values: ArrayLike<T>): ArrayLike<T> =>
   ArrayBuffer.isView(values)
     ? (Float64Array.prototype.slice.call(values) as never)
     : values && Array.from(values);
+
+export const isFloats = (values: unknown) =>
+  values instanceof Float32Array || values instanceof Float64Array;
+
+/** True for a typed array of numbers, which needs no conversion of single values. They all have the methods of this type. */
+export const isNumberArray = (values: ArrayLike<unknown>): values is Float64Array =>
+  ArrayBuffer.isView(values) && typeof values[0] === 'number';

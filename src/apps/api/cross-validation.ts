@@ -3,7 +3,7 @@
 //     const scores = await crossValidate(new Logistic({ lambda: 1e-3 }), rows, 'churned');
 import { configError } from '../../base/errors.ts';
 import type { Metrics } from '../../models/core/options.ts';
-import { setInAllParts } from './estimator-info.ts';
+import { estimatorInfos, setInAllParts } from './estimator-info.ts';
 import {
   createFolds,
   foldAliases,
@@ -45,7 +45,7 @@ async function mapFolds<Params, Fitted extends Evaluated, T>(
     readonly X: unknown;
     readonly y: Target | undefined;
   },
-  options: FoldOptions,
+  options: FoldOptions & { readonly scoring?: unknown },
   use: (fitted: Fitted, test: Part, positive: unknown) => Promise<T>,
 ) {
   const { signal } = options;
@@ -55,9 +55,12 @@ async function mapFolds<Params, Fitted extends Evaluated, T>(
   );
   const settings = { ...setInAllParts(model, { signal }), ...folds.settings };
   const estimator = Object.keys(settings).length > 0 ? model.clone(settings as Params) : model;
+  // A user's estimator, pipeline step or scorer gets lists of rows.
+  const isPrivate =
+    estimatorInfos.get(model)?.prefixes[0] === '' && typeof options.scoring !== 'function';
   const results: T[] = [];
   for (const fold of folds.splits.keys()) {
-    const { train, test } = folds.select(fold);
+    const { train, test } = folds.select(fold, isPrivate);
     results.push(await use(await folds.fit(estimator, fold, train), test, folds.positive));
   }
   return { folds, results };

@@ -23,12 +23,14 @@ import {
   readRoleColumns,
   readRowValues,
   readValues,
+  selectPackedRows,
   selectRows,
   type Data,
   type Target,
 } from './selection.ts';
 import { splitAliases, splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
-import { sumBy } from '../../base/lists.ts';
+import { isNumberArray } from './caller-arrays.ts';
+import { markCaptured } from './capture-input.ts';
 import { choosePositiveClass } from '../../models/metrics/positive-class.ts';
 
 /** An estimator that can be cross-validated and tuned: a class of the library except `Mf`, a pipeline, or your own object. */
@@ -64,14 +66,17 @@ export const foldKeys: OptionKeys<FoldOptions, keyof typeof foldAliases> = {
   signal: true,
 };
 
+type LabelValues = readonly unknown[] | Float64Array;
+
 /** The labels that stratify the folds. */
-function readLabels(X: Data, y: Target | undefined): readonly unknown[] | undefined {
+function readLabels(X: Data, y: Target | undefined): LabelValues | undefined {
   if (typeof y === 'string' && isRows(X)) return X.map((row) => lookUpColumn(row as Row, y));
-  return typeof y === 'object' ? readValues(X, y, 'y') : undefined;
+  if (typeof y !== 'object') return undefined;
+  return isNumberArray(y) && y.length === countRows(X) ? y : readValues(X, y, 'y');
 }
 
 /** The error for a fold that leaves one class to train on, though the labels have more; undefined for other folds. */
-function explainSingleClass(labels: readonly unknown[], { train, holdout }: Split, fold: number) {
+function explainSingleClass(labels: LabelValues, { train, holdout }: Split, fold: number) {
   const listLabels = (rows: Int32Array) =>
     Array.from(rows, (row) => labels[row]).flatMap((label) =>
       isMissing(label) ? [] : [String(label)],
@@ -90,19 +95,21 @@ function explainSingleClass(labels: readonly unknown[], { train, holdout }: Spli
  * The positive class of all rows, if the classifier of some fold would take the other one, because that is rarer in its
  * rows. The average precisions of the folds would then be those of different classes.
  */
-function findCommonPositive(
-  labels: readonly unknown[],
-  splits: readonly Split[],
-  { weights }: RowValues,
-) {
-  const distinct = [...new Set(labels)].filter((label) => !isMissing(label));
+function findCommonPositive(labels: LabelValues, splits: readonly Split[], { weights }: RowValues) {
+  const all = new Set<unknown>();
+  for (let row = 0; row < labels.length; row++) all.add(labels[row]);
+  const distinct = [...all].filter((label) => !isMissing(label));
   if (distinct.length !== 2) return undefined;
   const { classes } = indexLabels(distinct as Labels);
-  const counts = [labels.keys(), ...splits.map(({ train }) => train)].map((rows) => {
-    const list = [...rows];
-    return classes.map((label) =>
-      sumBy(list, (row) => (labels[row] === label ? (weights?.[row] ?? 1) : 0)),
-    );
+  const [first, second] = classes;
+  const counts = [undefined, ...splits.map(({ train }) => train)].map((rows) => {
+    const sums: [number, number] = [0, 0];
+    for (let i = 0, { length } = rows ?? labels; i < length; i++) {
+      const row = rows ? rows[i]! : i;
+      if (labels[row] === first) sums[0] += weights?.[row] ?? 1;
+      else if (labels[row] === second) sums[1] += weights?.[row] ?? 1;
+    }
+    return sums.slice(0, classes.length);
   });
   const choices = counts.map((rows) => choosePositiveClass(classes.map(String), rows));
   return new Set(choices).size > 1 && counts.flat().every(Boolean)
@@ -134,9 +141,12 @@ export function createFolds(
     X,
     [group, sampleWeight].filter((name) => !Object.values(columns).includes(name)),
   );
-  const select = (rows: Int32Array, carried: typeof values): Part => {
-    const part = selectRows(features, y, rows);
-    return { ...part, X: attachRowValues(part.X, takeRowValues(carried, rows)) };
+  const select = (rows: Int32Array, carried: typeof values, isPrivate: boolean): Part => {
+    const packed = isPrivate ? selectPackedRows(features, y, rows) : undefined;
+    const part = packed ?? selectRows(features, y, rows);
+    const carrier = attachRowValues(part.X, takeRowValues(carried, rows));
+    if (packed) markCaptured(carrier);
+    return { ...part, X: carrier };
   };
   const named = positiveOption && (params as Readonly<Record<string, unknown>>)[positiveOption];
   const positive =
@@ -150,10 +160,10 @@ export function createFolds(
     /** Options for the estimators of all folds. */
     settings: positive === undefined ? {} : { [positiveOption!]: positive },
     features: attachRowValues(features, given),
-    /** Copies the rows of a fold. A fit reads the columns that its estimator names by itself. */
-    select: (fold: number) => ({
-      train: select(splits[fold]!.train, given),
-      test: select(splits[fold]!.holdout, values),
+    /** Copies the rows of a fold. A fit reads the columns that its estimator names by itself. `isPrivate`: no user's code gets them. */
+    select: (fold: number, isPrivate = false) => ({
+      train: select(splits[fold]!.train, given, isPrivate),
+      test: select(splits[fold]!.holdout, values, isPrivate),
     }),
     /** Fits a model to the training rows of a fold. */
     async fit<Fitted>(

@@ -8,12 +8,13 @@ import type { Session } from '../../models/core/model.ts';
 import { runOnSharedHost } from './estimator.ts';
 import type { InputData, InputOptions, LoadedInput, Reload } from './input-types.ts';
 import { loadMatrix, prepareMatrix, watchInput, type MatrixInput } from './matrix-input.ts';
-import { countMatrixRows } from './matrix.ts';
+import { stageMatrix } from './matrix-copy.ts';
+import { copyMatrix, countMatrixRows, type Numbers } from './matrix.ts';
 import { isMatrix } from './rows.ts';
 import { checkRowLimit, collectInput, loadCollected, type Call } from './table-input.ts';
 import type { CollectedTable } from './tables/collect.ts';
 import { finishMatrix } from './apply-row-values.ts';
-import { captureInput } from './capture-input.ts';
+import { canCaptureInHost, captureInput } from './capture-input.ts';
 
 export type { InputData, InputOptions, LoadedInput, Reload };
 
@@ -40,10 +41,18 @@ function withMatrixOnHost<T>(
   inputOptions: InputOptions,
   body: Body<T>,
 ) {
-  let matrix: MatrixInput | undefined = prepareMatrix(captureInput(input, options), inputOptions);
+  const X = input.X as Numbers;
+  // A job that starts at once captures this matrix in its host.
+  let uncaptured = canCaptureInHost(X, options) ? X : undefined;
+  let matrix: MatrixInput | undefined = prepareMatrix(
+    uncaptured ? { ...captureInput({ ...input, X: [] }), X } : captureInput(input, options),
+    inputOptions,
+  );
   if (job === 'fit') checkRowLimit(countMatrixRows(matrix.X));
   const checkUnchanged = options.copy === false ? watchInput(matrix) : undefined;
-  return runOnSharedHost(job, options, undefined, async (_, session) => {
+  const result = runOnSharedHost(job, options, undefined, async ({ arena }, session) => {
+    if (uncaptured) matrix = { ...matrix!, ...stageMatrix(arena, uncaptured) };
+    uncaptured = undefined;
     const loaded = await loadMatrix(session, matrix!, inputOptions);
     // Training may take hours, and needs the memory of the copy.
     matrix = undefined;
@@ -53,6 +62,9 @@ function withMatrixOnHost<T>(
       await finishMatrix(session, loaded, { ...inputOptions, values: input.values }),
     );
   });
+  if (uncaptured) matrix = { ...matrix, X: copyMatrix(uncaptured) };
+  uncaptured = undefined;
+  return result;
 }
 
 /** Queues a job on a table that is being collected. */

@@ -1,7 +1,10 @@
 // Checks the numbers of a caller's matrix, and copies them into the arena in steps.
-import { forEachRange, type Steps } from '../../base/steps.ts';
+import { forEachRange, STEP_NUMBERS, type Steps } from '../../base/steps.ts';
 import { configError } from '../../base/errors.ts';
 import type { ColumnOffset, SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import type { Range } from '../../base/ranges.ts';
+import type { KernelContext } from '../../engine/dataset/rows/row-index.ts';
+import { isFloats } from './caller-arrays.ts';
 import { align } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import {
@@ -19,6 +22,8 @@ export type CopyPlan = {
   /** The rows to copy, ascending; undefined for all. The others are only checked. */
   readonly kept: Int32Array | undefined;
   readonly offsets: readonly ColumnOffset[];
+  /** The address for the rows, if X comes from `stageMatrix`. */
+  readonly reserved?: number | undefined;
 };
 
 /** Values from this size on round to an infinite 32-bit float. */
@@ -27,6 +32,9 @@ const FLOAT32_OVERFLOW = 2 ** 128 - 2 ** 103;
 /** Checked one by one, since a typed array would turn null into 0. */
 const fitsFloat32 = (value: unknown): value is number =>
   typeof value === 'number' && Math.abs(value) < FLOAT32_OVERFLOW;
+
+const isIndices = (values: unknown) =>
+  values instanceof Int32Array || values instanceof Uint32Array;
 
 function invalidNumberError(row: number, column: number, value: unknown) {
   const rule =
@@ -37,14 +45,45 @@ function invalidNumberError(row: number, column: number, value: unknown) {
   return configError(`X[${row}][${column}] must be ${rule}`, shown);
 }
 
-function* copyDense(arena: Arena, X: Matrix | FlatMatrix, { kept, offsets }: CopyPlan) {
+/** Copies floats to `at`, or 4 bytes later: V8 writes shared memory byte by byte unless both sides are aligned alike. */
+function copyFloats({ f32, f64 }: Arena, values: Float32Array | Float64Array, at: number) {
+  const cells = values instanceof Float32Array ? f32 : f64;
+  const first = (at + (values.byteOffset % 8)) / cells.BYTES_PER_ELEMENT;
+  cells.set(values, first);
+  return cells.subarray(first, first + values.length);
+}
+
+/**
+ * Captures a matrix of f32 at the end of the memory that its padded rows will take, so that it is never held twice. It
+ * lies a step of `copyDense` ahead of them: no value is overwritten before it is checked.
+ */
+export function stageMatrix(arena: Arena, { data, shape: [rows, columns] }: FlatMatrix) {
+  const lead = align(STEP_NUMBERS + (rows + 1) * align(columns, 4) - data.length, 4) * 4;
+  const reserved = arena.allocate(lead + data.length * 4 + 32);
+  const staged = copyFloats(arena, data as Float32Array, reserved + lead);
+  return { X: { data: staged, shape: [rows, columns] } as const, reserved };
+}
+
+function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan) {
+  const { arena, kernels } = host;
+  const { kept, offsets, reserved } = plan;
   const [rows, columns] = [countMatrixRows(X), countMatrixColumns(X)];
   const stride = align(columns, 4);
   // A row that is left out is overwritten by the next one, so the last needs room too.
-  const x = arena.allocate((kept === undefined ? rows : kept.length + 1) * stride * 4);
+  const x = reserved ?? arena.allocate((kept === undefined ? rows : kept.length + 1) * stride * 4);
   const flat = isFlat(X) ? X.data : undefined;
-  let copied = 0;
+  const mark = arena.mark();
+  let [copied, scratch] = [0, 0];
   yield* forEachRange(rows, stride + 8, (first, last) => {
+    if (isFloats(flat) && kept === undefined && offsets.length === 0) {
+      let values = flat.subarray(first * columns, last * columns);
+      // The first range is the longest.
+      if (reserved === undefined)
+        values = copyFloats(arena, values, (scratch ||= arena.allocate(values.byteLength + 32)));
+      const { BYTES_PER_ELEMENT: size, byteOffset: from } = values;
+      if (kernels.rows_import(last - first, columns, size, from, x + first * stride * 4)) return;
+      // The loop below reports the invalid value.
+    }
     const { f32 } = arena;
     for (let row = first; row < last; row++) {
       const values = flat ?? (X as Matrix)[row]!;
@@ -63,6 +102,7 @@ function* copyDense(arena: Arena, X: Matrix | FlatMatrix, { kept, offsets }: Cop
       if (kept === undefined || kept[copied] === row) copied += 1;
     }
   });
+  arena.release(mark);
   return { storage: 'f32' as const, stride, nonzeros: 0, block: { x } };
 }
 
@@ -82,8 +122,28 @@ function checkSparseRow({ columns, rowStart, index, value }: SparseMatrix, row: 
   }
 }
 
+/** Copies rows of typed arrays at once. False if they are invalid, or of other types. */
+function copySparseRows(
+  { arena, kernels }: KernelContext,
+  { columns, rowStart, index, value }: SparseMatrix,
+  { first, last, ...block }: Range & Pick<SampleBlock, 'rowStart' | 'index' | 'value'>,
+): boolean {
+  const [begin, end] = [rowStart[first]!, rowStart[last]!];
+  if (!(isIndices(rowStart) && isIndices(index) && isFloats(value) && end <= index.length))
+    return false;
+  // An even start keeps both sides aligned alike.
+  const even = begin - (begin % 2);
+  arena.i32.set(rowStart.subarray(first, last + 1), block.rowStart / 4 + first);
+  arena.i32.set(index.subarray(even, end), block.index / 4 + even);
+  arena.f32.set(value.subarray(even, end), block.value / 4 + even);
+  const starts = block.rowStart + first * 4;
+  return kernels.csr_check(last - first, columns, starts, block.index, block.value) === 1;
+}
+
 /** A column with an offset gets an entry in every row, because an absent entry is 0. */
-function* copySparse(arena: Arena, X: SparseMatrix, { kept, offsets }: CopyPlan) {
+function* copySparse(host: KernelContext, X: SparseMatrix, { kept, offsets }: CopyPlan) {
+  const { arena } = host;
+  const isVerbatim = kept === undefined && offsets.length === 0;
   const rows = countMatrixRows(X);
   const keptRows = kept?.length ?? rows;
   const allocate = (length: number) => arena.allocate(Math.max(16, 4 * length));
@@ -96,6 +156,10 @@ function* copySparse(arena: Arena, X: SparseMatrix, { kept, offsets }: CopyPlan)
   let [copied, nonzeros] = [0, 0];
   arena.i32[block.rowStart / 4] = 0;
   yield* forEachRange(rows, 8 + (4 * entriesMax) / rows, (first, last) => {
+    if (isVerbatim && copySparseRows(host, X, { first, last, ...block })) {
+      [copied, nonzeros] = [last, X.rowStart[last]!];
+      return;
+    }
     const { i32, f32 } = arena;
     for (let row = first; row < last; row++) {
       checkSparseRow(X, row);
@@ -133,7 +197,7 @@ export function* copyLabels(arena: Arena, labels: Int32Array | Float64Array) {
  * predict. @throws ERR_CONFIG for a value that is no finite number
  */
 export function* copyMatrixToArena(
-  arena: Arena,
+  host: KernelContext,
   X: Numbers,
   plan: CopyPlan & {
     readonly targets: Int32Array | Float64Array;
@@ -142,10 +206,10 @@ export function* copyMatrixToArena(
 ): Steps<Samples> {
   const { targets, classes, offsets } = plan;
   const rows = targets.length;
-  const labels = yield* copyLabels(arena, targets);
+  const labels = yield* copyLabels(host.arena, targets);
   const { block, ...shape } = isSparse(X)
-    ? yield* copySparse(arena, X, plan)
-    : yield* copyDense(arena, X, plan);
+    ? yield* copySparse(host, X, plan)
+    : yield* copyDense(host, X, plan);
   const empty: SampleBlock = {
     rows,
     nonzeros: shape.nonzeros,

@@ -3,7 +3,6 @@ import type { Steps } from '../../base/steps.ts';
 import { configError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Target } from '../../engine/dataset/dataset.ts';
-import type { Arena } from '../../engine/memory/arena.ts';
 import type { Session } from '../../models/core/model.ts';
 import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
 import type { Labels } from './labels.ts';
@@ -28,6 +27,8 @@ export type MatrixInput = {
   /** The labels of each target by its name, which is `y` for a single one. Empty without labels. */
   readonly lists: readonly (readonly [name: string, labels: Labels])[];
   readonly isMultiTarget: boolean;
+  /** See `stageMatrix`. */
+  readonly reserved?: number;
 };
 
 /** Checks the shapes of a call's arguments. @throws ERR_CONFIG */
@@ -66,11 +67,11 @@ export const watchInput = ({ X, lists }: MatrixInput): (() => void) =>
   watchArrays([isFlat(X) ? X.data : isSparse(X) ? X.value : X, ...lists.map(([, list]) => list)]);
 
 function* copyLabelledMatrix(
-  arena: Arena,
+  host: Session['host'],
   input: MatrixInput,
   options: InputOptions,
 ): Steps<LoadedInput> {
-  const { X, lists, isMultiTarget } = input;
+  const { X, lists, isMultiTarget, reserved } = input;
   const kind = options.labels === 'number' ? 'number' : 'class';
   const scanned = [];
   for (const [, list] of lists) scanned.push(yield* scanLabels(list, kind));
@@ -88,7 +89,13 @@ function* copyLabelledMatrix(
   const targets =
     single?.targets ?? (isNumber ? new Float64Array(rows) : new Int32Array(rows).fill(-1));
   const names = isNumber ? [] : classes.map(String);
-  const data = yield* copyMatrixToArena(arena, X, { kept, offsets, targets, classes: names });
+  const data = yield* copyMatrixToArena(host, X, {
+    kept,
+    offsets,
+    reserved,
+    targets,
+    classes: names,
+  });
   if (!isMultiTarget) {
     const labelling =
       single === undefined ? { unlabelled: true as const } : unknownClasses && { unknownClasses };
@@ -96,7 +103,7 @@ function* copyLabelledMatrix(
   }
   const copies: Target[] = [];
   for (const [at, target] of all.entries()) {
-    const { target: place, ...exact } = yield* copyLabels(arena, target.targets);
+    const { target: place, ...exact } = yield* copyLabels(host.arena, target.targets);
     copies.push({
       name: lists[at]![0],
       at,
@@ -122,7 +129,7 @@ export function loadMatrix(
   input: MatrixInput,
   options: InputOptions,
 ): Promise<LoadedInput> {
-  return runSteps(copyLabelledMatrix(host.arena, input, options), {
+  return runSteps(copyLabelledMatrix(host, input, options), {
     atOnce: isSmall(input),
     signal,
   });

@@ -7,6 +7,7 @@ import { trimZeroFraction } from '../../data/cells/categories.ts';
 import { parseDate } from '../../data/cells/dates.ts';
 import { isCell, toCell, toNumber, type DriverValue } from '../../data/cells/values.ts';
 import { formatPlainCell } from '../../data/convert/tables/cells.ts';
+import { takeValues } from './pack-rows.ts';
 import { openList } from './tables/sources.ts';
 import { isPlain } from '../../data/cells/records.ts';
 import { isWeight } from '../../engine/dataset/rows/row-values.ts';
@@ -47,11 +48,17 @@ const toCells = (list: ArrayLike<unknown>) => {
 };
 
 /** @throws ERR_CONFIG for a missing or negative weight */
-export const parseWeights = (list: ArrayLike<unknown>): Float64Array =>
-  Float64Array.from(toCells(list), (cell, row) => {
-    if (isWeight(toNumber(cell))) return toNumber(cell);
+export function parseWeights(list: ArrayLike<unknown>): Float64Array {
+  const { read } = openList(list);
+  const weights = new Float64Array(list.length);
+  for (let row = 0; row < weights.length; row++) {
+    const cell = toCell(read(row));
+    weights[row] = toNumber(cell);
+    if (isWeight(weights[row]!)) continue;
     throw configError(`the sample weight of row ${row} must be a non-negative number`, cell);
-  });
+  }
+  return weights;
+}
 
 /** Numbers the groups in order of appearance. @throws ERR_CONFIG for a row without one */
 function parseGroups(list: ArrayLike<unknown>): Int32Array {
@@ -138,9 +145,9 @@ export const takeRowValues = (
   { weights, groups, times }: RowValues,
   rows: Int32Array,
 ): RowValues => ({
-  ...(weights && { weights: Float64Array.from(rows, (row) => weights[row]!) }),
+  ...(weights && { weights: takeValues(weights, rows) }),
   ...(groups && { groups: rows.map((row) => groups[row]!) }),
-  ...(times && { times: Float64Array.from(rows, (row) => times[row]!) }),
+  ...(times && { times: takeValues(times, rows) }),
 });
 
 const attached = new WeakMap<

@@ -3,6 +3,8 @@ import type { Row } from '../../models/anywhere/cells.ts';
 import { lookUpColumn, toRecord } from '../../data/cells/records.ts';
 import { isRecord, toCell, toNumber } from '../../data/cells/values.ts';
 import { configError } from '../../base/errors.ts';
+import { isNumberArray } from './caller-arrays.ts';
+import { packRows, takeValues } from './pack-rows.ts';
 import { openList } from './tables/sources.ts';
 import type { LabelList } from './labels.ts';
 import { countMatrixRows, takeRows, type Numbers, isFlat, isSparse } from './matrix.ts';
@@ -128,7 +130,22 @@ export function omitColumns<T>(X: T, columns: readonly unknown[]): T {
     : ((X as Row[]).map((row) => present.reduce(omitColumn, row)) as T);
 }
 
+function selectLabels(y: Target | undefined, rows: Int32Array) {
+  if (typeof y !== 'object') return y;
+  const { read } = openList(y);
+  const labels = Array<unknown>(rows.length);
+  for (let i = 0; i < rows.length; i++) labels[i] = read(rows[i]!);
+  return labels as LabelList;
+}
+
 export const selectRows = (X: Data, y: Target | undefined, rows: Int32Array) => ({
-  X: isRows(X) ? Array.from(rows, (row) => X[row]!) : takeRows(X, Array.from(rows)),
-  y: typeof y === 'object' ? (Array.from(rows, openList(y).read) as LabelList) : y,
+  X: (isRows(X) ? Array.from(rows, (row) => X[row]!) : takeRows(X, Array.from(rows))) as Data,
+  y: selectLabels(y, rows),
 });
+
+/** Like `selectRows`, but typed arrays stay typed arrays. Undefined for other data. */
+export function selectPackedRows(X: Data, y: Target | undefined, rows: Int32Array) {
+  const packed = isRows(X) ? undefined : packRows(X, rows);
+  const isTyped = typeof y === 'object' && isNumberArray(y);
+  return packed && { X: packed, y: isTyped ? takeValues(y, rows) : selectLabels(y, rows) };
+}

@@ -28,6 +28,13 @@ const allZeroRule = 'all sample weights are 0; at least one must be positive';
 
 const isPositive = (value: number) => value > 0 && value < Infinity;
 
+function listPositiveRows(values: Float32Array | Float64Array): Int32Array {
+  const rows = new Int32Array(values.length);
+  let count = 0;
+  for (let row = 0; row < values.length; row++) if (isPositive(values[row]!)) rows[count++] = row;
+  return count === rows.length ? rows : rows.slice(0, count);
+}
+
 /** The message for the first invalid value of a column, if there is one. */
 function describeInvalid(
   { first, rowNumbers }: Samples,
@@ -43,8 +50,11 @@ function describeInvalid(
 }
 
 /** The weights of this host's rows; invalid ones are 0. */
-const readWeights = (arena: Arena, data: Samples, column: number) =>
-  Float64Array.from(readColumn(arena, data, column), (weight) => (isWeight(weight) ? weight : 0));
+function readWeights(arena: Arena, data: Samples, column: number): Float64Array {
+  const weights = new Float64Array(readColumn(arena, data, column));
+  for (let row = 0; row < weights.length; row++) if (!isWeight(weights[row]!)) weights[row] = 0;
+  return weights;
+}
 
 /**
  * Checks the weights of all hosts. `rows`: the rows of this host that have a positive weight. `dropped`: the number of
@@ -57,8 +67,10 @@ export async function checkWeights(
 ) {
   const name = rowColumns!['weights']!;
   const values = readColumn(arena, data, findColumn(data, name, 'weights'));
-  const rows = Int32Array.from(values.keys()).filter((row) => isPositive(values[row]!));
-  const invalid = describeInvalid(data, values, { option: 'weights', name }) ?? '';
+  const rows = listPositiveRows(values);
+  const invalid =
+    (rows.length < values.length && describeInvalid(data, values, { option: 'weights', name })) ||
+    '';
   const hosts = await gather({ invalid, rows: rows.length });
   const message = hosts.find((host) => host.invalid !== '')?.invalid;
   if (message !== undefined && weightRules?.dropsInvalid !== true) {
@@ -190,7 +202,7 @@ export async function addWeights(
   data: Samples,
   { weights, fixedClasses }: { readonly weights: Float64Array; readonly fixedClasses: boolean },
 ): Promise<Samples> {
-  const rows = Int32Array.from(weights.keys()).filter((row) => weights[row]! > 0);
+  const rows = listPositiveRows(weights);
   if (rows.length === 0) throw new SystemError('ERR_DATA', allZeroRule);
   const remaining =
     rows.length === data.rows
@@ -198,7 +210,10 @@ export async function addWeights(
       : { ...keepRows(arena, data, { rows, fixedClasses }), rowNumbers: rows };
   return {
     ...remaining,
-    weights: await storeWeights(createLocalContext(arena), weights.filter(isPositive)),
+    weights: await storeWeights(
+      createLocalContext(arena),
+      remaining === data ? weights : weights.filter(isPositive),
+    ),
   };
 }
 

@@ -19,20 +19,30 @@ const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b));
 
 const isNearInteger = (x: number) => Math.abs(x - Math.round(x)) <= ROUNDING * x;
 
+/** Statistics of the positive weights. `divisor`: their greatest common one, or −1 unless all are whole. */
+function summarizeWeights(weights: Float64Array) {
+  const summary = { rows: 0, sum: 0, smallest: Number.MAX_VALUE, divisor: 0 };
+  for (let row = 0; row < weights.length; row++) {
+    const weight = weights[row]!;
+    if (weight === 0) continue;
+    summary.rows += 1;
+    summary.sum += weight;
+    if (weight < summary.smallest) summary.smallest = weight;
+    if (summary.divisor >= 0)
+      summary.divisor = Number.isInteger(weight) ? gcd(weight, summary.divisor) : -1;
+  }
+  return summary;
+}
+
 /** Sums over all hosts. The order of addition depends on their number: rounding to f32 removes the bits that differ. */
 export async function sumWeights(weights: Float64Array, gather: Gather): Promise<number> {
-  const sums = await gather(weights.reduce((sum, weight) => sum + weight, 0));
+  const sums = await gather(summarizeWeights(weights).sum);
   return Math.fround(sums.reduce((all, sum) => all + sum, 0));
 }
 
 /** The weights on the scale of rows, and `unit`, the given weight that counts as one row. Some must be positive. */
 export async function rescaleWeights(rawWeights: Float64Array, gather: Gather) {
-  const positive = rawWeights.filter((weight) => weight > 0);
-  const hosts = await gather({
-    rows: positive.length,
-    smallest: positive.reduce((min, weight) => Math.min(min, weight), Number.MAX_VALUE),
-    divisor: positive.every(Number.isInteger) ? positive.reduce(gcd, 0) : -1,
-  });
+  const hosts = await gather(summarizeWeights(rawWeights));
   const mean =
     (await sumWeights(rawWeights, gather)) / hosts.reduce((all, { rows }) => all + rows, 0);
   const divisors = hosts.map(({ divisor }) => divisor);
@@ -40,7 +50,7 @@ export async function rescaleWeights(rawWeights: Float64Array, gather: Gather) {
     !divisors.includes(-1) && divisors.reduce(gcd) < DIVISOR_MAX && mean <= COUNT_MAX;
   if (areCounts || (mean >= MEAN_MIN && mean <= MEAN_MAX)) return { weights: rawWeights, unit: 1 };
   const smallest = Math.min(...hosts.map((host) => host.smallest));
-  const areMultiples = await gather(positive.every((weight) => isNearInteger(weight / smallest)));
+  const areMultiples = await gather(rawWeights.every((weight) => isNearInteger(weight / smallest)));
   if (mean <= MEAN_MAX * smallest && areMultiples.every(Boolean)) {
     return { weights: rawWeights.map((weight) => Math.round(weight / smallest)), unit: smallest };
   }

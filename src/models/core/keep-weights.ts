@@ -14,6 +14,7 @@ import { computeMeanAndStdDev } from './parallel/moments.ts';
 import { findTensor, viewFloats } from './axes.ts';
 import type { Train } from './fit-result.ts';
 import type { Session, Tensor, TrainedModel } from './model.ts';
+import { filterRows } from '../splits/attributes.ts';
 import { listDeclaredTensors } from '../store/stored.ts';
 import type { StateRules } from '../store/stored-rules.ts';
 
@@ -50,7 +51,7 @@ async function measureBatch(session: Session, data: Samples, hasIntercept: boole
   // Rounding removes the bits that depend on the number of hosts.
   return {
     means: means.map(Math.fround),
-    constants: Int32Array.from(means.keys()).filter(isConstant),
+    constants: filterRows(means.length, isConstant),
   };
 }
 

@@ -54,12 +54,17 @@ export async function balanceClassWeights(
   });
 }
 
+/** Multiplies by `factor` / `divisor` in place. `map` would box every number. */
+function rescale(weights: Float64Array, factor: number, divisor: number): void {
+  for (let row = 0; row < weights.length; row++) weights[row] = (weights[row]! * factor) / divisor;
+}
+
 /** The number of rows that each row of this host stands for; undefined without weights. */
 export function countWeights({ f64 }: Pick<Arena, 'f64'>, data: Samples): Float64Array | undefined {
   if (data.weights === undefined) return undefined;
   const { at, total, sum, areWhole = false } = data.weights;
-  const stored = f64.slice(at / 8, at / 8 + countLocalRows(data));
-  const counts = total === sum ? stored : stored.map((weight) => (weight * sum) / total);
+  const counts = f64.slice(at / 8, at / 8 + countLocalRows(data));
+  if (total !== sum) rescale(counts, sum, total);
   return areWhole ? counts.map(Math.round) : counts;
 }
 
@@ -96,8 +101,9 @@ export function withSampleWeights<Options extends { readonly classWeight?: 'none
     if (!isBalanced && (data.weights === undefined || scale === 'counts')) return data;
     const { arena } = session.host;
     const { sum = data.rows, unit = 1 } = data.weights ?? {};
-    const counts = countWeights(arena, data) ?? new Float64Array(countLocalRows(data)).fill(1);
-    const weights = counts.map((n) => (scale === 'given' ? n * unit : (n * data.rows) / sum));
+    const weights = countWeights(arena, data) ?? new Float64Array(countLocalRows(data)).fill(1);
+    if (scale === 'given') rescale(weights, unit, 1);
+    else rescale(weights, data.rows, sum);
     if (isBalanced) await balanceClassWeights(session, data, weights);
     const total = scale === 'given' ? sum * unit : data.rows;
     const at = allocateRowValues(arena, weights);

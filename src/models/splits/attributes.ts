@@ -1,5 +1,4 @@
 // What the splitter knows about rows, and what it returns.
-import { groupBy } from '../../base/lists.ts';
 
 /** Attributes of the rows besides their features. */
 export type RowAttributes = {
@@ -38,7 +37,17 @@ export function listStrata(
   labels: RowAttributes['labels'],
   order: Int32Array,
 ): readonly (Int32Array | number[])[] {
-  if (labels === undefined || new Set(Array.from(labels)).size > labels.length / 2) return [order];
-  const members = groupBy(order, (row) => String(labels[row]));
-  return [...members.keys()].sort().map((label) => members.get(label)!);
+  if (labels === undefined) return [order];
+  const distinct = new Map<unknown, number>();
+  const codes = new Int32Array(labels.length);
+  for (let row = 0; row < codes.length; row++) {
+    codes[row] = distinct.get(labels[row]) ?? distinct.set(labels[row], distinct.size).size - 1;
+    if (distinct.size > codes.length / 2) return [order];
+  }
+  // Labels with the same text, such as 1 and '1', are one class.
+  const texts = Array.from(distinct.keys(), String);
+  const strata = new Map(texts.toSorted().map((text) => [text, [] as number[]]));
+  const byCode = texts.map((text) => strata.get(text)!);
+  for (let i = 0; i < order.length; i++) byCode[codes[order[i]!]!]!.push(order[i]!);
+  return [...strata.values()].filter(({ length }) => length > 0);
 }

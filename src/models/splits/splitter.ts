@@ -4,7 +4,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { lowerBound, upTo } from '../../base/lists.ts';
 import { createPrng, type Prng } from '../../base/prng.ts';
-import { filterRows, listStrata, type RowAttributes, type Split } from './attributes.ts';
+import { listStrata, type RowAttributes, type Split } from './attributes.ts';
 import { balanceGroups, drawGroups, listGroups } from './groups.ts';
 import { countDistinctTimes, cutPeriods, splitByTime } from './times.ts';
 import { attempt } from '../../base/attempt.ts';
@@ -47,7 +47,7 @@ function dealRows(
   const parts = new Int32Array(rows);
   let position = 0;
   for (const stratum of listStrata(labels, randomOrder(rows, createPrng(seed)))) {
-    for (const row of stratum) parts[row] = deal(position++);
+    for (let i = 0; i < stratum.length; i++) parts[stratum[i]!] = deal(position++);
   }
   return parts;
 }
@@ -124,10 +124,16 @@ export function markHoldout(
 }
 
 /** Holds out the rows of one part, and trains on the others. */
-export const splitAt = (parts: Int32Array, held: number): Split => ({
-  train: filterRows(parts.length, (row) => parts[row] !== held),
-  holdout: filterRows(parts.length, (row) => parts[row] === held),
-});
+export function splitAt(parts: Int32Array, held: number): Split {
+  let count = 0;
+  for (let row = 0; row < parts.length; row++) count += Number(parts[row] === held);
+  const [train, holdout] = [new Int32Array(parts.length - count), new Int32Array(count)];
+  for (let row = 0, next = 0; row < parts.length; row++) {
+    if (parts[row] === held) holdout[next++] = row;
+    else train[row - next] = row;
+  }
+  return { train, holdout };
+}
 
 /** Tests each period after the first, by a model that is trained on the earlier ones. */
 function splitForward(

@@ -125,12 +125,14 @@ export async function computeMeanAndStdDev(session: Session, data: Samples) {
   const { columns } = data;
   const rows = data.weights?.total ?? data.rows;
   const moments = await computeMoments(session, data);
-  const means = Float64Array.from({ length: columns }, (_, j) => moments.sum(j) / rows);
-  const deviations = means.map((mean, j) => {
+  const [means, deviations] = [new Float64Array(columns), new Float64Array(columns)];
+  let nonzeros = 0;
+  for (let j = 0; j < columns; j++) {
+    const mean = (means[j] = moments.sum(j) / rows);
     const variance = moments.squares(j) / rows - mean ** 2;
-    return variance > (constantTolerance * mean) ** 2 ? Math.sqrt(variance) : 0;
-  });
-  const nonzeros = means.reduce((sum, _, j) => sum + moments.count(j), 0);
+    if (variance > (constantTolerance * mean) ** 2) deviations[j] = Math.sqrt(variance);
+    nonzeros += moments.count(j);
+  }
   return { means, deviations, density: nonzeros / (rows * columns) };
 }
 

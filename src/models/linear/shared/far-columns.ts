@@ -12,23 +12,38 @@ const deviationsPerRange = 4;
 
 type ColumnRange = readonly [column: number, min: number, max: number];
 
-/** Widens the ranges by a row's values. `ranges` are sorted by column; undefined before the first row. */
-function addRow(ranges: readonly ColumnRange[] | undefined, row: SampledRow): ColumnRange[] {
+const isFarRange = (min: number, max: number, distance: number) =>
+  Math.abs(min + max) / 2 > (distance * (max - min)) / deviationsPerRange;
+
+/**
+ * Widens the ranges by a row's values, in place. More rows never make a column far, so only the far ones are returned.
+ * `ranges`: consecutive `ColumnRange`s, sorted by column; undefined before the first row.
+ */
+function addRow(ranges: Float64Array | undefined, row: SampledRow, distance: number): Float64Array {
   const { cells, columns, from, count, scale } = row;
-  const columnAt = (i: number) => (columns === undefined ? i : columns[from + i]!);
-  if (ranges === undefined) {
-    return Array.from({ length: count }, (_, i) => {
-      const x = cells[from + i]! * scale;
-      return [columnAt(i), x, x];
-    });
+  const far = ranges ?? new Float64Array(3 * count);
+  let length = 0;
+  for (let at = 0, i = 0; at < far.length; at += 3) {
+    const column = ranges?.[at] ?? columns?.[from + at / 3] ?? at / 3;
+    if (columns === undefined) i = column;
+    else while (i < count && columns[from + i]! < column) i += 1;
+    const x = i < count && (columns?.[from + i] ?? i) === column ? cells[from + i]! * scale : 0;
+    const min = Math.min(ranges?.[at + 1] ?? x, x);
+    const max = Math.max(ranges?.[at + 2] ?? x, x);
+    if (!isFarRange(min, max, distance)) continue;
+    far[length++] = column;
+    far[length++] = min;
+    far[length++] = max;
   }
-  let i = 0;
-  return ranges.map(([column, min, max]) => {
-    while (i < count && columnAt(i) < column) i += 1;
-    const x = i < count && columnAt(i) === column ? cells[from + i]! * scale : 0;
-    return [column, Math.min(min, x), Math.max(max, x)];
-  });
+  return far.subarray(0, length);
 }
+
+const listRanges = (ranges: Float64Array): ColumnRange[] =>
+  Array.from({ length: ranges.length / 3 }, (_, i) => [
+    ranges[3 * i]!,
+    ranges[3 * i + 1]!,
+    ranges[3 * i + 2]!,
+  ]);
 
 /** The ranges of the columns that two hosts have both found. */
 function mergeRanges(left: readonly ColumnRange[], right: readonly ColumnRange[]): ColumnRange[] {
@@ -48,15 +63,13 @@ export async function findFarColumns(
   data: Samples,
   { distance, constants }: { readonly distance: number; readonly constants: boolean },
 ): Promise<ReadonlyMap<number, number>> {
-  // More rows never make a column far, so the others are dropped at once.
-  const isFar = ([, min, max]: ColumnRange) =>
-    Math.abs(min + max) / 2 > (distance * (max - min)) / deviationsPerRange;
+  const isFar = ([, min, max]: ColumnRange) => isFarRange(min, max, distance);
   const hosts = await collective(session.world, 'far columns', async (comm) => {
-    let ranges: ColumnRange[] | undefined;
+    let ranges: Float64Array | undefined;
     await visitSample(session, data, Math.ceil(data.rows / sampleRows), (row) => {
-      ranges = addRow(ranges, row).filter(isFar);
+      ranges = addRow(ranges, row, distance);
     });
-    return comm.allGather(ranges ?? null);
+    return comm.allGather(ranges ? listRanges(ranges) : null);
   });
   const [first = [], ...others] = hosts.filter((ranges) => ranges !== null);
   let far = others.reduce(mergeRanges, first).filter(isFar);

@@ -1,0 +1,66 @@
+// Copies some rows of typed arrays into typed arrays of the same kinds, without an object or a boxed number for each row.
+import { isNumberArray } from './caller-arrays.ts';
+import { checkShape, isFlat, isSparse, type Numbers, type SparseMatrix } from './matrix.ts';
+
+const createLike = (values: Float64Array, length: number) =>
+  new (values.constructor as Float64ArrayConstructor)(length);
+
+/** Creating a view takes about as long as copying this many single values. */
+const viewCost = 64;
+
+/** `width`: values per row. */
+export function takeValues(values: Float64Array, rows: Int32Array, width = 1): Float64Array {
+  const taken = createLike(values, rows.length * width);
+  for (let i = 0; i < rows.length; i++) {
+    const from = rows[i]! * width;
+    if (width >= viewCost) taken.set(values.subarray(from, from + width), i * width);
+    else for (let j = 0; j < width; j++) taken[i * width + j] = values[from + j]!;
+  }
+  return taken;
+}
+
+/** Undefined if `rowStart` is invalid. */
+function packSparseRows(
+  X: SparseMatrix & Record<'index' | 'value', Float64Array>,
+  rows: Int32Array,
+) {
+  const entries = Math.min(X.index.length, X.value.length);
+  const rowStart = new Int32Array(rows.length + 1);
+  for (let i = 0; i < rows.length; i++) {
+    const from = X.rowStart[rows[i]!]!;
+    const to = X.rowStart[rows[i]! + 1]!;
+    if (!(from >= 0 && from <= to && to <= entries)) return undefined;
+    rowStart[i + 1] = rowStart[i]! + to - from;
+  }
+  const layout = { rows, from: X.rowStart, to: rowStart };
+  return {
+    columns: X.columns,
+    rowStart,
+    index: takeEntries(X.index, layout),
+    value: takeEntries(X.value, layout),
+  };
+}
+
+/** `from` and `to`: the starts of the rows in `values` and in the result. */
+function takeEntries(
+  values: Float64Array,
+  { rows, from, to }: Record<'rows' | 'from' | 'to', ArrayLike<number>>,
+) {
+  const taken = createLike(values, to[rows.length]!);
+  for (let i = 0, next = 0; i < rows.length; i++) {
+    for (let at = from[rows[i]!]!, end = to[i + 1]!; next < end;) taken[next++] = values[at++]!;
+  }
+  return taken;
+}
+
+/** Undefined unless X is a flat or sparse matrix of typed arrays. @throws ERR_CONFIG for an invalid shape */
+export function packRows(X: Numbers, rows: Int32Array): Numbers | undefined {
+  if (isSparse(X)) {
+    const { columns, rowStart, index, value } = X;
+    const isTyped = isNumberArray(index) && isNumberArray(value);
+    return isTyped ? packSparseRows({ columns, rowStart, index, value }, rows) : undefined;
+  }
+  if (!isFlat(X) || !isNumberArray(X.data)) return undefined;
+  checkShape(X);
+  return { data: takeValues(X.data, rows, X.shape[1]), shape: [rows.length, X.shape[1]] };
+}
