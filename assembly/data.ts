@@ -62,21 +62,6 @@ export function directory_shuffle(count: i32, seed: u32, directory: usize, weigh
   return state;
 }
 
-/** Adds each row's weight to out[target], both f64. If `weights` is 0, every row counts 1. */
-export function directory_weigh(count: i32, directory: usize, weights: usize, out: usize): void {
-  for (let i: usize = 0; i < <usize>count; i++) {
-    const cell = out + (<usize>load<i32>(directory + (i << 4), 12) << 3);
-    store<f64>(cell, load<f64>(cell) + (weights ? load<f64>(weights + (i << 3)) : 1));
-  }
-}
-
-/** Returns how many of `count` rows have the target `wanted`. */
-export function directory_count(count: i32, wanted: i32, directory: usize): i32 {
-  let matches = 0;
-  for (let i = 0; i < count; i++) matches += i32(load<i32>(directory + (<usize>i << 4), 12) == wanted);
-  return matches;
-}
-
 /** Returns the number of entries in `count` sparse rows. */
 export function directory_entries(count: i32, directory: usize): i32 {
   let entries = 0;

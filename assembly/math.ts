@@ -122,7 +122,7 @@ function exp64Constant(i: usize): v128 {
   return v128.load64_splat(EXP64 + (i << 3));
 }
 
-/** e^x for two f64 lanes ≤ 0, as exp64 computes it. Below −700 it is e^−700, which is practically 0. */
+/** e^x for two f64 lanes ≤ 700, as exp64 computes it. Below −700 it is e^−700, which is practically 0. */
 // @ts-ignore: decorator
 @inline
 export function exp64x2(x: v128): v128 {

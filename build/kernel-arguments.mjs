@@ -9,9 +9,7 @@ const folder = join(root, 'assembly');
 const isReader = (source) => source.startsWith('parse/') && source !== 'parse/images';
 /** Models name the arguments of long calls: of solvers, and of other kernels with many arguments. */
 const isNamed = (source, count) =>
-  /^(primal\/|margin\/|logistic\/(ascent|rows)|linear\/(lasso|orthant)|models\/softmax-(dual|coordinates))/.test(
-    source,
-  ) ||
+  /^(primal\/|linear\/(lasso|orthant|weights)|models\/rbf)/.test(source) ||
   (!/^(wire|parse|nets)\//.test(source) && count >= 8);
 
 function writeTable(file, lines) {

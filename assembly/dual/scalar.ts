@@ -34,25 +34,22 @@ function computeMarginLoss(loss: i32, positive: i32, epsilon: f64, y: f64, z: f6
 // @ts-ignore: decorator
 @inline
 function computeViolation(loss: i32, positive: i32, epsilon: f64, y: f64, c: f64, beta: f64, slope: f64): f64 {
-  if (beta == 0) return positive < 0 ? abs(slope) - epsilon : y * slope;
+  if (beta == 0) return (positive < 0 ? abs(slope) : y * slope) - epsilon;
   const outwards = copysign<f64>(1, beta) * slope - epsilon;
   return loss != SQUARED && abs(beta) >= c ? -outwards : abs(outwards);
 }
 
-/** Returns σ(−m) at the root of m − m₀ − q (σ(−m) − a), by Newton's method inside a bracket. p = σ(−m₀). */
+/** Returns σ(−m) at the root of m − m₀ − q (σ(−m) − a), by Newton's method. p = σ(−m₀). */
 // @ts-ignore: decorator
 @inline
 function solveLogistic(m0: f64, p: f64, a: f64, q: f64): f64 {
-  const reach = m0 + q * (p - a);
-  let low = min(m0, reach), high = max(m0, reach), m = m0;
+  let m = m0;
   for (let step = 0; step < 40; step++) {
     const slope = p * (1 - p), residual = m - m0 - q * (p - a), change = residual / (1 + q * slope);
     // The last step updates σ linearly, which saves an exp.
     if (abs(change) < 0.1) return p + slope * change;
-    if (residual > 0) high = m;
-    else low = m;
-    m -= change;
-    if (m <= low || m >= high) m = 0.5 * (low + high);
+    // A step stops at the inflection point. From there, convergence is monotonic.
+    m = m * (m - change) < 0 ? 0 : m - change;
     const e = exp64(-abs(m));
     p = (m > 0 ? e : 1) / (1 + e);
   }
@@ -62,13 +59,13 @@ function solveLogistic(m0: f64, p: f64, a: f64, q: f64): f64 {
 /**
  * Steps through a batch (batch.ts). Scores come from `w`, d + 1 f32, and a step adds rate · Δβ · (x, boost) to `out`, which
  * may be `w`. `inverse` is 1/l2. If `steps` is not 0, the rows belong to a replica (assembly/linear/consensus.ts): `w`
- * has pairs (start_j, s_j), and weight j is start_j + s_j out_j / l2.
+ * has pairs (start_j, s_j), and weight j is start_j + s_j out_j / l2. Steps aim `inset` inside the region without loss.
  *
  * sums, f64: estimates of Σ gap and Σ φ, each taken before its row's step; the largest violation. work: 2 (d + 16) f32.
  */
 export function dual_scalar_ascend(
   storage: i32, count: i32, batch: usize, d: i32, scale: f32, loss: i32, positive: i32, epsilon: f64, limit: f64,
-  inverse: f32, rate: f32, boost: f32, w: usize, steps: usize, out: usize, sums: usize, work: usize,
+  inset: f64, inverse: f32, rate: f32, boost: f32, w: usize, steps: usize, out: usize, sums: usize, work: usize,
 ): void {
   const isDense = storage == STORAGE_F32 && !steps, last = <usize>d << 2, factor: f32 = isDense ? scale : 1;
   let gaps: f64 = 0, losses: f64 = 0, worst = load<f64>(sums, 16);
@@ -93,7 +90,7 @@ export function dual_scalar_ascend(
     const curvature: f64 = loss == SQUARED ? 0.5 / c : 0, slope = y - z - curvature * old;
     if (loss != LOGISTIC) {
       const value = c * computeMarginLoss(loss, positive, epsilon, y, z);
-      const violation = computeViolation(loss, positive, epsilon, y, c, old, slope);
+      const violation = computeViolation(loss, positive, epsilon - inset, y, c, old, slope);
       losses += value;
       if (violation < -limit) store<u8>(load<usize>(batch, 8), SHRUNK);
       if (violation <= 0) continue;
@@ -111,7 +108,7 @@ export function dual_scalar_ascend(
       beta = y * c * solveLogistic(m, p, a, c * q);
     } else {
       const length = 1 / (q + curvature + 1e-30), free = old + length * slope;
-      const size = positive < 0 ? abs(free) - length * epsilon : y * free;
+      const size = (positive < 0 ? abs(free) : y * free) - length * (epsilon - inset);
       beta = copysign(loss != SQUARED && size > c ? c : 0.5 * (size + abs(size)), free);
     }
     store<f32>(dual, <f32>beta);

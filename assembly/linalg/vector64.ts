@@ -94,32 +94,19 @@ export function f64_excess_squares(n: i32, threshold: f64, x: usize): f64 {
   return sum;
 }
 
-/** step ← f32(x + step) − x: adjusts the step so that x + step is representable in f32. */
-export function f64_round_step(n: i32, x: usize, step: usize): void {
-  for (let i: usize = 0; i < <usize>n << 3; i += 8) {
-    const from = load<f64>(x + i);
-    store<f64>(step + i, <f64><f32>(from + load<f64>(step + i)) - from);
-  }
-}
-
 /** x[i] ← x[i] + a */
 export function f64_shift(n: i32, a: f64, x: usize): void {
   for (let i: usize = 0; i < <usize>n << 3; i += 8) store<f64>(x + i, load<f64>(x + i) + a);
 }
 
-/** Number of x[i] that are at least `limit`. */
-export function f64_reaching(n: i32, limit: f64, x: usize): i32 {
-  let count = 0;
-  for (let i: usize = 0; i < <usize>n << 3; i += 8) count += i32(load<f64>(x + i) >= limit);
-  return count;
-}
-
-/** out_i ← x_i − 1, as i32: converts 1-based slots (0: no slot) to 0-based slots (−1: no slot). */
-export function f64_slots(n: i32, x: usize, out: usize): void {
-  for (let i: usize = 0; i < <usize>n << 2; i += 4) store<i32>(out + i, <i32>load<f64>(x + (i << 1)) - 1);
-}
-
 /** x ← a·x */
 export function f64_scale(n: i32, a: f64, x: usize): void {
   for (let i: usize = 0; i < <usize>n << 3; i += 8) store<f64>(x + i, a * load<f64>(x + i));
+}
+
+/** Converts n f32 values to f64. x may lie in the second half of `out`. */
+export function f32_widen(n: i32, x: usize, out: usize): void {
+  let i: usize = 0;
+  for (; i + 8 <= <usize>n << 2; i += 8) v128.store(out + (i << 1), f64x2.promote_low_f32x4(v128.load64_zero(x + i)));
+  if (n & 1) store<f64>(out + (i << 1), <f64>load<f32>(x + i));
 }

@@ -82,6 +82,20 @@ export function columns_scatter(
   }
 }
 
+/** Transposes 4 × 4 values: those at byte `at` of four rows go to four columns, which are `bytes` apart. */
+// @ts-ignore: decorator
+@inline
+function transposeTile(entry: usize, at: usize, scale: v128, out: usize, bytes: usize): void {
+  const a = v128.load(load<usize>(entry) + at), b = v128.load(load<usize>(entry, 16) + at);
+  const c = v128.load(load<usize>(entry, 32) + at), d = v128.load(load<usize>(entry, 48) + at);
+  const abLow = v128.shuffle<f32>(a, b, 0, 4, 1, 5), cdLow = v128.shuffle<f32>(c, d, 0, 4, 1, 5);
+  const abHigh = v128.shuffle<f32>(a, b, 2, 6, 3, 7), cdHigh = v128.shuffle<f32>(c, d, 2, 6, 3, 7);
+  v128.store(out, f32x4.mul(scale, v128.shuffle<u64>(abLow, cdLow, 0, 2)));
+  v128.store(out + bytes, f32x4.mul(scale, v128.shuffle<u64>(abLow, cdLow, 1, 3)));
+  v128.store(out + 2 * bytes, f32x4.mul(scale, v128.shuffle<u64>(abHigh, cdHigh, 0, 2)));
+  v128.store(out + 3 * bytes, f32x4.mul(scale, v128.shuffle<u64>(abHigh, cdHigh, 1, 3)));
+}
+
 /** Writes dense rows of a directory as columns of f32. `first`: number of the first of these rows. */
 export function columns_transpose(
   storage: i32, count: i32, first: i32, directory: usize, columns: i32, scale: f32,
@@ -90,7 +104,14 @@ export function columns_transpose(
   // 16 rows at a time fill a whole cache line of every column.
   for (let i = 0; i < count; i += 16) {
     const rows = min(16, count - i);
-    for (let j: usize = 0; j < <usize>columns; j++) {
+    const tiled = rows == 16 && storage != STORAGE_U8 ? <usize>columns & ~3 : <usize>0;
+    const bytes = <usize>stride << 2;
+    for (let j: usize = 0; j < tiled; j += 4) {
+      for (let r = <usize>i; r < <usize>i + 16; r += 4) {
+        transposeTile(directory + (r << 4), j << 2, f32x4.splat(scale), x + j * bytes + ((<usize>first + r) << 2), bytes);
+      }
+    }
+    for (let j = tiled; j < <usize>columns; j++) {
       let out = x + ((j * <usize>stride + <usize>(first + i)) << 2);
       let entry = directory + (<usize>i << 4);
       for (let r = 0; r < rows; r++) {
@@ -232,22 +253,41 @@ export function columns_moments_sparse(
   }
 }
 
+/** Stores the lanes of `pair` as elements j and k of a vector, unless its address is 0. */
+function storePair(vector: usize, j: usize, k: usize, pair: v128): void {
+  if (!vector) return;
+  store<f64>(vector + (j << 3), f64x2.extract_lane(pair, 0));
+  store<f64>(vector + (k << 3), f64x2.extract_lane(pair, 1));
+}
+
 /** Like columns_moments_sparse, for all columns of dense data with `rows` rows. */
 export function columns_moments_dense(
   columns: i32, rows: i32, stride: i32, x: usize,
   weights: usize, centres: usize, sums: usize, squares: usize,
 ): void {
-  for (let j: usize = 0; j < <usize>columns; j++) {
-    const column = x + ((j * <usize>stride) << 2);
-    const c = centres ? load<f64>(centres + (j << 3)) : 0;
-    let sum: f64 = 0, square: f64 = 0;
-    for (let i: usize = 0; i < <usize>rows; i++) {
-      const w: f64 = weights ? load<f64>(weights + (i << 3)) : 1;
-      const value = <f64>load<f32>(column + (i << 2));
-      sum += w * value;
-      square += w * (value - c) * (value - c);
+  const bytes = <usize>stride << 2, last = <usize>columns - 1, zero = f64x2.splat(0);
+  // Each lane sums one column in row order. Lanes beyond the last column repeat it.
+  for (let j: usize = 0; j < <usize>columns; j += 4) {
+    const k = min(j + 1, last), l = min(j + 2, last), m = min(j + 3, last);
+    const a = x + j * bytes, b = x + k * bytes, c = x + l * bytes, d = x + m * bytes;
+    const lowCentre = centres ? f64x2(load<f64>(centres + (j << 3)), load<f64>(centres + (k << 3))) : zero;
+    const highCentre = centres ? f64x2(load<f64>(centres + (l << 3)), load<f64>(centres + (m << 3))) : zero;
+    let lowSum = zero, highSum = zero, lowSquare = zero, highSquare = zero, w = f64x2.splat(1);
+    for (let at: usize = 0; at < <usize>rows << 2; at += 4) {
+      if (weights) w = v128.load64_splat(weights + (at << 1));
+      let low = low64(v128.load32_lane(b + at, v128.load32_zero(a + at), 1));
+      let high = low64(v128.load32_lane(d + at, v128.load32_zero(c + at), 1));
+      lowSum = f64x2.add(lowSum, f64x2.mul(w, low));
+      highSum = f64x2.add(highSum, f64x2.mul(w, high));
+      if (!squares) continue;
+      low = f64x2.sub(low, lowCentre);
+      high = f64x2.sub(high, highCentre);
+      lowSquare = f64x2.add(lowSquare, f64x2.mul(f64x2.mul(w, low), low));
+      highSquare = f64x2.add(highSquare, f64x2.mul(f64x2.mul(w, high), high));
     }
-    if (sums) store<f64>(sums + (j << 3), sum);
-    if (squares) store<f64>(squares + (j << 3), square);
+    storePair(sums, j, k, lowSum);
+    storePair(sums, l, m, highSum);
+    storePair(squares, j, k, lowSquare);
+    storePair(squares, l, m, highSquare);
   }
 }

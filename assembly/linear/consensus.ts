@@ -1,4 +1,4 @@
-// The consensus step of parallel dual ascent (src/models/linear/solvers/consensus/program.ts). Vectors are f32, with
+// The consensus step of parallel dual ascent (src/models/linear/solvers/dual/replicated.ts). Vectors are f32, with
 // `width` values for each of d columns and then the intercepts. `width` is 1 or a multiple of 4.
 //
 //   stiffness   a_j = Σ_i c_i x_ij²
@@ -12,25 +12,6 @@
 //
 // Intercepts have no penalty and no momentum: prox(x) = x + θ u, with s = `interceptStep` and θ = s / N.
 import { high64, hsum64, low64 } from '../simd';
-
-/** Adds c_i x_ij² of `count` sparse rows to out[j], f32. `costs`: f64, or 0 for all 1. Returns the sum of all terms. */
-export function consensus_stiffness(count: i32, directory: usize, costs: usize, out: usize): f64 {
-  let total: f64 = 0;
-  for (let i: usize = 0; i < <usize>count; i++, directory += 16) {
-    const columns = load<usize>(directory), values = load<usize>(directory, 4);
-    const end = <usize>load<u32>(directory, 8) << 2;
-    const c: f32 = costs ? <f32>load<f64>(costs + (i << 3)) : 1;
-    let sum: f32 = 0;
-    for (let at: usize = 0; at < end; at += 4) {
-      const x = load<f32>(values + at), term = c * x * x;
-      const cell = out + (<usize>load<u32>(columns + at) << 2);
-      store<f32>(cell, load<f32>(cell) + term);
-      sum += term;
-    }
-    total += <f64>sum;
-  }
-  return total;
-}
 
 // @ts-ignore: decorator
 @inline

@@ -3,7 +3,7 @@
 //
 //   λ_dt⁻¹ ~ inverse Gaussian(1 / (c |ζ_dt|), 1)
 //   η_t ~ N(Σ b, Σ),   Σ⁻¹ = I + c² Σ_d z̄_d z̄_dᵀ / λ_dt,   b = c Σ_d y (λ_dt + c ℓ) / λ_dt · z̄_d
-import { cholesky_solve_vector } from '../linalg/gram';
+import { cholesky_solve_vector } from '../linalg/cholesky';
 import { normal, uniform } from '../random';
 import {
   CLASSES, COST, COUNTS, ETA, K, LAMBDA, MARGIN, ROW_BYTES, STARTS, TARGETS, hasLabel,

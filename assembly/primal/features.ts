@@ -108,6 +108,21 @@ export function weights_transfer(
 }
 
 /**
+ * residual_j ← −(g_j + l2 w_j ± l1) for features that are free to move. ± is the sign of w_j; for w_j = 0, the sign
+ * that w_j would take. All other residuals are 0.
+ */
+export function logistic_free(d: i32, l1: f64, l2: f64, w: usize, g: usize, residual: usize): void {
+  for (let j: usize = 0; j < <usize>d << 3; j += 8) {
+    const value = load<f64>(w + j);
+    const slope = load<f64>(g + j) + l2 * value;
+    let descent: f64 = 0;
+    if (value != 0) descent = value > 0 ? -slope - l1 : -slope + l1;
+    else if (abs(slope) > l1) descent = slope > 0 ? -slope + l1 : -slope - l1;
+    store<f64>(residual + j, descent);
+  }
+}
+
+/**
  * For the L1 penalty: clips `step` so that no weight w leaves its orthant, which for w = 0 is the sign of `descent`.
  * Features that are clipped, or have no orthant, get an infinite `diagonal`, which keeps conjugate gradients from moving
  * them. Returns the number of clipped features.

@@ -5,14 +5,15 @@
 //   SQUARED_TUBE   max(0, |y − z| − ε)²                  SOFTMAX    ln Σ_k exp(z_k) − z_y
 //
 // HINGE, TUBE and CRAMMER_SINGER are piecewise linear: max_u u·z − φ*(u). The augmented Lagrangian subtracts
-// ‖u − u₀‖²/2σ inside the maximum, which makes them smooth. u₀ are the multipliers.
+// ‖u − u₀‖²/2σ inside the maximum, which makes them smooth. u₀ are the multipliers. The same softens the squared margin
+// losses, if they are given multipliers.
 //
 // With several outputs, the Hessian of a row is diag(h) − h hᵀ / Σ h.
 
 import { exp64, exp64x2, log1p64, log64 } from '../math';
 import { hsum64, madd64 } from '../simd';
 
-const LOGISTIC = 0, SQUARED_HINGE = 1, HINGE = 2, SQUARED_TUBE = 3, TUBE = 4, HUBER = 5, SOFTMAX = 7;
+const LOGISTIC = 0, SQUARED_HINGE = 1, HINGE = 2, SQUARED_TUBE = 3, TUBE = 4, HUBER = 5, DEVIANCE = 6, SOFTMAX = 7;
 
 /** Keeps the curvature of a smooth loss positive, and normal in f32. */
 const MIN_CURVATURE: f64 = 1e-25;
@@ -34,13 +35,7 @@ function positivePart(x: f64): f64 {
   return 0.5 * (x + abs(x));
 }
 
-// @ts-ignore: decorator
-@inline
-function clamp(x: f64, low: f64, high: f64): f64 {
-  return f64x2.extract_lane(f64x2.pmin(f64x2.pmax(f64x2.splat(x), f64x2.splat(low)), f64x2.splat(high)), 0);
-}
-
-/** For `classes` > 0, sums[k] += Σ c over the rows of class k. Otherwise sums += {Σ c exp(offset), Σ c y}. */
+/** With `classes`, sums[k] += Σ c over the rows of class k. Otherwise sums += {Σ c exp(offset), Σ c y}. */
 export function labels_sum(count: i32, directory: usize, classes: i32, weights: usize, offsets: usize, sums: usize): void {
   for (let i: usize = 0; i < <usize>count << 3; i += 8, directory += 16) {
     const c: f64 = weights ? load<f64>(weights + i) : 1;
@@ -52,79 +47,161 @@ export function labels_sum(count: i32, directory: usize, classes: i32, weights: 
   }
 }
 
+/** 1/1, 1/3, 1/5, …: the series of artanh(s) / s in s². */
+const ARTANH: usize = memory.data<f64>([
+  1, 1.0 / 3, 1.0 / 5, 1.0 / 7, 1.0 / 9, 1.0 / 11, 1.0 / 13, 1.0 / 15,
+  1.0 / 17, 1.0 / 19, 1.0 / 21, 1.0 / 23, 1.0 / 25, 1.0 / 27, 1.0 / 29, 1.0 / 31,
+]);
+
+// @ts-ignore: decorator
+@inline
+function sumFourTerms(at: usize, q: v128, q2: v128): v128 {
+  const low = madd64(v128.load64_splat(at, 8), q, v128.load64_splat(at));
+  return madd64(madd64(v128.load64_splat(at, 24), q, v128.load64_splat(at, 16)), q2, low);
+}
+
+// The next functions take two rows at a time. They replace the labels in U by the gradients, and write the values to V
+// and the curvatures to C.
+
+function differentiateLogistic(bytes: usize, Z: usize, U: usize, V: usize, C: usize): void {
+  const zero = f64x2.splat(0), one = v128.load64_splat(ARTANH), tiny = f64x2.splat(MIN_CURVATURE);
+  for (let i: usize = 0; i < bytes; i += 16) v128.store(C + i, exp64x2(f64x2.neg(f64x2.pmin(f64x2.abs(v128.load(Z + i)), f64x2.splat(60)))));
+  for (let i: usize = 0; i < bytes; i += 16) {
+    const e = v128.load(C + i), sign = f64x2.sub(zero, v128.load(U + i)), against = f64x2.mul(sign, v128.load(Z + i));
+    const sum = f64x2.add(one, e), p = f64x2.div(one, sum), small = f64x2.mul(e, p);
+    v128.store(U + i, f64x2.mul(sign, v128.bitselect(small, p, f64x2.lt(against, zero))));
+    v128.store(C + i, madd64(small, p, tiny));
+    // ln(1 + e) = 2 artanh(e / (2 + e)). Adding 1e-25 keeps the powers normal.
+    const s = f64x2.div(e, f64x2.add(one, sum)), q = madd64(s, s, tiny), q2 = f64x2.mul(q, q), q4 = f64x2.mul(q2, q2);
+    let series = madd64(sumFourTerms(ARTANH + 96, q, q2), q4, sumFourTerms(ARTANH + 64, q, q2));
+    series = madd64(madd64(series, q4, sumFourTerms(ARTANH + 32, q, q2)), q4, sumFourTerms(ARTANH, q, q2));
+    v128.store(V + i, madd64(f64x2.add(s, s), series, f64x2.pmax(against, zero)));
+  }
+}
+
+function differentiateSquares(loss: i32, parameter: f64, sigma: f64, bytes: usize, Z: usize, U: usize, V: usize, C: usize): void {
+  const zero = f64x2.splat(0), one = v128.load64_splat(ARTANH), two = f64x2.add(one, one), half = f64x2.div(one, two);
+  const high = f64x2.splat(parameter), low = f64x2.neg(high), fraction = f64x2.splat(sigma);
+  for (let i: usize = 0; i < bytes; i += 16) {
+    const y = v128.load(U + i), error = f64x2.sub(v128.load(Z + i), y), inner = f64x2.pmin(f64x2.pmax(error, low), high);
+    if (loss == HUBER) {
+      v128.store(U + i, inner);
+      v128.store(V + i, f64x2.mul(inner, f64x2.sub(error, f64x2.mul(half, inner))));
+      v128.store(C + i, v128.bitselect(one, f64x2.div(f64x2.mul(fraction, inner), error), f64x2.eq(inner, error)));
+      continue;
+    }
+    const isActive = loss == SQUARED_HINGE ? f64x2.le(f64x2.mul(y, error), zero) : f64x2.ge(f64x2.abs(error), high);
+    const excess = loss == SQUARED_HINGE ? v128.and(error, isActive) : f64x2.sub(error, inner);
+    v128.store(U + i, f64x2.add(excess, excess));
+    v128.store(V + i, f64x2.mul(excess, excess));
+    v128.store(C + i, v128.and(two, isActive));
+  }
+}
+
+/** Also adds the true loss and the rows' gaps to `sums`. W: the rows' costs. */
+function differentiateSmoothed(
+  loss: i32, parameter: f64, sigma: f64, slack: f64, bytes: usize, W: usize, duals: usize,
+  Z: usize, U: usize, V: usize, C: usize, sums: usize,
+): void {
+  const zero = f64x2.splat(0), one = v128.load64_splat(ARTANH), minusOne = f64x2.neg(one);
+  const isHinge = loss <= HINGE, isSquared = loss == SQUARED_HINGE || loss == SQUARED_TUBE;
+  // φ* of a squared loss has the term u²/4, and no bound on u.
+  const quarter = f64x2.splat(isSquared ? 0.25 : 0), bound = f64x2.splat(isSquared ? Infinity : 1);
+  const shrinkage = f64x2.splat(isSquared ? 2 / (2 + sigma) : 1);
+  const epsilon = f64x2.splat(isHinge ? 0 : parameter), steepness = f64x2.splat(sigma), pull = f64x2.splat(-0.5 / sigma);
+  let losses = zero, gaps = zero;
+  for (let i: usize = 0; i < bytes; i += 16) {
+    const c = v128.load(W + i), y = v128.load(U + i), error = f64x2.sub(v128.load(Z + i), y);
+    const before = v128.and(f64x2.div(v128.load(duals + i), c), f64x2.gt(c, zero));
+    const sign = isHinge ? f64x2.sub(zero, y) : v128.bitselect(minusOne, one, f64x2.lt(madd64(steepness, error, before), zero));
+    const distance = f64x2.sub(f64x2.mul(sign, error), epsilon);
+    const free = f64x2.mul(shrinkage, madd64(steepness, f64x2.add(distance, f64x2.splat(slack)), f64x2.mul(sign, before)));
+    const size = f64x2.pmin(f64x2.pmax(free, zero), bound), dual = f64x2.mul(size, f64x2.sub(distance, f64x2.mul(quarter, size)));
+    const excess = f64x2.pmax(isHinge ? distance : f64x2.sub(f64x2.abs(error), epsilon), zero);
+    const exact = isSquared ? f64x2.mul(excess, excess) : excess, u = f64x2.mul(sign, size), change = f64x2.sub(u, before);
+    v128.store(U + i, u);
+    v128.store(V + i, madd64(f64x2.mul(change, change), pull, madd64(size, f64x2.splat(slack), dual)));
+    v128.store(C + i, v128.and(f64x2.mul(shrinkage, steepness), f64x2.eq(size, free)));
+    losses = madd64(c, exact, losses);
+    gaps = madd64(c, f64x2.sub(exact, dual), gaps);
+  }
+  add(sums + 8, hsum64(losses));
+  add(sums + 16, hsum64(gaps));
+}
+
+function differentiateDeviance(p: f64, bytes: usize, Z: usize, U: usize, V: usize, C: usize): void {
+  const rate = f64x2.splat(2 - p), largest = f64x2.splat(700);
+  for (let i: usize = 0; i < bytes; i += 16) v128.store(C + i, exp64x2(f64x2.pmin(f64x2.mul(rate, v128.load(Z + i)), largest)));
+  for (let i: usize = 0; i < bytes; i += 8) {
+    const y = load<f64>(U + i), z = load<f64>(Z + i), rising = load<f64>(C + i);
+    const falling = p == 1 || y == 0 ? y : y * exp((1 - p) * z), logarithm = y == 0 || y == 1 ? 0 : log64(y);
+    let value = rising - y + y * (logarithm - z);
+    if (p == 2) value = falling - 1 + z - logarithm;
+    else if (p != 1) value = rising / (2 - p) + falling / (p - 1) - (y > 0 ? exp((2 - p) * logarithm) / ((p - 1) * (2 - p)) : 0);
+    store<f64>(U + i, rising - falling);
+    store<f64>(V + i, value);
+    store<f64>(C + i, (2 - p) * rising + (p - 1) * falling + MIN_CURVATURE);
+  }
+}
+
+/** Multiplies by the rows' costs W, and adds up. */
+function weighRows(isSmooth: bool, wrong: i32, bytes: usize, W: usize, V: usize, C: usize, U: usize, H: usize, sums: usize): void {
+  const zero = f64x2.splat(0);
+  let values = zero, mass = zero, first = zero, second = zero, active = zero;
+  for (let i: usize = 0; i < bytes; i += 16, H += 8) {
+    // Nothing limits the score of a row of cost 0, so its loss may be infinite.
+    const c = v128.load(W + i), hasCost = f64x2.gt(c, zero);
+    const u = v128.and(f64x2.mul(c, v128.load(U + i)), hasCost), h = v128.and(f64x2.mul(c, v128.load(C + i)), hasCost);
+    v128.store(U + i, u);
+    if (i + 8 < bytes) v128.store64_lane(H, f32x4.demote_f64x2_zero(h), 0);
+    else v128.store32_lane(H, f32x4.demote_f64x2_zero(h), 0);
+    values = madd64(c, v128.and(v128.load(V + i), hasCost), values);
+    mass = f64x2.add(mass, f64x2.abs(u));
+    first = f64x2.add(first, h);
+    second = madd64(h, h, second);
+    active = i64x2.sub(active, f64x2.gt(h, zero));
+  }
+  const value = hsum64(values), rows = i32x4.extract_lane(active, 0) + i32x4.extract_lane(active, 2);
+  addSums(sums, value, isSmooth ? value : 0, 0, wrong, hsum64(mass), hsum64(first), hsum64(second), rows);
+}
+
 /**
  * Evaluates a loss with one output. Writes c u to U (f64) and c h to H (f32), where c are the rows' `weights`.
  *
  *   parameter   ε, δ or the Tweedie power; for classes, the one with y = 1
  *   sigma       σ. HUBER: the curvature of the linear part, as a fraction of the majorizing parabola's
  *   slack       widens the margin, or narrows the tube, of the smoothed loss
- *   duals       c u₀, f64
+ *   duals       c u₀, f64; 0 for a loss that is not smoothed
  *   sums +=     smoothed loss, true loss, Σ of the rows' duality gaps, misclassified rows, Σ |c u|, Σ c h, Σ (c h)², and
  *               the number of rows with curvature
+ *   work        4 (count + 1) f64. U and `duals` also have room for one more row
  */
 export function loss_evaluate(
   loss: i32, parameter: f64, sigma: f64, slack: f64, count: i32, directory: usize, weights: usize, offsets: usize,
-  duals: usize, Z: usize, U: usize, H: usize, sums: usize,
+  duals: usize, Z: usize, U: usize, H: usize, sums: usize, work: usize,
 ): void {
-  let values: f64 = 0, excesses: f64 = 0, gaps: f64 = 0, mass: f64 = 0, first: f64 = 0, second: f64 = 0;
-  let wrong = 0, active = 0;
-  const bytes = <usize>count << 3, positive = loss <= HINGE ? <i32>parameter : 0;
-  if (loss == LOGISTIC) {
-    for (let i: usize = 0; i < bytes; i += 16) v128.store(U + i, exp64x2(f64x2.neg(f64x2.abs(v128.load(Z + i)))));
+  const bytes = <usize>count << 3, padded = (bytes + 8) & ~15, positive = loss <= HINGE ? <i32>parameter : 0;
+  const S = work, W = S + padded, V = W + padded, C = V + padded, one = load<i64>(ARTANH);
+  let wrong = 0;
+  for (let i: usize = 0; i < bytes; i += 8, directory += 16) {
+    store<f64>(S + i, offsets ? load<f64>(Z + i) + load<f64>(offsets + i) : load<f64>(Z + i));
+    store<i64>(W + i, weights ? load<i64>(weights + i) : one);
+    const isNegative = load<i32>(directory, 12) != positive;
+    if (loss <= HINGE) store<i64>(U + i, one | (i64(isNegative) << 63));
+    else v128.store64_lane(U + i, f64x2.promote_low_f32x4(v128.load32_zero(directory, 12)), 0);
+    wrong += i32(isNegative == load<i64>(Z + i) > 0);
   }
-  for (let i: usize = 0; i < bytes; i += 8, directory += 16, H += 4) {
-    const c: f64 = weights ? load<f64>(weights + i) : 1;
-    const z = offsets ? load<f64>(Z + i) + load<f64>(offsets + i) : load<f64>(Z + i);
-    const isPositive = load<i32>(directory, 12) == positive;
-    const y = loss <= HINGE ? <f64>(2 * i32(isPositive) - 1) : <f64>load<f32>(directory, 12), error = z - y;
-    let value: f64 = 0, u: f64 = 0, h: f64 = 0;
-    if (c == 0) {
-      // The row is held out.
-    } else if (loss == LOGISTIC) {
-      const e = load<f64>(U + i), p = 1 / (1 + e);
-      value = log1p64(e) + positivePart(-y * z);
-      u = -y * p * (e + f64(y * z <= 0) * (1 - e));
-      h = e * p * p + MIN_CURVATURE;
-    } else if (loss == SQUARED_HINGE || loss == SQUARED_TUBE) {
-      const distance = loss == SQUARED_HINGE ? 1 - y * z : abs(error) - parameter, excess = positivePart(distance);
-      value = excess * excess;
-      u = copysign(2 * excess, error);
-      h = 2 * f64(distance >= 0);
-    } else if (loss == HINGE || loss == TUBE) {
-      const before = weights ? load<f64>(duals + i) / c : load<f64>(duals + i);
-      const epsilon: f64 = loss == HINGE ? 0 : parameter;
-      const sign = loss == HINGE ? -y : copysign<f64>(1, before + sigma * error);
-      const distance = sign * error - epsilon, free = sign * before + sigma * (distance + slack);
-      const size = clamp(free, 0, 1), exact = positivePart(loss == HINGE ? distance : abs(error) - epsilon);
-      u = sign * size;
-      value = size * (distance + slack) - ((u - before) * (u - before) * 0.5) / sigma;
-      h = sigma * f64(size == free);
-      excesses += c * exact;
-      gaps += c * (exact - size * distance);
-    } else if (loss == HUBER) {
-      u = clamp(error, -parameter, parameter);
-      value = u * (error - 0.5 * u);
-      h = u == error ? 1 : (sigma * u) / error + MIN_CURVATURE;
-    } else {
-      const p = parameter, rising = p == 2 ? 1 : exp((2 - p) * z), falling = p == 1 ? y : y * exp((1 - p) * z);
-      const logarithm = y > 0 ? log64(y) : 0;
-      if (p == 1) value = rising - y + y * (logarithm - z);
-      else if (p == 2) value = falling - 1 + z - logarithm;
-      else value = rising / (2 - p) + falling / (p - 1) - (y > 0 ? exp((2 - p) * logarithm) / ((p - 1) * (2 - p)) : 0);
-      u = rising - falling;
-      h = (2 - p) * rising + (p - 1) * falling + MIN_CURVATURE;
-    }
-    h *= c;
-    store<f64>(U + i, c * u);
-    store<f32>(H, <f32>h);
-    values += c * value;
-    wrong += i32(isPositive != z > 0);
-    mass += abs(c * u);
-    first += h;
-    second += h * h;
-    active += i32(h > 0);
+  // A row of cost 0 completes the last pair.
+  if (count & 1) {
+    for (let part = S; part <= C; part += padded) store<f64>(part + bytes, 0);
+    store<f64>(U + bytes, 1);
   }
-  addSums(sums, values, loss == HINGE || loss == TUBE ? excesses : values, gaps, wrong, mass, first, second, active);
+  const isSmooth = duals == 0;
+  if (loss == LOGISTIC) differentiateLogistic(bytes, S, U, V, C);
+  else if (loss == DEVIANCE) differentiateDeviance(parameter, bytes, S, U, V, C);
+  else if (isSmooth) differentiateSquares(loss, parameter, sigma, bytes, S, U, V, C);
+  else differentiateSmoothed(loss, parameter, sigma, slack, bytes, W, duals, S, U, V, C, sums);
+  weighRows(isSmooth, wrong, bytes, W, V, C, U, H, sums);
 }
 
 function addSums(
@@ -231,7 +308,7 @@ export function loss_evaluate_classes(
   }
 }
 
-/** Multiplies each row of Z by its Hessian. H is f64 here, and no row of it is 0. */
+/** Multiplies each row of Z by its Hessian. H is f64 here, and no row of it is 0. Both are padded to an even length. */
 export function curvature_multiply(count: i32, width: i32, H: usize, Z: usize): void {
   const rowBytes = <usize>width << 3, end = Z + <usize>count * rowBytes;
   if (width == 1) for (; Z < end; Z += 16, H += 16) v128.store(Z, f64x2.mul(v128.load(H), v128.load(Z)));

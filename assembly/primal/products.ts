@@ -5,10 +5,10 @@
 // to unpack one.
 
 import { STORAGE_F32, openRow, rowColumns, rowValues } from '../data';
-import { f64_sum } from '../linalg/vector64';
-import { addRow, dotRow } from '../logistic/row';
+import { addRow, dotRow } from '../linalg/row64';
 import { addGradient, computeScores } from '../models/row-products';
 import { hsum64, low64, madd64 } from '../simd';
+import { curvature_multiply } from './losses';
 
 // @ts-ignore: decorator
 @inline
@@ -18,8 +18,14 @@ function loadTwo(x: usize): v128 {
 
 // @ts-ignore: decorator
 @inline
-function loadSplat(x: usize): v128 {
-  return low64(v128.load32_splat(x));
+function loadSplat<T>(x: usize): v128 {
+  return sizeof<T>() == 4 ? v128.load32_splat(x) : low64(v128.load32_splat(x));
+}
+
+// @ts-ignore: decorator
+@inline
+function mulAdd<T>(a: v128, b: v128, c: v128): v128 {
+  return v128.add<T>(v128.mul<T>(a, b), c);
 }
 
 /** z ← the products of the rows a, b, c and e with the vector v. */
@@ -34,10 +40,10 @@ function multiplyFour(d: i32, a: usize, b: usize, c: usize, e: usize, v: usize, 
   }
   if (d & 1) {
     const w = v128.load64_zero(v);
-    s0 = madd64(loadSplat(a + j), w, s0);
-    s1 = madd64(loadSplat(b + j), w, s1);
-    s2 = madd64(loadSplat(c + j), w, s2);
-    s3 = madd64(loadSplat(e + j), w, s3);
+    s0 = madd64(loadSplat<f64>(a + j), w, s0);
+    s1 = madd64(loadSplat<f64>(b + j), w, s1);
+    s2 = madd64(loadSplat<f64>(c + j), w, s2);
+    s3 = madd64(loadSplat<f64>(e + j), w, s3);
   }
   store<f64>(z, hsum64(s0));
   store<f64>(z, hsum64(s1), 8);
@@ -45,24 +51,24 @@ function multiplyFour(d: i32, a: usize, b: usize, c: usize, e: usize, v: usize, 
   store<f64>(z, hsum64(s3), 24);
 }
 
-/** The same for two columns of a matrix, or four if `isWide`. */
+/** The same for a SIMD vector of a matrix's columns, or two if `isWide`. */
 // @ts-ignore: decorator
 @inline
-function multiplyTile(
+function multiplyTile<T>(
   isWide: bool, d: i32, rowBytes: usize, a: usize, b: usize, c: usize, e: usize, v: usize, z: usize,
 ): void {
   let s0 = f64x2.splat(0), s1 = s0, s2 = s0, s3 = s0, t0 = s0, t1 = s0, t2 = s0, t3 = s0;
   for (let j: usize = 0; j < <usize>d << 2; j += 4, v += rowBytes) {
     const low = v128.load(v), high = isWide ? v128.load(v, 16) : low;
-    const x0 = loadSplat(a + j), x1 = loadSplat(b + j), x2 = loadSplat(c + j), x3 = loadSplat(e + j);
-    s0 = madd64(x0, low, s0);
-    if (isWide) t0 = madd64(x0, high, t0);
-    s1 = madd64(x1, low, s1);
-    if (isWide) t1 = madd64(x1, high, t1);
-    s2 = madd64(x2, low, s2);
-    if (isWide) t2 = madd64(x2, high, t2);
-    s3 = madd64(x3, low, s3);
-    if (isWide) t3 = madd64(x3, high, t3);
+    const x0 = loadSplat<T>(a + j), x1 = loadSplat<T>(b + j), x2 = loadSplat<T>(c + j), x3 = loadSplat<T>(e + j);
+    s0 = mulAdd<T>(x0, low, s0);
+    if (isWide) t0 = mulAdd<T>(x0, high, t0);
+    s1 = mulAdd<T>(x1, low, s1);
+    if (isWide) t1 = mulAdd<T>(x1, high, t1);
+    s2 = mulAdd<T>(x2, low, s2);
+    if (isWide) t2 = mulAdd<T>(x2, high, t2);
+    s3 = mulAdd<T>(x3, low, s3);
+    if (isWide) t3 = mulAdd<T>(x3, high, t3);
   }
   v128.store(z, s0);
   v128.store(z + rowBytes, s1);
@@ -75,12 +81,12 @@ function multiplyTile(
   v128.store(z + 3 * rowBytes, t3, 16);
 }
 
-function multiplyFourByMatrix(
+function multiplyFourByMatrix<T>(
   d: i32, rowBytes: usize, a: usize, b: usize, c: usize, e: usize, v: usize, z: usize,
 ): void {
   let k: usize = 0;
-  for (; k + 32 <= rowBytes; k += 32) multiplyTile(true, d, rowBytes, a, b, c, e, v + k, z + k);
-  if (k < rowBytes) multiplyTile(false, d, rowBytes, a, b, c, e, v + k, z + k);
+  for (; k + 32 <= rowBytes; k += 32) multiplyTile<T>(true, d, rowBytes, a, b, c, e, v + k, z + k);
+  if (k < rowBytes) multiplyTile<T>(false, d, rowBytes, a, b, c, e, v + k, z + k);
 }
 
 /** Z ← X V. Z has room for three more rows. */
@@ -92,7 +98,7 @@ export function rows_multiply(
     for (; directory < end; directory += 16, Z += rowBytes) {
       const n = openRow(storage, directory, d, scale, work);
       const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
-      if (width == 1) store<f64>(Z, dotRow(max(0, n), columns, values, d, 1, V) + load<f64>(bias));
+      if (width == 1) store<f64>(Z, dotRow(n, columns, values, V) + load<f64>(bias));
       else computeScores<f64>(n, columns, values, V, rowBytes, bias, Z);
     }
     return;
@@ -106,7 +112,7 @@ export function rows_multiply(
       for (const next = Z + 32; Z < next; Z += 8) store<f64>(Z, <f64>scale * load<f64>(Z) + load<f64>(bias));
       continue;
     }
-    multiplyFourByMatrix(d, rowBytes, a, b, c, e, V, Z);
+    multiplyFourByMatrix<f64>(d, rowBytes, a, b, c, e, V, Z);
     for (let i = 0; i < 4; i++) {
       for (let k: usize = 0; k < rowBytes; k += 16, Z += 16) v128.store(Z, madd64(factor, v128.load(Z), v128.load(bias + k)));
     }
@@ -135,31 +141,31 @@ function addFour(squared: bool, d: i32, factor: f64, directory: usize, u: usize,
   }
 }
 
-/** The same for two columns of a matrix, or four if `isWide`. */
+/** The same for a SIMD vector of a matrix's columns, or two if `isWide`. */
 // @ts-ignore: decorator
 @inline
-function addTile(
+function addTile<T>(
   isWide: bool, squared: bool, d: i32, rowBytes: usize, factor: v128, directory: usize, u: usize, g: usize,
 ): void {
   const a = load<usize>(directory), b = load<usize>(directory, 16), c = load<usize>(directory, 32), e = load<usize>(directory, 48);
   const v = isWide ? u + 16 : u;
-  const u0 = f64x2.mul(factor, v128.load(u)), u1 = f64x2.mul(factor, v128.load(u + rowBytes));
-  const u2 = f64x2.mul(factor, v128.load(u + 2 * rowBytes)), u3 = f64x2.mul(factor, v128.load(u + 3 * rowBytes));
-  const v0 = f64x2.mul(factor, v128.load(v)), v1 = f64x2.mul(factor, v128.load(v + rowBytes));
-  const v2 = f64x2.mul(factor, v128.load(v + 2 * rowBytes)), v3 = f64x2.mul(factor, v128.load(v + 3 * rowBytes));
+  const u0 = v128.mul<T>(factor, v128.load(u)), u1 = v128.mul<T>(factor, v128.load(u + rowBytes));
+  const u2 = v128.mul<T>(factor, v128.load(u + 2 * rowBytes)), u3 = v128.mul<T>(factor, v128.load(u + 3 * rowBytes));
+  const v0 = v128.mul<T>(factor, v128.load(v)), v1 = v128.mul<T>(factor, v128.load(v + rowBytes));
+  const v2 = v128.mul<T>(factor, v128.load(v + 2 * rowBytes)), v3 = v128.mul<T>(factor, v128.load(v + 3 * rowBytes));
   for (let j: usize = 0; j < <usize>d << 2; j += 4, g += rowBytes) {
-    const x0 = raise(loadSplat(a + j), squared), x1 = raise(loadSplat(b + j), squared);
-    const x2 = raise(loadSplat(c + j), squared), x3 = raise(loadSplat(e + j), squared);
-    v128.store(g, madd64(x3, u3, madd64(x2, u2, madd64(x1, u1, madd64(x0, u0, v128.load(g))))));
-    if (isWide) v128.store(g, madd64(x3, v3, madd64(x2, v2, madd64(x1, v1, madd64(x0, v0, v128.load(g, 16))))), 16);
+    const x0 = raise(loadSplat<T>(a + j), squared), x1 = raise(loadSplat<T>(b + j), squared);
+    const x2 = raise(loadSplat<T>(c + j), squared), x3 = raise(loadSplat<T>(e + j), squared);
+    v128.store(g, mulAdd<T>(x3, u3, mulAdd<T>(x2, u2, mulAdd<T>(x1, u1, mulAdd<T>(x0, u0, v128.load(g))))));
+    if (isWide) v128.store(g, mulAdd<T>(x3, v3, mulAdd<T>(x2, v2, mulAdd<T>(x1, v1, mulAdd<T>(x0, v0, v128.load(g, 16))))), 16);
   }
 }
 
-function addFourToMatrix(squared: bool, d: i32, rowBytes: usize, factor: f64, directory: usize, U: usize, G: usize): void {
-  const both = f64x2.splat(factor);
+function addFourToMatrix<T>(squared: bool, d: i32, rowBytes: usize, factor: T, directory: usize, U: usize, G: usize): void {
+  const both = v128.splat<T>(factor);
   let k: usize = 0;
-  for (; !squared && k + 32 <= rowBytes; k += 32) addTile(true, false, d, rowBytes, both, directory, U + k, G + k);
-  for (; k < rowBytes; k += 16) addTile(false, squared, d, rowBytes, both, directory, U + k, G + k);
+  for (; !squared && k + 32 <= rowBytes; k += 32) addTile<T>(true, false, d, rowBytes, both, directory, U + k, G + k);
+  for (; k < rowBytes; k += 16) addTile<T>(false, squared, d, rowBytes, both, directory, U + k, G + k);
 }
 
 /** G_j += x_j u, or x_j² u, for a row of pairs. Without `columns` the row is dense. */
@@ -181,7 +187,7 @@ export function rows_multiply_transposed(
   if (storage == STORAGE_F32) {
     const factor = squared ? <f64>scale * <f64>scale : <f64>scale;
     for (; directory + 64 <= end; directory += 64, u += 4 * rowBytes) {
-      if (width > 1) addFourToMatrix(squared != 0, d, rowBytes, factor, directory, u, G);
+      if (width > 1) addFourToMatrix<f64>(squared != 0, d, rowBytes, factor, directory, u, G);
       else if (squared) addFour(true, d, factor, directory, u, G);
       else addFour(false, d, factor, directory, u, G);
     }
@@ -197,11 +203,47 @@ export function rows_multiply_transposed(
     else if (width == 1) addRow(max(0, n), columns, values, d, 1, load<f64>(u), G);
     else addGradient<f64>(n, columns, values, u, G, rowBytes);
   }
-  if (width == 1) store<f64>(bias, before + f64_sum(count, U));
-  else {
-    while (U < u) {
-      for (let k: usize = 0; k < rowBytes; k += 16, U += 16) v128.store(bias + k, f64x2.add(v128.load(bias + k), v128.load(U)));
+  if (width == 1) {
+    let sum = count & 1 ? v128.load64_zero(u - 8) : f64x2.splat(0);
+    for (; U + 16 <= u; U += 16) sum = f64x2.add(sum, v128.load(U));
+    store<f64>(bias, before + hsum64(sum));
+  } else addToIntercepts(count, rowBytes, U, bias);
+}
+
+function addToIntercepts(count: i32, rowBytes: usize, U: usize, bias: usize): void {
+  for (let i = 0; i < count; i++) {
+    for (let k: usize = 0; k < rowBytes; k += 16, U += 16) v128.store(bias + k, f64x2.add(v128.load(bias + k), v128.load(U)));
+  }
+}
+
+/**
+ * G += Xᵀ H X V for dense f32 rows and several outputs, in f32 and so more than twice as fast. The rows of V and G are
+ * f32, padded to a multiple of 4; only their intercepts stay f64, at `bias` and `biasSums`. H as in curvature_multiply.
+ * work: 64 · width bytes, and room for four entries of the row index.
+ */
+export function hessian_multiply_f32(
+  count: i32, directory: usize, d: i32, scale: f32, width: i32, H: usize, V: usize, bias: usize, G: usize, biasSums: usize, work: usize,
+): void {
+  const wide = <usize>width << 3, rowBytes = ((wide >> 1) + 8) & ~15, narrow = work + 64, Z = narrow + (rowBytes << 2);
+  const factor = f64x2.splat(<f64>scale);
+  for (; count > 0; count -= 4, directory += 64, H += wide << 2) {
+    const rows = <usize>min(4, count);
+    for (let i: usize = 0; i < 4; i++) store<usize>(work + (i << 4), load<usize>(directory + (min(i, rows - 1) << 4)));
+    multiplyFourByMatrix<f32>(d, rowBytes, load<usize>(work), load<usize>(work, 16), load<usize>(work, 32), load<usize>(work, 48), V, narrow);
+    for (let i: usize = 0; i < rows; i++) {
+      for (let k: usize = 0; k < wide; k += 16) {
+        v128.store(Z + i * wide + k, madd64(factor, loadTwo(narrow + i * rowBytes + (k >> 1)), v128.load(bias + k)));
+      }
     }
+    curvature_multiply(<i32>rows, width, H, Z);
+    addToIntercepts(<i32>rows, wide, Z, biasSums);
+    for (let i: usize = 0; i < 4; i++) {
+      for (let k: usize = 0; k < wide; k += 16) {
+        const u = i < rows ? f32x4.demote_f64x2_zero(v128.load(Z + i * wide + k)) : f32x4.splat(0);
+        v128.store64_lane(narrow + i * rowBytes + (k >> 1), u, 0);
+      }
+    }
+    addFourToMatrix<f32>(false, d, rowBytes, scale, work, narrow, G);
   }
 }
 
@@ -212,7 +254,11 @@ export function rows_multiply_transposed(
 export function rows_keep_nonzero(count: i32, directory: usize, width: i32, U: usize, kept: usize): i32 {
   const rowBytes = <usize>width << 3;
   let length: usize = 0;
-  for (let i = 0, u = U; i < count; i++, directory += 16, u += rowBytes) {
+  // Until the first zero, nothing has to move.
+  for (; length < <usize>count && load<i64>(U + length * rowBytes) << 1 != 0; length++, directory += 16) {
+    v128.store(kept + (length << 4), v128.load(directory));
+  }
+  for (let i = <i32>length, u = U + length * rowBytes; i < count; i++, directory += 16, u += rowBytes) {
     const to = U + length * rowBytes;
     let bits = load<i64>(u);
     store<i64>(to, bits);

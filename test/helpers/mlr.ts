@@ -5,7 +5,7 @@ import type { Problem } from '../oracle/softmax.ts';
 import { floats, createTestPrng, type Lab } from './lab.ts';
 import { listRowPairs, placeRows, type SampleRows } from './samples.ts';
 
-export const padClassCount = (classes: number) => (classes + 3) & ~3;
+const padClassCount = (classes: number) => (classes + 3) & ~3;
 
 export function createMlrProblem(
   rows: SampleRows,
@@ -20,7 +20,7 @@ export function createMlrProblem(
 }
 
 /** rows × classes → rows × Kp with `padding` in between. */
-export function pad(values: ArrayLike<number>, classes: number, padding: number): Float32Array {
+function pad(values: ArrayLike<number>, classes: number, padding: number): Float32Array {
   const rows = values.length / classes;
   const padded = padClassCount(classes);
   const out = new Float32Array(rows * padded).fill(padding);
@@ -30,7 +30,7 @@ export function pad(values: ArrayLike<number>, classes: number, padding: number)
   return out;
 }
 
-export function unpad(values: Float32Array, classes: number) {
+function unpad(values: Float32Array, classes: number) {
   const padded = padClassCount(classes);
   const part = (wanted: boolean) => values.filter((_, at) => at % padded < classes === wanted);
   return { values: part(true), padding: part(false) };

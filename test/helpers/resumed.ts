@@ -112,7 +112,7 @@ async function trainFrom(
       get next() {
         if (runs !== from?.run) return undefined;
         const state = rank === 0 ? kept!.state : null;
-        return { ...from, kept: { state }, parts: Object.keys(kept!.parts) };
+        return { ...from, kept: { ...kept!, state }, parts: Object.keys(kept!.parts) };
       },
       begin(program, takesOver) {
         const run = takesOver ? runs - 1 : runs++;

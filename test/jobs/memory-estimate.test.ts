@@ -68,15 +68,23 @@ const models = [
 /** Models that look at all rows at any time. */
 const residentModels = ['neighbours'];
 
-/** Memory that a training has used in the end. */
+/** Memory that a training has used at the end of a run, or of the job. */
 async function measureUsedBytes(
   model: string,
   job: Parameters<typeof trainOn>[1],
 ): Promise<number> {
   const host = new Host({ threads, loaders: 1, variant: 'release', pushTimeoutMs: 10_000 });
   const before = host.arena.mark();
+  // The solvers of linear models give their memory back when their run has ended.
+  let afterRun = 0;
+  const run = host.run.bind(host);
+  host.run = async (...request) => {
+    const result = await run(...request);
+    afterRun = Math.max(afterRun, host.arena.mark());
+    return result;
+  };
   await trainOn(model, job, undefined, () => host);
-  return host.arena.mark() - before;
+  return Math.max(afterRun, host.arena.mark()) - before;
 }
 
 test('memory need: mf', () =>

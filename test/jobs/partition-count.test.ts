@@ -57,8 +57,15 @@ test('one partition: --partitions uses all hosts, and so does --memory that rank
     }
   }));
 
-test('one partition: with the hinge loss at any size, with the squared loss only below 16 million entries', () => {
-  const data = { storage: 'csr', columns: 2e6, nonzeros: 2e7 } as never;
+test('one partition: with millions of features, only for losses that are not smooth', () => {
+  const data = {
+    kind: 'samples',
+    storage: 'csr',
+    classes: ['a', 'b'],
+    rows: 4e5,
+    columns: 2e6,
+    nonzeros: 2e7,
+  } as never;
   const countPartitions = (model: typeof svm | typeof svr, options: object) =>
     model.cutBy!(data, { kernel: 'linear', ...options }, 4);
   assert.equal([countPartitions(svm, {}), countPartitions(svr, {})], [undefined, undefined]);

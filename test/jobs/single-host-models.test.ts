@@ -1,4 +1,4 @@
-// Topic models and programs over rows on several hosts: rank 0 trains alone if steps are too small for their exchange.
+// Several hosts: rank 0 trains alone if steps are too small for their exchange.
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -6,7 +6,11 @@ import type { JobEvent } from '../../src/jobs/job.ts';
 import { kmeans } from '../../src/models/clusters/kmeans.ts';
 import { logistic } from '../../src/models/linear/logistic/model.ts';
 import { mlr } from '../../src/models/linear/mlr/model.ts';
-import { fitsConsensus } from '../../src/models/linear/solvers/choose.ts';
+import { lasso } from '../../src/models/linear/lasso/model.ts';
+import { svm } from '../../src/models/linear/svm/model.ts';
+import { mf } from '../../src/models/factors/mf/model.ts';
+import { boosting } from '../../src/models/trees/boosting/model.ts';
+import { preferSingleHost } from '../../src/models/core/parallel/single-host.ts';
 import { lda } from '../../src/models/topics/lda/model.ts';
 import { withFolder } from '../helpers/command.ts';
 import { trainWithCheckpoints } from '../helpers/large-states.ts';
@@ -30,61 +34,61 @@ for (const line of [
     }));
 }
 
-test('single host: all hosts train from 300,000 tokens, 200 entries a column, and batches of a million entries on', () => {
-  const forTokens = (tokens: number, hosts = 2) => lda.cutBy!({ tokens } as never, {}, hosts);
-  assert.equal(
-    [forTokens(299_999), forTokens(300_000), forTokens(9, 1)],
-    [1, undefined, undefined],
-  );
-  const forRows = (rows: number, columns: number, batchSize = 0) =>
-    kmeans.cutBy!(
-      { kind: 'samples', storage: 'f32', rows, columns } as never,
-      { 'batch-size': batchSize },
-      2,
-    );
-  assert.equal(
-    [forRows(199, 10_000), forRows(200, 10_000), forRows(199, 9999)],
-    [1, undefined, undefined],
-  );
-  assert.equal([forRows(1e5, 100, 9999), forRows(1e5, 100, 10_000)], [1, undefined]);
+const dense = (rows: number, columns: number, length = 2) => ({
+  kind: 'samples',
+  storage: 'f32',
+  labels: 'class',
+  rows,
+  columns,
+  classes: Array.from({ length }, (_, k) => String(k)),
 });
-
-test('logistic shards millions of weights, even if the data has few entries', () => {
-  const choose = (columns: number, nonzeros: number) =>
-    logistic.cutBy!({ storage: 'csr', rows: 1e5, columns, nonzeros } as never, {}, 2);
-  assert.equal([choose(9e6, 1e7), choose(1e5, 1e7), choose(9e6, 5e5)], [undefined, 1, 1]);
+const sparse = (nonzeros: number, columns: number, classCount = 2) => ({
+  ...dense(nonzeros / 50, columns, classCount),
+  storage: 'csr',
+  nonzeros,
 });
+const corpus = (tokens: number) => ({ kind: 'corpus', tokens });
+const ratings = (count: number, items: number) => ({ kind: 'ratings', count, items, users: 1e5 });
 
-test('mlr with few entries per weight prefers one host, then whole vectors, then sharded ones', () => {
-  const choose = (columns: number, nonzeros: number) => {
-    const classes = Array.from({ length: 20 }, (_, k) => String(k));
-    const data = { storage: 'csr', rows: 3e5, columns, nonzeros, classes } as never;
-    return [mlr.cutBy!(data, {}, 2), fitsConsensus(data, 'softmax', 2)];
-  };
-  assert.equal(choose(1e5, 24e6), [undefined, true]);
-  assert.equal(choose(3e5, 24e6), [1, true]);
-  assert.equal(choose(2e6, 24e7), [1, false]);
-});
-
-test('mlr on wide dense data needs eight hosts to use them', () => {
-  const choose = (columns: number, hosts: number) =>
-    mlr.cutBy!({ storage: 'u8', rows: 6e4, columns, classes: ['a', 'b', 'c'] } as never, {}, hosts);
-  assert.equal([choose(784, 7), choose(784, 8), choose(400, 2)], [1, undefined, undefined]);
-});
-
-test('mlr uses all hosts where a single one has no dual ascent', () => {
-  const classes = ['a', 'b', 'c'];
-  const dense = { storage: 'u8', rows: 6e4, columns: 784, classes };
-  const sparse = { storage: 'csr', rows: 3e5, columns: 1e6, nonzeros: 24e6, classes };
-  for (const data of [dense, sparse]) {
-    const choose = (extra: object, options = {}) =>
-      mlr.cutBy!({ ...data, ...extra } as never, options, 2);
-    assert.is(choose({}), 1);
-    assert.is(choose({}, { 'class-weight': 'balanced' }), undefined);
-    assert.is(choose({ weights: {} }), undefined);
-    assert.is(choose({ spill: {} }), undefined);
+test('single host: each term of the rule can change the decision', () => {
+  const cost = { steps: 100, computeNs: 1e7, roundTrips: 1, bytes: 0 };
+  const choose = (change: object, hosts = 2, rows = 1) =>
+    preferSingleHost(dense(rows, 1) as never, hosts, { ...cost, ...change });
+  assert.is(choose({}), undefined);
+  for (const change of [{ roundTrips: 20 }, { bytes: 1e6 }, { workFactor: 3 }]) {
+    assert.is(choose(change), 1);
+    assert.is(choose(change, 1), undefined);
+    assert.is(choose(change, 2, 1e9), undefined);
+    assert.is(choose({ ...change, steps: 1 }), undefined);
   }
-  assert.is(mlr.cutBy!(dense as never, {}, 2, true), undefined);
+  assert.is(choose({ workFactor: 3 }, 8), undefined);
 });
+
+for (const [name, model, data, options, expected] of [
+  ['HIGGS', kmeans, dense(2.2e6, 28), {}, undefined],
+  ['a tiny table', kmeans, dense(90, 3), {}, undefined],
+  ['short columns', kmeans, sparse(1e6, 1e5), {}, 1],
+  ['small batches', kmeans, dense(1e5, 100), { 'batch-size': 1000 }, 1],
+  ['large batches', kmeans, dense(1e5, 100), { 'batch-size': 10_000 }, undefined],
+  ['HIGGS', boosting, dense(2.2e6, 28), {}, undefined],
+  ['a9a', boosting, sparse(450_000, 123), {}, 1],
+  ['a large corpus', lda, corpus(1e7), {}, undefined],
+  ['a small corpus', lda, corpus(1e5), {}, 1],
+  ['Netflix', mf, ratings(2e7, 17_770), { rank: 64 }, undefined],
+  ['many items', mf, ratings(1e7, 1e5), { rank: 256 }, undefined],
+  ['clicks', logistic, sparse(156e6, 1.9e6), {}, undefined],
+  ['millions of features', logistic, sparse(1e7, 9e6), {}, undefined],
+  ['mostly empty columns', logistic, sparse(5e5, 9e6), {}, 1],
+  ['millions of features', svm, sparse(18e6, 2e6, 5), {}, undefined],
+  ['news', mlr, sparse(1e8, 47_236, 20), {}, undefined],
+  ['short columns', mlr, sparse(1e6, 2e5, 20), {}, 1],
+  ['a tiny table', mlr, dense(90, 3, 3), {}, undefined],
+  ['prices', lasso, sparse(1e8, 5e5), {}, undefined],
+] as const) {
+  test(`single host: ${model.name} on ${name} ${expected ? 'trains alone' : 'is distributed'}`, () => {
+    for (const hosts of [2, 4, 8])
+      assert.is(model.cutBy!(data as never, options, hosts), expected, `${hosts} hosts`);
+  });
+}
 
 test.run();

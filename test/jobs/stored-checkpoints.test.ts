@@ -20,9 +20,10 @@ import * as assert from 'uvu/assert';
 import { readStates, writeState, type SavedState } from '../../src/jobs/checkpoint/files.ts';
 import { decodeSnapshot } from '../../src/jobs/checkpoint/snapshot-codec.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import { largeData } from '../../src/models/linear/solvers/newton/layout.ts';
+import type { SavedRun } from '../../src/models/core/model.ts';
 import { writeCheckpointData } from '../helpers/checkpoint-data.ts';
 import { packageFolder } from '../helpers/command.ts';
+import { checkMigration, findLegacyState } from '../helpers/migrated.ts';
 import { releases } from '../helpers/releases.ts';
 import { parseTrainJob, takeAllCheckpoints, trainOnSite } from '../helpers/resumed.ts';
 
@@ -30,8 +31,8 @@ type StoredRun = {
   readonly line: string;
   /** Threads of each host that wrote the checkpoint. */
   readonly threads: readonly number[];
-  /** The data counted as large, which selects the consensus solver. */
-  readonly large?: true;
+  /** Number of one-vs-rest classes. */
+  readonly problems?: number;
   /** The fraction of the checkpoints after which the run was interrupted. Default: a half. */
   readonly at?: number;
   /** Relative tolerance of the objective. Default: a few float32 roundings. */
@@ -76,12 +77,9 @@ async function captureHeader({ line, threads }: StoredRun) {
 
 /** Writes what an interruption leaves: the last checkpoint of each stage so far. */
 async function storeRun(folder: string, stored: StoredRun): Promise<StoredRun> {
-  const { entries } = largeData;
-  if (stored.large) Object.assign(largeData, { entries: 1 });
   const { done, states } = await takeAllCheckpoints(stored.line, stored);
   assert.ok(states.length > 0, 'the run writes checkpoints');
   const header = await captureHeader(stored);
-  Object.assign(largeData, { entries });
   const written = states.slice(0, Math.ceil(states.length * (stored.at ?? 0.5)));
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder);
@@ -107,16 +105,73 @@ for (const release of readdirSync(releases)) {
       }
       const { line, threads, objective, tolerance = 1e-6 } = runs[name]!;
       cpSync(join(folder, name), directory, { recursive: true });
-      let resumed = 0;
-      const onEvent = (event: JobEvent) => {
-        if (event.kind === 'facts' && event.text.startsWith('resuming ')) resumed++;
-      };
+      const events: JobEvent[] = [];
+      const onEvent = (event: JobEvent) => void events.push(event);
       const done = await trainOnSite(createJob(line, 3_600_000), { threads }, () => ({ onEvent }));
-      assert.is(resumed, readdirSync(join(folder, name)).length, 'stages that were resumed');
+      const resumed = events.filter(
+        (event) => event.kind === 'facts' && event.text.startsWith('resuming '),
+      );
+      assert.is(resumed.length, readdirSync(join(folder, name)).length, 'stages that were resumed');
+      const legacy = await findLegacyState(join(folder, name));
+      if (legacy) return checkMigration(legacy, { done, events }, runs[name]!);
       const error = Math.abs(done.objective / objective - 1);
       assert.ok(error <= tolerance, `objective ${done.objective}; the release had ${objective}`);
     });
   }
 }
+
+test('stored checkpoints: shards in files migrate to other hosts, also after a stalled consensus run', async () => {
+  const folder = join(releases, 'eda83ea8/checkpoints');
+  const name = 'two-hosts-newton-sharded';
+  const runs = JSON.parse(readFileSync(join(folder, 'runs.json'), 'utf8')) as Record<
+    string,
+    StoredRun
+  >;
+  const legacy = (await findLegacyState(join(folder, name)))!;
+  const { owned, ...parts } = legacy.parts;
+  const filed = { 'owned #1': owned!.length - 4096, 'owned #0': 4096 };
+  const saved: SavedRun = {
+    program: 'logistic',
+    parts: Object.keys({ ...parts, ...filed }),
+    kept: { ...legacy, parts, filed },
+    files: {
+      save: () => Promise.resolve(),
+      read([second, first]) {
+        first!.into.set(owned!.subarray(0, 4096));
+        second!.into.set(owned!.subarray(4096));
+        return Promise.resolve();
+      },
+    },
+    announce() {},
+  };
+  const peek = (ahead: number) => (ahead === 0 ? { ...saved, program: 'consensus' } : saved);
+  const checkpointer = { everyMs: Infinity, hosts: 2, peek, begin: () => ({ keep() {} }) };
+  for (const threads of [[1], [1, 1, 1]]) {
+    const events: JobEvent[] = [];
+    const onEvent = (event: JobEvent) => void events.push(event);
+    const job = { ...parseTrainJob(runs[name]!.line), partitions: 3 };
+    const done = await trainOnSite(job, { threads }, () => ({ checkpointer, onEvent }));
+    checkMigration(legacy, { done, events }, runs[name]!);
+  }
+});
+
+test('checkpoints: a solve is one run of its job, and resumes in either of its programs', async () => {
+  const line = 'svm two.svm --lambda 1e-4 --calibration-folds 2 --passes 20';
+  const site = { line, threads: [1], program: '', objective: 0 };
+  const { done, states } = await takeAllCheckpoints(line, site);
+  const header = await captureHeader(site);
+  for (const program of ['dual-ascent', 'newton-cg']) {
+    const { bytes, ...stage } = states.find(
+      (state) => state.run === 1 && state.program === program,
+    )!;
+    mkdirSync(directory, { recursive: true });
+    await writeState(directory, { ...header, ...stage }, decodeSnapshot(bytes));
+    let said = '';
+    const onEvent = (event: JobEvent) => void (said += 'text' in event ? event.text : '');
+    const resumed = await trainOnSite(createJob(line, 3_600_000), site, () => ({ onEvent }));
+    assert.match(said, 'resuming ');
+    assert.is(resumed.modelHash, done.modelHash, program);
+  }
+});
 
 test.run();

@@ -1,12 +1,14 @@
-// States of --checkpoint that releases have written: this version resumes from them, to the same model. A change of a
-// model's state shows here. Later releases also recorded their results: see stored-checkpoints.test.ts.
+// States of --checkpoint that releases have written: this version resumes from them, to the same model (objective, if the
+// solver was removed). A change of a model's state shows here.
+// Later releases also recorded their results: see stored-checkpoints.test.ts.
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { isState } from '../../src/jobs/checkpoint/files.ts';
-import type { JobHooks, TrainJob } from '../../src/jobs/job.ts';
+import type { JobEvent, TrainJob } from '../../src/jobs/job.ts';
 import { packageFolder, withFolder } from '../helpers/command.ts';
+import { checkMigration, findLegacyState } from '../helpers/migrated.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 
 const stored = join(packageFolder, 'test/testdata/states');
@@ -43,8 +45,7 @@ const first: Readonly<Record<string, Training>> = {
   'mf-als': { line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0' },
   // Its rows lie block by block.
   'mf-ccd': { line: 'mf ratings.csv --solver ccd --rank 20 --passes 9 --tolerance 0', near: 1e-3 },
-  // Two classes have another solver by default.
-  mlr: { line: 'mlr classes.csv --lambda 1e-4', near: 1e-4 },
+  mlr: { line: 'mlr classes.csv --lambda 1e-4' },
   'mlr-sgd': { line: 'mlr classes.csv --solver sgd --passes 5 --consistency bsp' },
   nmf: { line: 'nmf wide.csv --rank 2 --passes 40 --tolerance 0' },
   pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9' },
@@ -147,11 +148,12 @@ const goOn = (name: string, { threads = [2], job, change = (text) => text }: Res
       writeFileSync(path, change(readFileSync(path, 'latin1')), 'latin1');
     }
     const checkpoint = { directory, everyMs: 3_600_000, fresh: false };
-    const said: string[] = [];
-    const onEvent: JobHooks['onEvent'] = (event) => 'text' in event && said.push(event.text);
+    const events: JobEvent[] = [];
+    const onEvent = (event: JobEvent) => void events.push(event);
     const own = { ...(job ?? parseTrainJob(trainings[name]!.line)), checkpoint };
     const done = await trainOnSite(own, { threads }, () => ({ onEvent }));
-    return { done, said: said.join('\n') };
+    const said = events.flatMap((event) => ('text' in event ? [event.text] : []));
+    return { done, events, said: said.join('\n') };
   });
 
 for (const [name, training] of Object.entries(trainings)) {
@@ -163,10 +165,12 @@ for (const [name, training] of Object.entries(trainings)) {
       { threads },
       () => (training.rawLabels ? { checkpointer } : {}),
     );
+    const legacy = await findLegacyState(name);
     for (const place of threads.length > 1 ? [threads, [2]] : [[2]]) {
-      const { done, said } = await goOn(name, { threads: place });
+      const { done, events, said } = await goOn(name, { threads: place });
       assert.match(said, /resuming (?:after pass \d+|from where it stopped)/);
-      if (near === undefined) assert.is(done.modelHash, whole.modelHash);
+      if (legacy) checkMigration(legacy, { done, events }, whole);
+      else if (near === undefined) assert.is(done.modelHash, whole.modelHash);
       else assert.ok(Math.abs(done.objective / whole.objective - 1) < near, `${done.objective}`);
     }
   });

@@ -1,22 +1,7 @@
-// assembly/linalg/gram.ts, and the kernels that repack and shift rows, against float64: every n = 0…67.
+// assembly/linalg/cholesky.ts, and the kernels that repack and shift rows, against float64: every n = 0…67.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import {
-  allClose,
-  close,
-  floats,
-  lengths,
-  onEveryBuild,
-  createTestPrng,
-  same,
-} from '../helpers/lab.ts';
-import {
-  listRowPairs,
-  placeRows,
-  randomRows,
-  storages,
-  type SampleRows,
-} from '../helpers/samples.ts';
+import { close, floats, lengths, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
 import * as oracle from '../oracle/gram.ts';
 import { gamma, sum, U64 } from '../oracle/rounding.ts';
 
@@ -33,40 +18,8 @@ function definite(n: number): Float64Array {
   });
 }
 
-const drawRows = (columns: number): SampleRows =>
-  randomRows({ count: 7, columns, classes: 2, seed: 40 + columns });
-
-onEveryBuild('gram_correlate: correlations of centred columns, the sums gone', (lab) => {
-  for (const n of lengths.slice(1)) {
-    for (const centred of [0, 1] as const) {
-      lab.reset();
-      const rows = Array.from({ length: 2 * n + 3 }, (_, i) => [...doubles(n, 7 * i + n), 1]);
-      const weights = rows.map((_, i) => 0.1 + (i % 5));
-      const pairs = rows.map((row) => row.map((x, j) => [j, x] as const));
-      const [ridge, slack] = [0.7, 1e-3];
-      const total = sum(weights);
-      const mean = (j: number) => sum(rows.map((row, i) => weights[i]! * row[j]!)) / total;
-      const means = Array.from({ length: n }, (_, j) => (centred ? mean(j) : 0));
-      const shifted = pairs.map((row) =>
-        row.slice(0, n).map(([j, x]) => [j, x - means[j]!] as const),
-      );
-      const { value: own } = oracle.gram(shifted, n, weights);
-      const size = (j: number) => Math.sqrt(own[j * n + j]! + ridge);
-      const G = lab.output(oracle.gram(pairs, n + 1, weights).value);
-      lab.kernels.gram_correlate(n, centred, ridge, slack, G);
-      lab.check(`n=${n}`);
-      lab.f64(G, n * n).forEach((got, at) => {
-        const [i, j] = [Math.floor(at / n), at % n];
-        if (j > i) return;
-        const want = i === j ? 1 + slack : own[at]! / (size(i) * size(j));
-        close(got, want, 1e-12, `n=${n} centred=${centred} [${i},${j}]`);
-      });
-    }
-  }
-});
-
 onEveryBuild(
-  'cholesky: L Lᵀ = A within n + 1 roundings of |L| |L|ᵀ; cholesky_solve: A X = B',
+  'cholesky: L Lᵀ = A within n + 1 roundings of |L| |L|ᵀ; cholesky_solve_vector: A x = b',
   (lab) => {
     for (const n of lengths) {
       lab.reset();
@@ -84,12 +37,11 @@ onEveryBuild(
           close(value, A[i * n + j]!, gamma(n + 3, U64) * size, `n=${n} [${i},${j}]`);
         }
       }
-      const lanes = 2 * (1 + (n % 3));
-      const B = doubles(n * lanes, n);
+      const B = doubles(n, n);
       const X = lab.output(B);
-      lab.kernels.cholesky_solve(n, lab.input(L), lanes * 8, X);
+      lab.kernels.cholesky_solve_vector(n, lab.input(L), X);
       lab.check(`solve n=${n}`);
-      checkSolution(n, { A, L, B, X: lab.f64(X, n * lanes), lanes });
+      checkSolution(n, { A, L, B, X: lab.f64(X, n) });
     }
   },
 );
@@ -97,47 +49,21 @@ onEveryBuild(
 /** |B − A X| ≤ γ_{3n+1} |L| |Lᵀ| |X| (Higham, theorem 10.4). */
 function checkSolution(
   n: number,
-  solved: { A: Float64Array; L: Float64Array; B: Float64Array; X: Float64Array; lanes: number },
+  solved: { A: Float64Array; L: Float64Array; B: Float64Array; X: Float64Array },
 ): void {
-  const { A, L, B, X, lanes } = solved;
+  const { A, L, B, X } = solved;
   const whole = oracle.mirrored(A, n);
   for (let i = 0; i < n; i++) {
     const sizes = Array.from({ length: n }, (_, j) => oracle.product(L, n, i, j).size);
-    for (let k = 0; k < lanes; k++) {
-      let bound = 0;
-      const terms = sizes.map((size, j) => {
-        const x = X[j * lanes + k]!;
-        bound += gamma(3 * n + 4, U64) * size * Math.abs(x);
-        return whole[i * n + j]! * x;
-      });
-      close(sum(terms), B[i * lanes + k]!, bound, `n=${n} [${i}][${k}]`);
-    }
+    let bound = 0;
+    const terms = sizes.map((size, j) => {
+      const x = X[j]!;
+      bound += gamma(3 * n + 4, U64) * size * Math.abs(x);
+      return whole[i * n + j]! * x;
+    });
+    close(sum(terms), B[i]!, bound, `n=${n} [${i}]`);
   }
 }
-
-onEveryBuild('cholesky_solve_columns: each column with a matrix of its own', (lab) => {
-  for (const n of lengths.slice(1, 20)) {
-    lab.reset();
-    const [K, lanes] = [3, 4];
-    const factors = Array.from({ length: K }, (_, k) => {
-      const at = lab.output(definite(n).map((value, i) => (i % (n + 1) === 0 ? value + k : value)));
-      assert.is(lab.kernels.cholesky(n, at), 0);
-      return lab.f64(at, n * n);
-    });
-    const B = doubles(n * lanes, n);
-    const alone = factors.map((L, k) => {
-      const x = lab.output(B.filter((_, at) => at % lanes === k));
-      lab.kernels.cholesky_solve_vector(n, lab.input(L), x);
-      return lab.f64(x, n);
-    });
-    const all = lab.input(Float64Array.from(factors.flatMap((L) => [...L])));
-    const [X, work] = [lab.output(B), lab.output(n * 8)];
-    lab.kernels.cholesky_solve_columns(n, K, all, lanes * 8, X, work);
-    lab.check(`n=${n}`);
-    const want = B.map((value, at) => alone[at % lanes]?.[Math.floor(at / lanes)] ?? value);
-    same(lab.f64(X, n * lanes), want, `n=${n}`);
-  }
-});
 
 onEveryBuild('cholesky: a pivot that is not positive gives 1 + its row', (lab) => {
   for (const n of lengths.slice(1)) {
@@ -155,31 +81,6 @@ onEveryBuild('cholesky: a pivot that is not positive gives 1 + its row', (lab) =
   }
   // [1 2; 2 1] is indefinite although its diagonal is positive.
   assert.is(lab.kernels.cholesky(2, lab.output(Float64Array.of(1, NaN, 2, 1))), 2);
-});
-
-onEveryBuild('rows_sum_columns: sums on top of what was there', (lab) => {
-  for (const d of lengths) {
-    const rows = drawRows(d);
-    const before = doubles(d, d);
-    const { length } = rows.pixels;
-    const totals = Float64Array.from(before);
-    const sizes = before.map(Math.abs);
-    rows.pixels.forEach((_, i) => {
-      for (const [j, x] of listRowPairs(rows, i)) {
-        totals[j]! += x;
-        sizes[j]! += Math.abs(x);
-      }
-    });
-    const bound = sizes.map((size) => 2 * gamma(length, U64) * size);
-    for (const storage of storages) {
-      lab.reset();
-      const { code, directory, scale } = placeRows(lab, rows, storage);
-      const [sums, work] = [lab.output(before), lab.output(2 * (d + 16) * 4)];
-      lab.kernels.rows_sum_columns(code, length, directory, d, scale, sums, work);
-      lab.check(`${storage} d=${d}`);
-      allClose(lab.f64(sums, d), totals, bound, `${storage} d=${d}`);
-    }
-  }
 });
 
 onEveryBuild(

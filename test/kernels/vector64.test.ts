@@ -2,7 +2,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, noise, onEveryBuild, same } from '../helpers/lab.ts';
-import { placeRows, randomRows } from '../helpers/samples.ts';
 
 onEveryBuild('f64 vectors: every length', (lab) => {
   for (let n = 0; n < 20; n++) {
@@ -55,24 +54,17 @@ onEveryBuild('f64 vectors: every length', (lab) => {
     const shifted = lab.f64(yAt, n).map((value) => value + 0.25);
     kernels.f64_shift(n, 0.25, yAt);
     same(lab.f64(yAt, n), shifted, `shift ${n}`);
-    kernels.f64_round_step(n, xAt, yAt);
-    const rounded = shifted.map((value, i) => Math.fround(x[i]! + value) - x[i]!);
-    same(lab.f64(yAt, n), rounded, `round ${n}`);
-    const reaching = x.filter((value) => value >= 0.25).length;
-    assert.is(kernels.f64_reaching(n, 0.25, xAt), reaching, `reaching ${n}`);
-    const places = lab.input(Float64Array.from({ length: n }, (_, i) => (3 * i) % 5));
-    const slots = lab.output(n * 4);
-    kernels.f64_slots(n, places, slots);
-    assert.equal(
-      Array.from(lab.i32(slots, n)),
-      Array.from({ length: n }, (_, i) => ((3 * i) % 5) - 1),
-      `slots ${n}`,
+    kernels.f64_scale(n, -0.3, yAt);
+    same(
+      lab.f64(yAt, n),
+      shifted.map((value) => -0.3 * value),
+      `scale ${n}`,
     );
     lab.check(`n=${n}`);
   }
 });
 
-onEveryBuild('f64_sum_parts, f32_widen, directory_count', (lab) => {
+onEveryBuild('f64_sum_parts, f32_widen', (lab) => {
   for (const n of [1, 5]) {
     lab.reset();
     const parts = noise(3 * n, n);
@@ -86,19 +78,6 @@ onEveryBuild('f64_sum_parts, f32_widen, directory_count', (lab) => {
     same(lab.f64(wide, 3 * n), narrow, `widen ${n}`);
     lab.check(`n=${n}`);
   }
-  lab.reset();
-  const rows = randomRows({ count: 17, columns: 2, classes: 3, seed: 1 });
-  const { directory } = placeRows(lab, rows, 'u8');
-  const twos = rows.targets.filter((target) => target === 2).length;
-  assert.is(lab.kernels.directory_count(17, 2, directory), twos);
-  const weights = Float64Array.from({ length: 17 }, (_, i) => i);
-  const sums = lab.output(new Float64Array(16));
-  lab.kernels.directory_weigh(17, directory, lab.input(weights), sums);
-  lab.kernels.directory_weigh(17, directory, 0, sums);
-  const want = [0, 1, 2].map((k) =>
-    rows.targets.reduce((sum, target, i) => sum + (target === k ? i + 1 : 0), 0),
-  );
-  same(lab.f64(sums, 3), want, 'weights of targets');
 });
 
 onEveryBuild('cholesky_solve_vector: the solution of a system', (lab) => {
@@ -120,6 +99,27 @@ onEveryBuild('cholesky_solve_vector: the solution of a system', (lab) => {
     allClose(lab.f64(at, n), x, 1e-12, `n=${n}`);
     lab.check(`n=${n}`);
   }
+});
+
+onEveryBuild('weights_round, weights_narrow, weights_map', (lab) => {
+  const x = noise(12, 2);
+  const out = lab.output(12 * 8);
+  lab.kernels.weights_round(12, lab.input(x), out);
+  assert.equal([...lab.f64(out, 12)], [...x].map(Math.fround));
+  const narrow = lab.output(new Float32Array(12));
+  lab.kernels.weights_narrow(4, 2, 24, lab.input(x), 12, narrow);
+  const want = new Float32Array(12);
+  for (const i of [0, 1, 2, 3]) for (const k of [0, 1]) want[3 * i + k] = x[3 * i + k]!;
+  assert.equal([...lab.f32(narrow, 12)], [...want]);
+  const [w, b, map] = [
+    [1, 2, 3, 4],
+    [5, 6],
+    [1, 0, 2, 1, 7, 8],
+  ].map((row) => Float32Array.from(row));
+  const mapped = lab.output(new Float32Array(6));
+  lab.kernels.weights_map(2, 2, lab.input(w!), lab.input(b!), lab.input(map!), mapped);
+  lab.check('weights');
+  assert.equal([...lab.f32(mapped, 6)], [5, 2, 11, 4, 5 + 12 + 7, 6 + 8]);
 });
 
 test.run();

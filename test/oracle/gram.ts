@@ -1,4 +1,4 @@
-// Second moments and symmetric systems in float64, to compare with assembly/linalg/gram.ts.
+// Second moments and symmetric systems in float64, to compare with assembly/linalg/cholesky.ts.
 import { sum } from './rounding.ts';
 import type { Pairs } from './softmax.ts';
 

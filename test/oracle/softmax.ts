@@ -59,17 +59,12 @@ export function loss(problem: Problem) {
   return { value, bound: bound + gamma(losses.length + 1, U64) * sum(losses.map(Math.abs)) };
 }
 
-/** A kernel's unit roundoff, the relative error of its exponentials, and the least of them. */
-type Precision = { readonly u: number; readonly exp: number; readonly least: number };
-const single: Precision = { u: U32, exp: EXP4_ERROR, least: EXP4_LEAST };
-/** Twice the roundings: the reference has as many of its own. */
-export const double: Precision = { u: 2 * U64, exp: 2 * EXP64_ERROR, least: Math.exp(-700) };
-
 /**
  * Loss and gradient with their bounds: scores are sums of n + 1 terms (ζ), so ln p is off by 2 ζ,
  * the roundings of z − max z, the errors of exponentials above and below the line, and the sum's.
  */
-export function gradient(problem: Problem, { u, exp, least }: Precision = single) {
+export function gradient(problem: Problem) {
+  const [u, exp, least] = [U32, EXP4_ERROR, EXP4_LEAST];
   const { rows, targets, columns, classes, intercept } = problem;
   const length = (columns + (intercept ? 1 : 0)) * classes;
   const [value, bound, size] = [0, 1, 2].map(() => new Float64Array(length)) as [

@@ -10,7 +10,7 @@ import { clusterCosts } from './costs/clusters.ts';
 import { factorCosts } from './costs/factors.ts';
 import { linalgCosts } from './costs/linalg.ts';
 import { linearCosts } from './costs/linear.ts';
-import { logisticCosts } from './costs/logistic.ts';
+import { primalCosts } from './costs/primal.ts';
 import { parseCosts } from './costs/parse.ts';
 import { topicCosts } from './costs/topics.ts';
 import { readAddress } from './address.ts';
@@ -25,7 +25,7 @@ const costs = {
   ...linalgCosts,
   ...linearCosts,
   ...softmaxCosts,
-  ...logisticCosts,
+  ...primalCosts,
   ...clusterCosts,
   ...factorCosts,
   ...topicCosts,

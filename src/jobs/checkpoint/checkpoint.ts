@@ -102,9 +102,11 @@ async function broadcastStates(
  * smaller number is kept if every worker still gets a partition.
  */
 function chooseResumePartitions(
-  { partitions, kept: snapshot }: SharedState,
+  { program, partitions, kept: snapshot }: SharedState,
   { threads }: World,
 ): number {
+  // These take their own number from the state. Their job's other runs must keep the default.
+  if (threads.length === 1 && ['dual-ascent', 'newton-cg'].includes(program)) return partitions;
   const workers = threads.reduce((sum, count) => sum + count, 0);
   return snapshot.hosts === 1 && snapshot.partitions >= workers ? snapshot.partitions : partitions;
 }

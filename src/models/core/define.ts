@@ -34,7 +34,6 @@ type PartitionCountRule<Data, Options> = (
   data: Data,
   options: Options,
   hosts: number,
-  isWarmStart?: boolean,
 ) => number | undefined;
 
 type PerColumnRules<Options> = {
@@ -167,7 +166,7 @@ function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
     }),
     ...(needs && { needs: (sizes, options) => needs(sizes, resolveOptions(table, options)) }),
     ...(cutBy && {
-      cutBy: (data, options, ...rest) => cutBy(data, resolveOptions(table, options), ...rest),
+      cutBy: (data, options, hosts) => cutBy(data, resolveOptions(table, options), hosts),
     }),
     ...(writes && { writes: (data, options) => writes(data, resolveOptions(table, options)) }),
   };
@@ -193,16 +192,6 @@ async function prepareWarmStart(
     { ...request, data, test: undefined, validation: undefined },
     axes,
   );
-}
-
-/** Sets the partition count that suits the data. Skipped on several hosts, where loading has fixed the partitions. */
-function withPartitionCount<Data extends Dataset, Options>(
-  { world }: Session,
-  request: TrainRequest<Data, Options>,
-  cutBy: PartitionCountRule<Data, Options> | undefined,
-): TrainRequest<Data, Options> {
-  if (world.size > 1 || request.partitions !== undefined) return request;
-  return { ...request, partitions: cutBy?.(request.data, request.options, 1) };
 }
 
 type WrapOptions<Options> = {
@@ -324,7 +313,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
       const fitEach = multiTarget
         ? undefined
         : each?.fitEachTarget(fit as never, { model: name, state });
-      const fitRequest = withPartitionCount(session, { ...request, options }, cutBy);
+      const fitRequest = { ...request, options };
       const fitResult = await ((fitEach as typeof train | undefined) ?? fit)(session, fitRequest);
       const score = test ?? model.evaluate;
       const context = { model: { name, state }, request, warm, score };

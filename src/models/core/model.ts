@@ -98,7 +98,7 @@ export type Checkpointer = {
     | {
         readonly program: string;
         readonly parts: readonly string[];
-        readonly kept: Pick<Snapshot, 'state'>;
+        readonly kept: Pick<Snapshot, 'state' | 'partitions'>;
       }
     | undefined;
   /** True if the state also has the columns that occur in no row of the data. */
@@ -326,12 +326,7 @@ export type Model<Data extends Dataset> = {
    * Number of partitions for this data and host count, unless the user sets it. Undefined: use the default. With 1,
    * rank 0 trains alone if it has the memory (src/jobs/partition-count.ts).
    */
-  cutBy?(
-    data: Data,
-    options: ModelOptions,
-    hosts: number,
-    isWarmStart?: boolean,
-  ): number | undefined;
+  cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
   /** True if the solver needs shuffled rows, because it depends on their order (shuffling.ts). Options may be absent. */
   shuffles?(options: ModelOptions, execution: Execution): boolean;
   /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/word-weights.ts). */

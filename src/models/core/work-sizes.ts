@@ -9,12 +9,6 @@ export const gemmWorkBytes = 128 + 16 * (16 + 512 * 20);
 /** Work memory of gemm_sparse: gemm's, and for each of 64 rows its sums, its list ends and 320 list entries. */
 export const sparseGemmWorkBytes = gemmWorkBytes + 64 + 64 * (128 + 16 + 320 * 8);
 
-/** Work memory of logistic_gram for dense rows: k values from each of 256 rows, and 16 rows of the result. */
-export function gramWorkBytes(k: number): number {
-  const [rows, block] = [256, 16];
-  return (rows + block) * 4 * (4 * Math.ceil((k + 1) / 4)) + panelBytes(rows, k) + gemmWorkBytes;
-}
-
 /** Work memory of mlr_gradient for dense rows of d numbers: scores of 128 rows, and panels of rows and weights. */
 export function softmaxWorkBytes(d: number, classes: number): number {
   const rows = 128;

@@ -14,7 +14,7 @@ import type { OptionValues } from '../core/options.ts';
 import { hasSeveralWorkerGroups } from './worker-group.ts';
 import { parseLayers } from './description.ts';
 import { readLayersOption } from './read-layers.ts';
-import { trainNet, estimateNetMemory, preferSingleHost, type NetDesign } from './train.ts';
+import { trainNet, estimateNetMemory, chooseNetPartitions, type NetDesign } from './train.ts';
 import {
   cnnOptions,
   formula,
@@ -84,7 +84,7 @@ export const cnn = defineModel({
   },
   cutBy(data, modelOptions, hosts) {
     const options = { ...modelOptions, task: likelyTask(data, modelOptions) };
-    return preferSingleHost({ data, hosts }, options, createDesign(data, modelOptions));
+    return chooseNetPartitions({ data, hosts }, options, createDesign(data, modelOptions));
   },
   state: netState,
   axes: netAxes,

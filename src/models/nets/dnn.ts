@@ -11,7 +11,7 @@ import type { OptionValues } from '../core/options.ts';
 import { hasSeveralWorkerGroups } from './worker-group.ts';
 import { parseLayers, type LayerDescription } from './description.ts';
 import { readLayersOption } from './read-layers.ts';
-import { trainNet, estimateNetMemory, preferSingleHost, type NetDesign } from './train.ts';
+import { trainNet, estimateNetMemory, chooseNetPartitions, type NetDesign } from './train.ts';
 import {
   dnnOptions,
   formula,
@@ -68,7 +68,7 @@ export const dnn = defineModel({
   },
   cutBy(data, modelOptions, hosts) {
     const options = { ...modelOptions, task: likelyTask(data, modelOptions) };
-    return preferSingleHost({ data, hosts }, options, createDesign(options));
+    return chooseNetPartitions({ data, hosts }, options, createDesign(options));
   },
   state: netState,
   axes: netAxes,

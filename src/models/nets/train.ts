@@ -6,6 +6,7 @@
 // error e in standard deviations of y; for an autoencoder the mean over all columns. Training by mini-batches
 // (program.ts) has no certificate of convergence; held-out rows decide which pass was the best. A warm start
 // continues with the model's weights and scales, and never returns a worse model.
+import { sumBy } from '../../base/lists.ts';
 import { throwConfigError, SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { withTarget } from '../../engine/dataset/targets.ts';
@@ -13,6 +14,7 @@ import { averageMetrics } from '../metrics/compare.ts';
 import { windowBytes } from '../../engine/dataset/rows/windows.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import { checkShape, tensorAddress } from '../core/warm-start-checks.ts';
+import { preferSingleHost } from '../core/parallel/single-host.ts';
 import { joinValidation, stopMetric } from '../core/holdout.ts';
 import type { FitResult } from '../core/fit-result.ts';
 import { requireClasses } from '../core/labels.ts';
@@ -285,14 +287,8 @@ function addLocalSteps(
   };
 }
 
-/** A shorter pass, as `estimateStepNs` counts it, gains less from another host than its barriers cost. */
-const minSharedPassNs = 300e6;
-
-/**
- * One partition, so that rank 0 trains alone, if several hosts would be slower: for short passes, for a sparse first
- * layer, whose steps touch few of the weights that a round averages, and for AdaRevision, which sends every step.
- */
-export function preferSingleHost(
+/** For `cutBy`. A step is an epoch. */
+export function chooseNetPartitions(
   { data, hosts }: { readonly data: Samples; readonly hosts: number },
   options: NetOptionValues,
   design: NetDesign,
@@ -301,8 +297,16 @@ export function preferSingleHost(
   if (hosts === 1 || options.stopBy !== 'loss' || options.validation !== undefined)
     return undefined;
   const net = netFromFacts(deriveShapeFacts(data, options, design.shape));
-  const isShort = estimateStepNs(net, data.rows) < minSharedPassNs;
-  return isShort || net.sparse || options.optimizer === 'adarevision' ? 1 : undefined;
+  // AdaRevision sends every mini-batch. A sparse first layer is charged alike: a batch touches few of the weights sent.
+  const sendsBatches = net.sparse || options.optimizer === 'adarevision';
+  const exchanges = sendsBatches ? Math.max(5, data.rows / 64) : 5;
+  return preferSingleHost(data, hosts, {
+    steps: 30,
+    computeNs: estimateStepNs(net, data.rows),
+    // Each exchange is a barrier that waits for the slowest host.
+    roundTrips: 50 * exchanges,
+    bytes: 4 * exchanges * sumBy(net.layers, ({ inputs, units }) => inputs * units),
+  });
 }
 
 /** Bytes that a host allocates besides its data. */

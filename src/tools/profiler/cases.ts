@@ -11,7 +11,7 @@ import { distances } from './cases/distances.ts';
 import { factors } from './cases/factors.ts';
 import { linalg } from './cases/linalg.ts';
 import { linear } from './cases/linear.ts';
-import { margins } from './cases/margins.ts';
+import { primal } from './cases/primal.ts';
 import { nets } from './cases/nets.ts';
 import { parse } from './cases/parse.ts';
 import { topics } from './cases/topics.ts';
@@ -22,7 +22,7 @@ export const cases = {
   ...linalg,
   ...linear,
   ...classes,
-  ...margins,
+  ...primal,
   ...distances,
   ...factors,
   ...parse,

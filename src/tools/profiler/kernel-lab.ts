@@ -28,14 +28,6 @@ const rowArguments = (storage: number, { rows, columns }: Shape, directory: numb
   work: 0,
 });
 
-/** Returns a stride a that is coprime to n, so that a × i mod n visits all n positions in a scattered order. */
-export function coprimeStride(n: number): number {
-  const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b));
-  let a = Math.max(1, Math.floor(0.618 * n));
-  while (gcd(a, n) !== 1) a += 1;
-  return a;
-}
-
 export class KernelLab {
   readonly memory: WebAssembly.Memory;
   readonly #u8: Uint8Array;

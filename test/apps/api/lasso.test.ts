@@ -8,7 +8,7 @@ import { ElasticNet, Lasso, load, Mlr, train } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { withDefaults } from '../../../src/apps/api/estimator.ts';
 import { lasso } from '../../../src/models/linear/lasso/model.ts';
-import { close } from '../../helpers/lab.ts';
+import { close, createTestPrng } from '../../helpers/lab.ts';
 import { createLassoProblem, randomRegression } from '../../helpers/lasso.ts';
 import { lassoObjective, solveLasso } from '../../oracle/lasso.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
@@ -138,6 +138,26 @@ test('lasso: trained from a file, saved, evaluated and used', async () => {
   const rmse = Math.sqrt(squares.reduce((sum, square) => sum + square, 0) / 80);
   close(rmse, metrics['rmse']!, 1e-6, 'predictions');
   assert.type(train, 'function');
+});
+
+test('Lasso: a warm start takes no step from the solution, and on correlated columns no more than a cold one', async () => {
+  const prng = createTestPrng(1);
+  const rows = Array.from({ length: 200 }, () => {
+    let walk = 30 * prng.uniform();
+    return Array.from({ length: 60 }, () => (walk += prng.uniform() - 0.5));
+  });
+  const y = rows.map((row) => row.reduce((sum, x, j) => sum + x * Math.sin(j), prng.uniform()));
+  const settings = { lambda: 1e-3, tolerance: 1e-4, threads: 2 };
+  const solved = await new Lasso(settings).fit(rows, y);
+  const again = await new Lasso({ ...settings, warmStart: solved }).fit(rows, y);
+  assert.equal([again.summary.passes, again.summary.converged], [0, true]);
+  const exact = { ...settings, ...options, lambda: 1e-4 };
+  const cold = (await new Lasso(exact).fit(rows, y)).summary;
+  const warm = (await new Lasso({ ...exact, warmStart: solved }).fit(rows, y)).summary;
+  assert.ok(
+    warm.converged && warm.passes <= cold.passes,
+    `${warm.passes} and ${cold.passes} passes`,
+  );
 });
 
 test.run();

@@ -7,9 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Storage } from '../../../src/engine/dataset/dataset.ts';
 import { readSamples, withLoaders } from '../../../src/jobs/input.ts';
-import { estimateCorrelationPasses } from '../../../src/models/linear/solvers/softmax-batch/layout.ts';
 import { mlr } from '../../../src/models/linear/mlr/model.ts';
-import { mlrShape } from '../../../src/models/linear/mlr/shape.ts';
 import type { TrainOutcome } from '../../../src/models/core/model.ts';
 import type { Policy } from '../../../src/engine/parameter-server/freshness.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
@@ -316,28 +314,9 @@ test('batch: a descent that ended by itself says so', async () => {
     const ask = { lambda: 1e-2, intercept: true, method: 'descent' as const };
     const { outcome } = await solve(host, samples, { ...ask, tolerance: 1e-17 });
     assert.equal([outcome.converged, outcome.stalled], [false, 'rounding']);
-    const short = (await solve(host, samples, { ...ask, passes: 4 })).outcome;
-    assert.equal([short.converged, short.stalled, short.passes], [false, undefined, 4]);
+    const short = (await solve(host, samples, { ...ask, passes: 1 })).outcome;
+    assert.equal([short.converged, short.stalled, short.passes], [false, undefined, 1]);
   });
-});
-
-test('batch: correlations cost few passes where classes are many or columns few', () => {
-  const countPasses = (rows: number, columns: number, classes: number) => {
-    const names = Array.from({ length: classes }, String);
-    const data = {
-      storage: 'f32',
-      rows,
-      columns,
-      classes: names,
-      nonzeros: rows * columns,
-    } as const;
-    return estimateCorrelationPasses(data, mlrShape(data, true));
-  };
-  assert.ok(countPasses(20_000, 1000, 2) > 20);
-  assert.ok(countPasses(60_000, 784, 10) < 5);
-  assert.ok(countPasses(4601, 57, 2) < 10);
-  // Too many columns have none.
-  assert.is(countPasses(20_000, 5000, 2), 0);
 });
 
 test('batch: two rows of two classes', async () => {
@@ -453,7 +432,7 @@ async function failure(training: Promise<unknown>): Promise<{ code: string; mess
   return assert.unreachable('it should have failed') as never;
 }
 
-test('what mlr refuses: one class, no penalty with batch, too many classes for an ascent', async () => {
+test('what mlr refuses: one class, no penalty with batch', async () => {
   const lines = (count: number, classOf: (i: number) => string) =>
     Array.from({ length: count }, (_, i) => `${i % 7},${i % 11},${classOf(i)}\n`).join('');
   await withFile(
@@ -472,15 +451,6 @@ test('what mlr refuses: one class, no penalty with batch, too many classes for a
       assert.match(message, /--lambda > 0, got 0: use --solver sgd/);
       const options = { lambda: 0, solver: 'sgd' };
       assert.ok((await trainOn('mlr', { data, options })).objective > 0, 'sgd needs no penalty');
-    },
-  );
-  await withFile(
-    lines(1100, (i) => `c${i % 513}`),
-    async (data) => {
-      const ascent = { data, options: { method: 'ascent' } };
-      const { code, message } = await failure(trainOn('mlr', ascent));
-      assert.is(code, 'ERR_CONFIG');
-      assert.match(message, /at most 512 classes, the data has 513: use --method descent/);
     },
   );
 });

@@ -104,7 +104,7 @@ longTest(
   },
 );
 
-test('svm: many rows end at the weights of Newton’s last step, far within the tolerance', async () => {
+test('svm: many rows of few columns reach a tight tolerance in a few iterations', async () => {
   const { uniform } = createTestPrng(3);
   const values = Array.from({ length: 20_000 }, () =>
     Array.from({ length: 10 }, () => Math.fround(uniform())),
@@ -112,8 +112,11 @@ test('svm: many rows end at the weights of Newton’s last step, far within the 
   const targets = values.map(([a = 0, b = 0]) => (a + b + uniform() > 1.5 ? 1 : 0));
   const samples = { storage: 'f32', values, targets, columns: 10, classes: 2, scale: 1 } as const;
   await withHost(1, async (host) => {
-    const { outcome } = await solve(host, samples, { lambda: 1 / 20_000 }, { tolerance: 1e-3 });
-    assert.ok(outcome.gap! < 1e-7, `gap ${outcome.gap}`);
+    const { outcome } = await solve(host, samples, { lambda: 1 / 20_000 }, { tolerance: 1e-7 });
+    assert.ok(
+      outcome.gap! < 1e-7 && outcome.passes < 8,
+      `gap ${outcome.gap} after ${outcome.passes} iterations`,
+    );
   });
 });
 

@@ -127,14 +127,21 @@ test('local steps: a checkpoint has the momentum, and may have the obsolete stat
 });
 
 test('local steps: rank 0 trains alone where more hosts would be slower', () => {
-  const mnist = { rows: 60_000, columns: 784, storage: 'u8', labels: 'class', classes: ['a', 'b'] };
+  const mnist = {
+    kind: 'samples',
+    rows: 60_000,
+    columns: 784,
+    storage: 'u8',
+    labels: 'class',
+    classes: ['a', 'b'],
+  };
   const choose = (data: object, options = {}, hosts = 2) =>
     dnn.cutBy?.({ ...mnist, ...data } as unknown as Samples, options, hosts);
   assert.is(choose({}), undefined);
   assert.is(choose({ rows: 2000 }), 1);
   assert.is(choose({ rows: 2000 }, {}, 1), undefined);
   assert.is(choose({}, { layers: '8' }), 1);
-  assert.is(choose({ storage: 'csr', columns: 1e5 }), 1);
+  assert.is(choose({ storage: 'csr', columns: 1e5, nonzeros: 6e6 }), 1);
   assert.is(choose({}, { optimizer: 'adarevision' }), 1);
 });
 

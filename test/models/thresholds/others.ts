@@ -1,8 +1,9 @@
 // Thresholds of k-means, neighbours, factor models and networks.
+import { upTo } from '../../../src/base/lists.ts';
 import { sparseBytes } from '../../../src/models/clusters/assignment.ts';
 import { minTextColumns } from '../../../src/models/clusters/kmeans.ts';
 import { sameUnitMin } from '../../../src/models/core/parallel/moments.ts';
-import { minWideColumns } from '../../../src/models/core/parallel/single-host.ts';
+import { chooseRowPartitions } from '../../../src/models/core/parallel/single-host.ts';
 import { minPilotRatings } from '../../../src/models/factors/mf/rows/layout.ts';
 import {
   maxColumnsPerDirection,
@@ -40,7 +41,13 @@ export const otherThresholds: readonly Threshold[] = [
   },
   {
     name: 'kmeans on two hosts, columns: all hosts or rank 0',
-    limit: minWideColumns,
+    limit: upTo(20_000).find((columns) =>
+      chooseRowPartitions(
+        { kind: 'samples', storage: 'csr', rows: 400, nonzeros: 3600, columns } as never,
+        {},
+        2,
+      ),
+    )!,
     measure: (columns) =>
       measureLoss('kmeans --clusters 4', 'inertia', drawSparse({ columns, classes: 4 }), 2),
   },

@@ -8,12 +8,7 @@
 // Block (a, b) of a G × G grid has the number a·G + b. Stratum t is the blocks (a, (a + t) mod G): no two share a row
 // part or a column part, so they may be updated at the same time, in any order, by any workers, with the same result.
 import { splitRange, type Range } from '../../../base/ranges.ts';
-import type {
-  PushContext,
-  ScheduleContext,
-  Setup,
-  Sharing,
-} from '../../../engine/program/program.ts';
+import type { PushContext, ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import { balance, ranges } from '../../../engine/scheduler/rotation.ts';
 import { listRoundBlocks, pushRound, type Round } from './rotation.ts';
@@ -41,30 +36,6 @@ export function* onEveryPartition<Phase, Answer = void>(
   phase: Phase,
 ): ScheduleSteps<PartitionTask<Phase>, Answer, readonly Answer[]> {
   return yield assignPartitions(ctx, phase);
-}
-
-/**
- * For each phase: `run` processes one partition, and `writes` names the buffers that `run` fills for the scheduler.
- * Each such buffer has one section per partition.
- */
-type PhaseHandlers<Ctx> = Readonly<
-  Record<
-    string,
-    { run(ctx: Ctx, partition: number, phase: never): void; readonly writes: readonly string[] }
-  >
->;
-
-/** Runs a worker's share of a phase, and shares what it wrote. `bytes`: size of a partition's part, by buffer. */
-export function runPartitionTask<Ctx extends Pick<Sharing, 'share'>>(
-  ctx: Ctx,
-  phases: PhaseHandlers<Ctx>,
-  work: PartitionTask<{ readonly kind: string }>,
-  bytes: Readonly<Record<string, number>>,
-): void {
-  const { kind, first, last } = work;
-  const { run, writes } = phases[kind]!;
-  for (let p = first; p < last; p++) run(ctx, p, work as never);
-  for (const name of writes) ctx.share(name, first * bytes[name]!, (last - first) * bytes[name]!);
 }
 
 export type MapArgument<Map> = Map extends (ctx: never, rows: never, argument: infer G) => void

@@ -1,31 +1,62 @@
-// Rules for `cutBy`: when a step computes too little to pay for the exchange that follows it, rank 0 trains alone. Each
-// rule returns 1 partition in that case, and undefined otherwise.
-import type { Corpus, Samples } from '../../../engine/dataset/dataset.ts';
+// The rule for `cutBy` that decides whether rank 0 trains alone. A model supplies only the cost of a step.
+//
+//   alone if   steps × (communication − computation saved by the other hosts) > reading the data again
+//
+// Costs come from sizes, never from measured times, so that all hosts and all runs decide alike.
+import type { Corpus, Dataset, Samples } from '../../../engine/dataset/dataset.ts';
 import { countEntries } from '../run.ts';
 
-/** With fewer tokens, sampling a stratum takes about as long as the messages that end it. */
-const minTokens = 300_000;
+export type StepCost = {
+  /** Steps of a typical training. */
+  readonly steps: number;
+  /** Time of a step on one thread. */
+  readonly computeNs: number;
+  /** A step's waits for other hosts, in network round trips. */
+  readonly roundTrips: number;
+  /** Bytes that each of two hosts sends in a step. */
+  readonly bytes: number;
+  /** Computation of the distributed method over that of the single-host method. Default: 1. */
+  readonly workFactor?: number;
+};
 
-/** For topic models, whose blocks of words rotate. */
-export const chooseCorpusPartitions = ({ tokens }: Corpus, _: unknown, hosts: number) =>
-  hosts > 1 && tokens < minTokens ? 1 : undefined;
+/** A link of 1 Gbit/s. A round trip includes waking the threads at both ends. */
+const network = { roundTripNs: 500_000, byteNs: 8 } as const;
+const reload = { fixedNs: 50e6, entryNs: 20 } as const;
 
-/** Sums and parameters have cells for each column. Sending a column's cells takes as long as mapping this many entries. */
-const entriesPerColumn = 200;
-/** With fewer columns, sums and parameters are too small to matter. */
-export const minWideColumns = 10_000;
-/** Mapping a smaller mini-batch takes about as long as the messages that end it. */
-const minBatchEntries = 1_000_000;
+/** 1 partition if rank 0 is faster alone; otherwise undefined. */
+export function preferSingleHost(data: Dataset, hosts: number, cost: StepCost): 1 | undefined {
+  const { steps, computeNs, roundTrips, bytes, workFactor = 1 } = cost;
+  const sentBytes = 2 * (1 - 1 / hosts) * bytes;
+  const communicationNs = roundTrips * network.roundTripNs + sentBytes * network.byteNs;
+  const savedNs = computeNs * (1 - workFactor / hosts);
+  const reloadNs = reload.fixedNs + reload.entryNs * countEntries(data);
+  return hosts > 1 && steps * (communicationNs - savedNs) > reloadNs ? 1 : undefined;
+}
 
-/** For solvers whose steps sum a vector over all rows, such as k-means and PCA. */
+/** For topic models. A step is an epoch of 16 strata, whose sparse counts take negligible bandwidth. */
+export const chooseCorpusPartitions = (data: Corpus, _: unknown, hosts: number) =>
+  preferSingleHost(data, hosts, {
+    steps: 100,
+    computeNs: 100 * data.tokens,
+    roundTrips: 32,
+    bytes: 0,
+  });
+
+/**
+ * For k-means, PCA and others whose steps sum a matrix over a batch of rows. Computation and traffic both grow with the
+ * number of components, so the costs are those of a typical eight.
+ */
 export function chooseRowPartitions(
   data: Samples,
   { batchSize }: Readonly<Record<string, unknown>>,
   hosts: number,
 ) {
-  const { rows, columns } = data;
-  const isBatched = typeof batchSize === 'number' && batchSize > 0 && batchSize < rows;
-  const stepEntries = countEntries(data) * (isBatched ? batchSize / rows : 1);
-  const isTooWide = columns >= minWideColumns && stepEntries < entriesPerColumn * columns;
-  return hosts > 1 && (isTooWide || (isBatched && stepEntries < minBatchEntries)) ? 1 : undefined;
+  const batches =
+    typeof batchSize === 'number' && batchSize > 0 ? Math.ceil(data.rows / batchSize) : 1;
+  return preferSingleHost(data, hosts, {
+    steps: 10 * batches,
+    computeNs: (4 * countEntries(data)) / batches,
+    roundTrips: 4,
+    bytes: 32 * data.columns,
+  });
 }

@@ -50,5 +50,6 @@ export function callKernel<K extends KernelName, Common extends object = object>
     const value = own![key] === undefined ? others![key] : own![key];
     return typeof value === 'object' ? (value?.byteOffset ?? 0) : Number(value);
   });
-  return (kernels[name] as (...args: readonly number[]) => number)(...values);
+  const kernel: (...args: readonly number[]) => number = kernels[name];
+  return kernel(...values);
 }

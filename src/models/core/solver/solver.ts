@@ -306,7 +306,7 @@ export class Solver<
       return results;
     });
     function* byPartition(...args: Parameters<typeof call>) {
-      return (yield* call(...args)).flat() as (Result & Sums)[];
+      return ([] as Sums[]).concat(...(yield* call(...args))) as (Result & Sums)[];
     }
     function* sum(...args: Parameters<typeof call>) {
       return addSums(yield* byPartition(...args));

@@ -5,6 +5,7 @@ import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { overAllocation } from '../../../engine/dataset/rows/buffer-pool.ts';
 import type { AnyProgram, Setup } from '../../../engine/program/program.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
+import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { countBytes, mfShape, sides, countUsersOrItems, type MfOptions } from './layout.ts';
 import { resolveSolverConfig, type MfRequest } from './options.ts';
 import { gatherBytes, rowsShape } from './rows/layout.ts';
@@ -76,17 +77,18 @@ export function estimateMfMemory(
   );
 }
 
-/** With fewer ratings per item, sending the item rows once a pass takes longer than the training that a host saves. */
-const minItemRatings = 50;
-/** If a host sends fewer bytes of item rows in the default number of passes, they cost too little to matter. */
-const minRotatedBytes = 16 * 2 ** 20;
-
-/** The rule for `cutBy`: 1 partition, so that rank 0 trains alone, if sgd would mostly wait for item rows. */
+/** For `cutBy`. An epoch of sgd rotates all item rows. */
 export function chooseMfPartitions(data: Ratings, modelOptions: Options, hosts: number) {
-  if (hosts === 1 || data.count >= minItemRatings * data.items) return undefined;
+  if (hosts === 1) return undefined;
   const { solver, options } = resolveConfig(data, modelOptions);
-  const rotatedBytes = options.passes * data.items * mfShape({ data, options }).rowBytes;
-  return solver === 'sgd' && rotatedBytes >= minRotatedBytes ? 1 : undefined;
+  if (solver !== 'sgd') return undefined;
+  const { rowBytes } = mfShape({ data, options });
+  return preferSingleHost(data, hosts, {
+    steps: 20,
+    computeNs: (data.count * rowBytes) / 3,
+    roundTrips: 1,
+    bytes: data.items * rowBytes,
+  });
 }
 
 export const estimateMfDiskBytes = (data: Ratings, modelOptions: Options): number =>

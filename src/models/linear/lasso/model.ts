@@ -11,6 +11,7 @@ import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import { defaultPartitionCount, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { number, type PathPoint, type OptionValues } from '../../core/options.ts';
+import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { bufferAddress, countEntries, viewBufferF64, run } from '../../core/run.ts';
 import { chooseColumnPartitions } from '../shared/columns.ts';
@@ -355,10 +356,7 @@ function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: st
   // Each worker that solves a fold on its own needs its own workspace.
   const workspaces = 1 + Math.min(threads, options.folds);
   return (
-    workspaces * buffers +
-    (isSparse ? 2 : 1) * estimateColumnFileBytes(data) +
-    32 * rows +
-    sparseIndexBytes
+    workspaces * buffers + (isSparse ? 2 : 1) * estimateColumnFileBytes(data) + sparseIndexBytes
   );
 }
 
@@ -370,30 +368,27 @@ function mustNotSpill(values: LassoValues & { readonly loss?: string }): string 
   return loss === 'squared' ? undefined : `--loss ${loss} keeps rows`;
 }
 
-/** Several hosts are worthwhile from this many entries on: in all, and with a path also for each column. */
-const minEntries = { total: 1 << 24, perColumn: 32 } as const;
-
-/**
- * Returns one partition, and so one host, if the clocks and all-reduces would cost more than the hosts save. Small data
- * can take hundreds of short iterations. A path reduces a gradient of all columns several times for each λ.
- */
-function preferSingleHost(
+/** For `cutBy`. A step sums the gradient of all columns, then takes many short iterations on the working set. */
+function choosePartitions(
   data: Samples,
   values: LassoValues & { readonly loss?: string },
   hosts: number,
 ): number | undefined {
   const { path, folds, updates, loss = 'squared' } = applyDefaultFolds(values, data);
   if (hosts === 1 || updates !== 'joint' || loss !== 'squared') return undefined;
-  const entries = countEntries(data);
-  const isWidePath = path + folds > 0 && entries < minEntries.perColumn * data.columns;
-  return entries < minEntries.total || isWidePath ? 1 : undefined;
+  return preferSingleHost(data, hosts, {
+    steps: 10 * Math.max(1, path) * (1 + folds),
+    computeNs: 4 * countEntries(data),
+    roundTrips: 30,
+    bytes: 8 * data.columns,
+  });
 }
 
 const commonDefinition = {
   ...linearRegressionBase,
   needs: estimateBytes,
   mustNotSpill,
-  cutBy: preferSingleHost,
+  cutBy: choosePartitions,
   writes: estimateColumnFileBytes,
   formula: [
     '1/(2n) ‖y − Xβ − b‖² + λ (α ‖β‖₁ + (1 − α)/2 ‖β‖²)',

@@ -37,7 +37,8 @@ export async function solveByNewton(
     },
     () => 1,
   );
-  await train(session, request);
+  const scaling = { ...request.options, scalesAll: true };
+  await train(session, { ...request, options: scaling });
   const intercept = session.host.arena.f32[solved.at / 4 + request.data.columns]!;
   return { ...solved, chosen: solved.values.at(-1)!, intercept, metrics: {}, gapScale: scale };
 }

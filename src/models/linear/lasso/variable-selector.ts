@@ -8,11 +8,11 @@ import {
   type Schedule,
   type ScheduleKind,
 } from '../../../engine/scheduler/schedule.ts';
-import { call } from '../../core/parallel/call.ts';
-import { columnVectors, survivorList, type Workspace } from '../solvers/working-set/layout.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
+import { survivorVectors, type Driver } from '../solvers/working-set/layout.ts';
 
 export type SelectionInput = {
-  readonly workspace: Workspace;
+  readonly ctx: Driver;
   readonly l1: number;
   /** Number of variables in `survivors`. */
   readonly survivors: number;
@@ -26,18 +26,18 @@ export type VariableSelector = {
 /** Size of a phase, for schedules that go over all variables. */
 const phaseSize = 64;
 
-function findViolators({ workspace, l1, survivors }: SelectionInput): {
+function findViolators({ ctx, l1, survivors }: SelectionInput): {
   readonly variables: Int32Array;
   readonly priorities: Float64Array;
 } {
-  const list = workspace.at('violators');
-  const priorities = workspace.at('priorities');
-  const kernelArgs = { ...columnVectors(workspace), ...survivorList(workspace, survivors), l1 };
-  const count = call(workspace, 'lasso_violators', { ...kernelArgs, out: list, priorities });
-  return {
-    variables: workspace.arena.i32.slice(list / 4, list / 4 + count),
-    priorities: workspace.arena.f64.slice(priorities / 8, priorities / 8 + count),
-  };
+  const { violators: out, priorities } = ctx.buffers;
+  const count = callKernel(
+    ctx,
+    'lasso_violators',
+    { l1, out, priorities },
+    survivorVectors(ctx, survivors),
+  );
+  return { variables: out.slice(0, count), priorities: priorities.slice(0, count) };
 }
 
 /** Returns up to `limit` variables that violate optimality most. A dynamic schedule picks them among the violators. */
@@ -62,12 +62,10 @@ export function createVariableSelector(
 ): VariableSelector {
   const prng = createPrng(seed, 0);
   let schedule: Schedule | undefined;
-  const pickScheduled = ({ workspace }: SelectionInput, limit: number): Int32Array => {
+  const pickScheduled = ({ ctx }: SelectionInput, limit: number): Int32Array => {
     schedule ??= createSchedule({ kind, variables: columns, want: Math.min(phaseSize, columns) });
-    const { i32, f64 } = workspace.arena;
     const isCandidate = (variable: number) =>
-      (i32[workspace.at('slotOf') / 4 + variable] ?? 0) < 0 &&
-      (f64[workspace.at('penaltyFactors') / 8 + variable] ?? 0) > 0;
+      (ctx.buffers.slotOf[variable] ?? 0) < 0 && (ctx.buffers.penaltyFactors[variable] ?? 0) > 0;
     const picked = new Set<number>();
     // Stop after one pass over all variables: it finds every variable that has no slot.
     for (let tried = 0; picked.size < limit && tried < columns;) {

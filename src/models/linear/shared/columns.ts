@@ -57,7 +57,7 @@ export function chooseColumnPartitions(
 export type RowChunks = Iterable<readonly [count: number, first: number, directory: number]>;
 
 /** Splits a row index into chunks of about a millisecond of work. */
-export function chunkRowIndex(
+function chunkRowIndex(
   ctx: Pick<ColumnContext, 'poll'>,
   data: Samples,
   { at, count }: { readonly at: number; readonly count: number },
@@ -95,18 +95,6 @@ export const readChunks = (
     }
   },
 });
-
-/** Builds the columns of a solver's partition. `at`: memory for their entries; by default it is allocated. */
-export const transposePartition = (
-  ctx: ColumnContext & Parameters<typeof readChunks>[0],
-  range: Range,
-  at?: number,
-): Columns =>
-  buildColumns(ctx, ctx.data, {
-    rows: range.last - range.first,
-    chunks: readChunks(ctx, range),
-    allocateEntries: (bytes) => at ?? ctx.arena.allocate(bytes),
-  });
 
 /** Builds the columns of rows [first, last), which lie on this host, in the arena. */
 export function loadColumns(ctx: ColumnContext, data: Samples, range: Range): Columns {
@@ -208,9 +196,10 @@ function* iterateChunks(
     // Columns are sorted by length, so the first of a chunk is its longest.
     const length = sorted ? readColumnLength(ctx, addresses.starts + 4 * first) : mean;
     const step = Math.max(1, Math.floor(chunkEntries / Math.max(1, length)));
-    const range = { first, count: Math.min(step, count - first) };
-    if (list === 'all') yield { ...range, ...offsetAddresses(columns, first), list: 0 };
-    else yield { ...range, ...addresses, list: list.at + first * 4 };
+    const { place, starts, entries, x } =
+      list === 'all' ? offsetAddresses(columns, first) : addresses;
+    const at = list === 'all' ? 0 : list.at + first * 4;
+    yield { first, count: Math.min(step, count - first), list: at, place, starts, entries, x };
     first += step;
   }
 }
@@ -271,8 +260,8 @@ export function computeColumnDots(
     ctx.kernels.f64_gather(list.count, list.at, sums, out);
     return;
   }
-  for (const { first, count, ...chunk } of iterateChunks(ctx, columns, list)) {
-    const { list: at, place, starts, entries, x } = chunk;
+  for (const chunk of iterateChunks(ctx, columns, list)) {
+    const { first, count, list: at, place, starts, entries, x } = chunk;
     const to = !dense && list === 'all' ? out : out + first * 8;
     if (dense) ctx.kernels.columns_dots_dense(count, at, length, x, v, to);
     else ctx.kernels.columns_dots_sparse(count, at, place, starts, entries, v, to);
@@ -286,8 +275,8 @@ export function addColumns(
   { list, a, v }: { list: ColumnList | 'all'; a: number; v: number },
 ): void {
   const { dense, length } = columns;
-  for (const { first, count, ...chunk } of iterateChunks(ctx, columns, list)) {
-    const { list: at, place, starts, entries, x } = chunk;
+  for (const chunk of iterateChunks(ctx, columns, list)) {
+    const { first, count, list: at, place, starts, entries, x } = chunk;
     const from = !dense && list === 'all' ? a : a + first * 8;
     if (dense) ctx.kernels.columns_add_dense(count, at, length, x, from, v);
     else ctx.kernels.columns_add_sparse(count, at, place, starts, entries, from, v);

@@ -23,7 +23,12 @@ export const standardizeOption = {
   standardize: standardizeFlag('standardize features to unit variance'),
 };
 
-type Options = { readonly standardize: boolean; readonly intercept: boolean };
+type Options = {
+  readonly standardize: boolean;
+  readonly intercept: boolean;
+  /** As the lasso does: categories and words are scaled too, and without an intercept by their root mean square. */
+  readonly scalesAll?: boolean;
+};
 
 /**
  * Distance from 0, in standard deviations, from which a column is centred. Coordinate descent with L1 takes twice the
@@ -43,11 +48,15 @@ type Scaling = {
 /** Factors and means of the columns for --standardize. */
 async function fitFactors(
   session: Session,
-  { data, from }: TrainRequest<Samples, Options>,
+  { data, from, options }: TrainRequest<Samples, Options>,
   centres: Scaling['centres'],
 ) {
   const { means, deviations } = await computeMeanAndStdDev(session, data);
-  const scales = columnScales(data, { deviations, standardize: true });
+  if (options.scalesAll && !options.intercept)
+    deviations.set(deviations.map((x, j) => Math.hypot(x, means[j]!)));
+  const scales = options.scalesAll
+    ? deviations.map((x) => 1 / x)
+    : columnScales(data, { deviations, standardize: true });
   // A column that is constant in the rows of a warm start may have a weight, which a factor of 0 would lose.
   const constant = from === undefined ? 0 : 1;
   const factors = scales.map((scale, j) => (deviations[j]! > 0 ? scale : constant));

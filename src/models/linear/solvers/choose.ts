@@ -5,10 +5,10 @@
 //   working-set    coordinate descent for the squared loss with an L1 penalty
 //
 // sgd and scheduled-cd are the paper's programs, and run only when an option names them.
-import { type Loss, isPiecewiseLinear, isQuadratic } from './problem.ts';
+import { type Loss, isPiecewiseLinear, isQuadratic, countOutputs } from './problem.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { canShardVectors, shardedColumns } from './primal/solve.ts';
 import { countEntries } from '../../core/run.ts';
+import { shouldShard } from './primal/solve.ts';
 
 export type Method = 'primal' | 'dual' | 'working-set';
 
@@ -27,20 +27,19 @@ export function estimateNewtonPasses(data: Samples, loss: Loss): number {
 }
 
 /** The ascent's work at its best. Each row undoes some of the steps of those that share its columns. */
-function estimateAscentPasses(data: Samples, { kind }: Loss): number {
+function estimateAscentPasses(data: Samples, loss: Loss): number {
+  const { kind } = loss;
   if (kind === 'squared' || kind === 'huber' || kind === 'deviance') return Infinity;
-  return 10 + Math.sqrt(data.rows / Math.max(1, data.columns));
+  const rowsPerWeight = data.rows / Math.max(1, data.columns * countOutputs(data, loss).classes);
+  // Dense rows share all columns, and Newton's method multiplies several of them at once.
+  return data.storage === 'f32' ? 20 + 20 * rowsPerWeight : 10 + Math.sqrt(rowsPerWeight);
 }
 
 export function chooseMethod(data: Samples, { loss, alpha }: Objective, hosts: number): Method {
   // Only Newton's method divides its vectors among the hosts.
   if (alpha > 0)
-    return loss.kind === 'squared' && !mustShard(data, hosts) ? 'working-set' : 'primal';
+    return loss.kind === 'squared' && !shouldShard(data, { partitions: hosts, hosts, alpha })
+      ? 'working-set'
+      : 'primal';
   return estimateAscentPasses(data, loss) < estimateNewtonPasses(data, loss) ? 'dual' : 'primal';
 }
-
-const mustShard = (data: Samples, hosts: number): boolean =>
-  hosts > 1 &&
-  canShardVectors(data) &&
-  data.columns >= shardedColumns.always &&
-  data.nonzeros < 12 * data.columns;

@@ -1,15 +1,37 @@
 // How several hosts divide the training of a linear model.
-import type { Objective } from './choose.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { countEntries } from '../../core/run.ts';
-import { countPrimalPartitions } from './primal/solve.ts';
+import { chooseMethod, type Objective } from './choose.ts';
+import { countReplicas } from './dual/solve.ts';
+import { canShardVectors, countPrimalPartitions, shardedColumns } from './primal/solve.ts';
+import { countOutputs, isPiecewiseLinear } from './problem.ts';
 
-/** For `cutBy`. */
+/** True if the hosts are used for their memory, even at a loss of speed. Other objectives would lose too much. */
+function isMemoryBound(data: Samples, { loss, alpha }: Objective): boolean {
+  const isHuge =
+    canShardVectors(data) && Math.min(data.columns, data.nonzeros) >= shardedColumns.always;
+  return isHuge && alpha === 0 && !isPiecewiseLinear(loss) && loss.kind !== 'softmax';
+}
+
+/** For `cutBy`. A step is a Hessian product or a pass of the dual ascent: both sum a vector of all weights. */
 export function chooseLinearPartitions(
   data: Samples,
-  _: Objective,
+  objective: Objective,
   hosts: number,
 ): number | undefined {
-  const count = countPrimalPartitions(data);
-  return count !== undefined && hosts > 1 && countEntries(data) < 2 ** 24 ? 1 : undefined;
+  if (hosts === 1 || isMemoryBound(data, objective)) return undefined;
+  const { loss } = objective;
+  const { outputs } = countOutputs(data, loss);
+  const isDual = chooseMethod(data, objective, hosts) === 'dual';
+  const alone = preferSingleHost(data, hosts, {
+    steps: isPiecewiseLinear(loss) ? 500 : 50,
+    computeNs: (countEntries(data) * (3 + outputs)) / (data.storage === 'csr' ? 2 : 8),
+    roundTrips: 1,
+    bytes: 8 * data.columns * outputs,
+    // Replicas need more passes than the serial ascent.
+    workFactor: isDual && countReplicas(data, loss) === 1 ? 3 : 1,
+  });
+  // With the partitions of a single host, Newton's method gives the same bits.
+  return alone ?? (isDual ? undefined : countPrimalPartitions(data));
 }

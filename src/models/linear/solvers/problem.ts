@@ -66,3 +66,7 @@ export const isPiecewiseLinear = ({ kind }: Loss): boolean =>
 
 export const isQuadratic = ({ kind, parameter = 0 }: Loss): boolean =>
   kind === 'squared' || (kind === 'squared-epsilon-insensitive' && parameter === 0);
+
+/** True if the loss is 0 on a whole interval of scores. */
+export const hasMargin = (loss: Loss): boolean =>
+  isPiecewiseLinear(loss) || (loss.kind.startsWith('squared-') && !isQuadratic(loss));

@@ -2,15 +2,17 @@
 // Newton's method continues from its weights.
 import type { Found } from './primal/layout.ts';
 import type { InitialWeights } from '../../core/warm-start-checks.ts';
-import type { Objective } from './choose.ts';
+import { type Objective, chooseMethod, estimateNewtonPasses } from './choose.ts';
 import { type PrimalProblem, estimatePrimalBytes, solvePrimal } from './primal/solve.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { type Session, nothingToAudit } from '../../core/model.ts';
 import type { SizeEstimate } from '../../core/size-estimate.ts';
-import type { Solution, SolverRequest } from './problem.ts';
+import { type Solution, type SolverRequest, countOutputs } from './problem.ts';
 import { estimateStandardizeBytes } from '../shared/scaled-rows.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
 import { shareCheckpoint } from '../../core/checkpoint-hooks.ts';
+import { estimateDualBytes, solveDual } from './dual/solve.ts';
+import { hasEndedEarly } from '../../core/run.ts';
 
 /** The L2 penalty with a single λ. */
 const defaults = { alpha: 0, lambdaRatio: 0, path: 0, pathRatio: 1, schedule: 'dynamic' } as const;
@@ -52,8 +54,28 @@ export async function solveLinear(
   });
   const session = shareCheckpoint(job);
   if (request.audit) session.warn(nothingToAudit);
-  void method;
-  return solvePrimal(session, request, problem);
+  const { data } = request;
+  const { loss, lambda = 0 } = problem;
+  const resumed = job.keeping?.next?.program;
+  // Newton's method keeps migrated weights as they are; the ascent would rebuild them from duals.
+  const isMigrated = problem.from !== given.from;
+  const first = isMigrated ? 'primal' : (method ?? chooseMethod(data, problem, job.world.size));
+  if (resumed !== 'dual-ascent' && (first !== 'dual' || resumed === 'newton-cg'))
+    return solvePrimal(session, request, problem);
+  const budget = method === 'dual' ? Infinity : estimateNewtonPasses(data, loss);
+  const {
+    bounds,
+    solved: _,
+    ...ascent
+  } = await solveDual(session, request, { ...problem, lambda, budget });
+  const { at, passes, objective, gap } = ascent;
+  if (ascent.converged || passes >= problem.passes || (await hasEndedEarly(session))) {
+    const weights = session.host.arena.f32.subarray(at / 4, at / 4 + data.columns);
+    const nonzeros = weights.reduce((count, weight) => count + Number(weight !== 0), 0);
+    return { ...ascent, values: [{ lambda, objective, gap: gap * objective, nonzeros }] };
+  }
+  const from = splitWeights(at, data, countOutputs(data, loss).outputs);
+  return solvePrimal(session, request, { ...problem, from, bounds, passesDone: passes });
 }
 
 /** Bytes that `solveLinear` allocates on one host, with the standardization around it. */
@@ -65,5 +87,12 @@ export function estimateLinearBytes(
   const scaling =
     (options.standardize ? momentBytes(estimate) : 0) +
     estimateStandardizeBytes(estimate.data, options);
-  return scaling + estimatePrimalBytes(estimate, objective);
+  const isDual = chooseMethod(estimate.data, objective, estimate.hosts ?? 1) === 'dual';
+  return (
+    scaling +
+    Math.max(
+      isDual ? estimateDualBytes(estimate, objective.loss) : 0,
+      estimatePrimalBytes(estimate, objective),
+    )
+  );
 }

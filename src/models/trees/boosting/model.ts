@@ -8,8 +8,9 @@
 // if there are some, else on all rows. Rankings learn from pairs of rows of a group, and their objective is 1 − NDCG:
 // assembly/trees/rank.ts. Trees are grown by second derivatives as in XGBoost (Chen and Guestrin 2016): λ shrinks the
 // values of leaves. A warm start adds trees to a model.
-import { countCells, type Samples } from '../../../engine/dataset/dataset.ts';
+import { countCells } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
+import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { withFeatureStats } from '../../core/feature-stats.ts';
 import { labellingForTask } from '../../core/labels.ts';
 import type { Session } from '../../core/model.ts';
@@ -23,18 +24,12 @@ import { validateStoredTrees } from '../stored.ts';
 import { treeWeights } from '../table.ts';
 import { trainIntervalBounds } from './interval-bounds.ts';
 import { resolveLossName } from './loss.ts';
-import { options, type Options } from './options.ts';
+import { options } from './options.ts';
 import { chooseGroupWidth, prepareBoosting } from './prepare.ts';
 import { chooseShape } from './shape.ts';
 import { createTrainer } from './trainer.ts';
 import { tunesRounds, tuneTrees } from './trials.ts';
-import { countOutputs, isFasterOnOneHost } from './worker-group.ts';
-
-/** 1 if rank 0 should train alone, because the table is small. */
-function preferSingleHost(data: Samples, given: Options, hosts: number): number | undefined {
-  const shape = { ...chooseShape(data, given), values: countCells(data), hosts };
-  return hosts > 1 && isFasterOnOneHost(data, shape) ? 1 : undefined;
-}
+import { countOutputs, estimateRoundCost } from './worker-group.ts';
 
 export const boosting = defineModel({
   name: 'boosting',
@@ -94,7 +89,12 @@ export const boosting = defineModel({
     if (validation !== undefined) return '--validation keeps rows';
     return task === 'ranking' ? '--task ranking keeps rows' : undefined;
   },
-  cutBy: preferSingleHost,
+  cutBy: (data, given, hosts) =>
+    preferSingleHost(
+      data,
+      hosts,
+      estimateRoundCost(data, countCells(data), chooseShape(data, given)),
+    ),
   needs(estimate) {
     const { rows, columns } = estimate.data;
     const outputs = countOutputs(estimate.data);

@@ -12,6 +12,7 @@ import type { WarmStartTrees } from '../table.ts';
 import { sliceColumns, type ColumnSlice, type HistogramLayout } from './layout.ts';
 import { maxLogStep, type Loss } from './loss.ts';
 import type { Holdout } from '../../core/inner-splits.ts';
+import type { StepCost } from '../../core/parallel/single-host.ts';
 
 /** Options that the boosting model passes to its program. */
 export type BoostOptions = BinnedRows &
@@ -198,9 +199,6 @@ const phaseNs = 400_000;
 /** Slowdown of filling histograms in a group: its workers share caches and wait for the slowest. */
 const contentionFactor = 1.4;
 
-/** Cost in ns of a clock with an exchange on several hosts, and of a histogram cell that is exchanged on a link of 1 Gbit/s. */
-const [clockNs, sendNs] = [3_500_000, 40];
-
 type TreeShape = Pick<BoostOptions, 'depth' | 'leaves'>;
 
 /** Each level below the root fills only the smaller children's histograms, so it visits at most half the rows. */
@@ -217,16 +215,16 @@ function fillNs({ data, options }: Pick<GroupContext, 'data' | 'options'>): numb
   return estimateFillNs(rows, options.sparse === undefined ? rows * columns : nonzeros, options);
 }
 
-/** True if a round is too short to pay for exchanging histograms between hosts. `values`: the binned values. */
-export function isFasterOnOneHost(
-  data: Samples,
-  { values, hosts, ...shape }: TreeShape & Readonly<Record<'values' | 'hosts', number>>,
-): boolean {
-  const [{ rows, columns }, outputs] = [data, countOutputs(data)];
-  const cells = (Math.min(256 * columns, values) * shape.leaves) / 2;
-  const clocksNs = Math.min(shape.depth, shape.leaves) * clockNs;
-  const savedNs = outputs * estimateFillNs(rows, values, shape) * (1 - 1 / hosts);
-  return savedNs < clocksNs + outputs * cells * sendNs;
+/** The cost of a round on several hosts, which exchange histograms at each level. `values`: the binned values. */
+export function estimateRoundCost(data: Samples, values: number, shape: TreeShape): StepCost {
+  const outputs = countOutputs(data);
+  const cells = (Math.min(256 * data.columns, values) * shape.leaves) / 2;
+  return {
+    steps: 100,
+    computeNs: outputs * estimateFillNs(data.rows, values, shape),
+    roundTrips: 7 * Math.min(shape.depth, shape.leaves),
+    bytes: 5 * outputs * cells,
+  };
 }
 
 /** Cost in ns of finding a worker's columns in a sparse row, and of a cell in a worker's own copy of a histogram. */

@@ -7,11 +7,10 @@
 // Several classes have no such scaling. Their gap gets ‖Σ β‖₁, which covers intercepts within 1 of their optimum.
 import { sumBy } from '../../../../base/lists.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
-import { clear } from '../../../core/solver/vectors.ts';
 import { computePenalty, viewWeights, type Driver } from './layout.ts';
 import { shortenLocalSteps } from './replicated.ts';
 import type { ProblemState } from './state.ts';
-import { gatherWeights, sumRows } from './tasks.ts';
+import { gatherWeights, keepWeights, sumRows } from './tasks.ts';
 
 /** Allows for the rounding errors that u accumulates in f32. They enter the gap squared. */
 export const minRelativeGap = 1e-8;
@@ -27,22 +26,25 @@ export function computeCoupling(
   return imbalance * loss + (l2 / 2) * (distance + (imbalance * norm) / l2) ** 2;
 }
 
-/** Measures the objective, and keeps the weights if they are the best so far. `atZero`: first sets them to 0. */
+/** Measures the objective, and keeps the weights if they are the best so far. `atZero`: weights of 0 instead. */
 export function* measurePrimal(ctx: Driver, problems: readonly ProblemState[], atZero = false) {
-  const { d, classes, width, outputs } = ctx.shape;
+  if (problems.length === 0) return [];
   const all = problems.map(({ cursor: { problem, limit } }) => ({ problem, limit, atZero }));
-  if (all.length > 0) yield* gatherWeights(ctx);
-  return (yield* sumRows(ctx, all)).map((sums, i) => {
-    const state = problems[i]!;
-    const w = viewWeights(ctx, state.cursor.problem);
-    const primal = sums.loss + computePenalty(ctx, atZero ? clear(ctx, w) : w);
-    if (primal < state.primal) {
-      Object.assign(state, { primal, wrong: sums.wrong });
-      const to = ctx.buffers.solution.byteOffset + state.cursor.problem * 4;
-      ctx.kernels.dual_copy(d + 1, classes, width, w.byteOffset, outputs, to);
-    }
-    return { ...sums, state, primal };
+  yield* gatherWeights(ctx);
+  const measured = (yield* sumRows(ctx, all)).map((sums, i) => {
+    const penalty = atZero ? 0 : computePenalty(ctx, viewWeights(ctx, all[i]!.problem));
+    return { ...sums, state: problems[i]!, primal: sums.loss + penalty };
   });
+  const improved = measured.filter(({ primal, state }) => primal < state.primal);
+  for (const { state, primal, wrong } of improved) Object.assign(state, { primal, wrong });
+  yield* keepWeights(ctx, { atZero, problems: improved.map(({ state }) => state.cursor.problem) });
+  return measured;
+}
+
+/** An inset adds at most inset · Σ |β| to the gap, and may use a quarter of the tolerance. `unit`: the dual over Σ |β|. */
+function chooseInset({ shape, options }: Driver, unit: number): number {
+  const max = shape.isRegression ? (options.loss.parameter ?? 0) : Infinity;
+  return shape.isSmooth ? 0 : Math.min(max, (options.tolerance * unit) / 4);
 }
 
 /** Measures both bounds, and marks the problems that are solved. */
@@ -57,6 +59,10 @@ export function* measureGaps(ctx: Driver, problems: readonly ProblemState[]): St
     state.dual = Math.max(dual || 0, isBoundStrict(ctx) ? state.dual : 0);
     const gap = state.primal - state.dual;
     if (gap / (state.primal || 1) <= tolerance) state.status = 'solved';
+    state.cursor.inset = chooseInset(
+      ctx,
+      state.dual / (sums.positive[0]! + sums.negative[0]! || Infinity),
+    );
     const wasExpected = state.estimate <= state.cursor.threshold;
     if (state.merge && wasExpected && rowGaps > coupling) shortenLocalSteps(state.merge);
     if (state.dual > 0) state.calibration = Math.max(0.1, (0.9 * state.estimate) / gap);

@@ -76,16 +76,16 @@ export function countSlotBytes({ n, width, replicas }: Shape, partition: number)
 export const solver = new Solver({
   name: 'dual-ascent',
   shape: (setup: Setup) => computeShape(setup),
-  buffers: ({ d, outputs, problems }) => ({
-    /** The best weights so far. */
-    solution: f32((d + 1) * outputs),
+  buffers: ({ problems }) => ({
     /** Objective, gap, passes and errors; then each problem's lower bound; then whether it is solved. */
     results: f64(4 + 2 * problems),
   }),
-  local({ d, width, length, slots, replicas }) {
+  local({ d, outputs, width, length, slots, replicas }) {
     // The vectors of assembly/linear/consensus.ts
     const merged = (count: number) => f32(replicas > 1 ? align(count, 4) : 4);
     return {
+      /** The best weights so far. */
+      solution: f32((d + 1) * outputs),
       weights: f32(slots * length),
       implied: merged(length),
       velocity: merged(length),

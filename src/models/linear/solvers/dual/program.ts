@@ -19,13 +19,11 @@ import {
 } from './gap.ts';
 import { countSlotBytes, dualsPiece, solver, type Driver } from './layout.ts';
 import { exceedsBudget, isHopeless } from './progress.ts';
-import { replicated } from './replicated.ts';
+import { advanceReplicas } from './replicated.ts';
 import { findInitialLimit } from './rows.ts';
-import { serial } from './serial.ts';
-import type { Advance, Moments, ProblemState } from './state.ts';
+import { advanceSerially } from './serial.ts';
+import { derivesDuals, type Advance, type Moments, type ProblemState } from './state.ts';
 import { gatherWeights, loadProblems, openPartitions } from './tasks.ts';
-
-const selectSchedule = ({ partitions }: Driver) => (partitions > 1 ? replicated : serial);
 
 /** If another method follows, it keeps a tenth of the passes. */
 function countMaxPasses({ options: { passes, passesDone = 0, budget } }: Driver): number {
@@ -34,8 +32,8 @@ function countMaxPasses({ options: { passes, passesDone = 0, budget } }: Driver)
 
 /** Rows that were shrunk by mistake must return, so margin losses are measured at growing intervals. */
 function planCheck(ctx: Driver, passes: number): number {
-  const isWarm = passes === 0 && ctx.options.from !== undefined;
-  const next = isWarm ? 2 : ctx.shape.hasMargin ? Math.max(6, 3 * passes) : Infinity;
+  const isWarm = passes === 0 && derivesDuals(ctx);
+  const next = isWarm ? 1 : ctx.shape.hasMargin ? Math.max(6, 3 * passes) : Infinity;
   return Math.min(next, countMaxPasses(ctx));
 }
 
@@ -44,6 +42,7 @@ const createProblem = (ctx: Driver, problem: number): ProblemState => ({
     problem,
     passes: 0,
     limit: findInitialLimit(ctx.shape),
+    inset: 0,
     imbalance: [],
     nextCheck: planCheck(ctx, 0),
     threshold: 0,
@@ -55,6 +54,7 @@ const createProblem = (ctx: Driver, problem: number): ProblemState => ({
   rowGaps: 0,
   distance: 0,
   estimate: 0,
+  gapMet: 0,
   calibration: 1,
   history: [],
 });
@@ -62,10 +62,11 @@ const createProblem = (ctx: Driver, problem: number): ProblemState => ({
 function* computeMoments(ctx: Driver): Steps<Moments> {
   const { n, l2, curvature } = ctx.shape;
   const { norms, costs, labels } = yield* openPartitions(ctx);
-  if (!ctx.options.intercept || costs === 0) return { meanNorm: norms / n, boost: 0, intercept: 0 };
+  const scale = { meanNorm: norms / n, condition: (curvature * norms) / (n * l2) };
+  if (!ctx.options.intercept || costs === 0) return { ...scale, boost: 0, intercept: 0 };
   // A larger B² balances the duals sooner, but shortens their steps, unless the penalty is strong.
-  const boost = Math.max(0.09 * norms, (0.01 * n * l2) / curvature) / costs;
-  return { meanNorm: norms / n, boost, intercept: labels / costs };
+  const boost = Math.max(0.09 * norms, (0.005 * n * l2) / curvature) / costs;
+  return { ...scale, boost, intercept: labels / costs };
 }
 
 /** Ends unsolved problems. Their result is never worse than weights of 0. */
@@ -75,17 +76,13 @@ function* abandon(ctx: Driver, problems: readonly ProblemState[]): Steps<void> {
 }
 
 function* startProblems(ctx: Driver, problems: readonly ProblemState[], moments: Moments) {
-  const { n, d, l2, outputs, curvature } = ctx.shape;
+  const { n, d, outputs } = ctx.shape;
   yield* loadProblems(ctx, { first: problems[0]!.cursor.problem, intercept: moments.intercept });
   if (ctx.options.from !== undefined) yield* measurePrimal(ctx, problems);
-  const outlook = {
-    condition: (curvature * moments.meanNorm) / l2,
-    rowsPerWeight: n / (d * outputs),
-  };
+  const outlook = { condition: moments.condition, rowsPerWeight: n / (d * outputs) };
   if (countMaxPasses(ctx) <= 0 || isHopeless(outlook, ctx.options.budget))
     return yield* abandon(ctx, problems);
   for (const state of problems) state.status = 'running';
-  yield* selectSchedule(ctx).start(ctx, problems, moments);
 }
 
 /** Beyond this multiple of the first gap, the replicas have diverged: rounding errors would remain in u. */
@@ -97,7 +94,7 @@ function recordAdvance(
   state: ProblemState,
   { meanNorm, ...advance }: Advance & Moments,
 ): boolean {
-  const { n, isRegression } = ctx.shape;
+  const { n, isRegression, isSmooth } = ctx.shape;
   const { tolerance, budget } = ctx.options;
   const { passes, limit, imbalance, rowGaps, distance } = advance;
   const { cursor, history } = state;
@@ -116,13 +113,17 @@ function recordAdvance(
   const coupling = computeCoupling(ctx, state, typical);
   state.estimate = decay * rowGaps + coupling;
   const work = (history.at(-1)?.work ?? 0) + advance.visits / n;
-  const gap = Math.max(0, rowGaps + coupling) / (value || 1);
+  const gap = Math.max(0, rowGaps + coupling);
+  state.gapMet = gap / (value || 1);
   state.history = [...history, { work, gap }];
-  const hasDiverged = !(gap <= maxGrowth * Math.max(1, state.history[0]!.gap));
+  const hasDiverged = !(gap <= maxGrowth * Math.max(state.dual, state.history[0]!.gap));
   const isExhausted =
-    passes >= countMaxPasses(ctx) || (tolerance <= minRelativeGap && gap < minRelativeGap);
+    passes >= countMaxPasses(ctx) || (tolerance <= minRelativeGap && state.gapMet < minRelativeGap);
   return (
-    hasDiverged || isExhausted || ctx.ending || exceedsBudget(state.history, tolerance, budget)
+    hasDiverged ||
+    isExhausted ||
+    ctx.ending ||
+    exceedsBudget(state.history, { target: tolerance * value, budget, isSmooth })
   );
 }
 
@@ -148,7 +149,11 @@ function* runPass(
     yield* startProblems(ctx, list('waiting').slice(0, ctx.shape.slots), moments);
   }
   const running = list('running');
-  const advances = yield* selectSchedule(ctx).advance(ctx, running, moments);
+  const advances = yield* (ctx.partitions > 1 ? advanceReplicas : advanceSerially)(
+    ctx,
+    running,
+    moments,
+  );
   const mustEnd = running.map((state, i) =>
     recordAdvance(ctx, state, { ...advances[i]!, ...moments }),
   );
@@ -163,14 +168,14 @@ function* runPass(
     running.filter(({ status }, i) => mustEnd[i]! && status !== 'solved'),
   );
   const summary = summarize(ctx, problems);
-  const gapMet = sumBy(running, ({ history }) => history.at(-1)!.gap) / running.length;
+  const gapMet = sumBy(running, (state) => state.gapMet) / running.length;
   ctx.report(
     due.length > 0 && summary.objective < Infinity ? summary : { pass: summary.pass, gapMet },
   );
   return list('running').length + list('waiting').length === 0;
 }
 
-export const dualProgram = solver.program(['solution', 'results'], function* (ctx) {
+export const dualProgram = solver.program(['results'], function* (ctx) {
   const { shape, buffers, partitions, workers } = ctx;
   const moments = yield* computeMoments(ctx);
   const saved = ['solution', 'weights', 'implied', 'velocity', 'start', 'steps'] as const;
@@ -192,6 +197,7 @@ export const dualProgram = solver.program(['solution', 'results'], function* (ct
       home: (partition) => findPartIndex(partitions, workers, partition),
     },
   });
+  if (partitions === 1) ctx.share('solution', 0, buffers.solution.byteLength);
   const { objective, gap, pass } = summarize(ctx, problems);
   const solved = problems.map(({ status }) => Number(status === 'solved'));
   const bounds = problems.map(({ dual }, k) =>

@@ -7,17 +7,29 @@
 // moves a fraction θ_j of the way to u, with momentum (assembly/linear/consensus.ts). All replicas correct the same error
 // in a frequent column, so θ_j = 1/N averages them. They hardly meet in a rare column, so θ_j = 1 adds them up. θ_j is an
 // estimate that ignores correlated columns: if the gap rises, it is lowered towards the safe 1/N.
-import { maxBy } from '../../../../base/lists.ts';
 import { splitRange } from '../../../../base/ranges.ts';
 import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
 import { hostOfWorker, rangeItems } from '../../../core/parallel/phases.ts';
 import { countEntries } from '../../../core/run.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
-import { addSums } from '../../../core/solver/solver.ts';
+import { addSums, type Steps } from '../../../core/solver/solver.ts';
 import { clear } from '../../../core/solver/vectors.ts';
 import { solver, viewIntercepts, type Driver, type Worker } from './layout.ts';
-import { ascendRows, deriveDuals, findNextLimit, prepareOperands, type Round } from './rows.ts';
-import { derivesDuals, type MergeState, type Moments, type Schedule } from './state.ts';
+import {
+  addRounds,
+  ascendRows,
+  deriveDuals,
+  findNextLimit,
+  prepareOperands,
+  type Round,
+} from './rows.ts';
+import {
+  derivesDuals,
+  type Cursor,
+  type MergeState,
+  type Moments,
+  type Schedule,
+} from './state.ts';
 import { locateOnHost } from './tasks.ts';
 
 /** Measured on text and click data. */
@@ -89,20 +101,22 @@ function mergeChange(ctx: Worker, merge: Merge) {
   return hostOfWorker(ctx, ctx.worker) === 0 ? chunks : [];
 }
 
-type RoundPlan = Round & {
-  readonly problem: number;
-  readonly limit: number;
-  readonly merge: Merge;
-};
+type RoundPlan = Round & Pick<Cursor, 'problem' | 'limit' | 'inset'> & { readonly merge: Merge };
 
 /** Writes a replica's Σ Δβ x to `out`, which is 0. With several classes it is faster to ascend on a copy of the weights. */
 function ascendReplica(ctx: Worker, plan: RoundPlan & { readonly partition: number }, out: number) {
   const { start, steps } = ctx.buffers;
   const { d, width, l2 } = ctx.shape;
-  const step = { limit: plan.limit, inverse: 1 / l2, steps, out };
+  const step = { limit: plan.limit, inset: plan.inset, inverse: 1 / l2, steps, out };
   if (width === 1) return ascendRows(ctx, plan, { ...step, w: start, rate: 1, boost: 1 });
   ctx.arena.copy(out, start.byteOffset, start.byteLength);
-  const sums = ascendRows(ctx, plan, { ...step, w: out, rate: 1 / l2, boost: steps[d]! });
+  const sums = ascendRows(ctx, plan, {
+    ...step,
+    steps: plan.merge.minStep < 1 ? steps : 0,
+    w: out,
+    rate: 1 / l2,
+    boost: steps[d]!,
+  });
   ctx.kernels.dual_change(d + 1, width, 1 / l2, steps.byteOffset, start.byteOffset, out);
   return sums;
 }
@@ -146,47 +160,43 @@ export function shortenLocalSteps(merge: MergeState): void {
   if (merge.minStep >= tuning.backoff * tuning.shortestStep) merge.minStep /= tuning.backoff;
 }
 
-export const replicated: Schedule = {
-  *start(ctx, problems, moments) {
-    for (const state of problems) {
-      state.merge = { ...planMerges(ctx, moments).initial, lags: 0, lastGap: 0 };
-      yield* clearVectors(ctx);
-      if (derivesDuals(ctx)) yield* sumImplied(ctx, state.cursor.problem);
-      yield* prepareSteps(ctx, { ...describeMerge(ctx, state.merge, moments), momentum: 0 });
-    }
-  },
+function* startReplicas(ctx: Driver, problem: number, moments: Moments): Steps<MergeState> {
+  const steps = { ...planMerges(ctx, moments).initial, lags: 0, lastGap: 0 };
+  yield* clearVectors(ctx);
+  if (derivesDuals(ctx)) yield* sumImplied(ctx, problem);
+  yield* prepareSteps(ctx, { ...describeMerge(ctx, steps, moments), momentum: 0 });
+  return steps;
+}
 
-  *advance(ctx, [state], moments) {
-    const { shape, options } = ctx;
-    const { problem, limit, passes: pass } = state!.cursor;
-    const steps = state!.merge!;
-    const merge = { ...describeMerge(ctx, steps, moments), ...(pass === 0 && { momentum: 0 }) };
-    const { rounds } = planMerges(ctx, moments);
-    const plan = { problem, limit, pass, rounds, merge, isMixed: options.isMixed };
-    const replies = [];
-    for (let round = 0; round < rounds; round++)
-      replies.push(yield* runRound(ctx, { ...plan, round }));
-    const terms = replies.flat().flatMap(({ replicas }) => replicas);
-    const sums = { ...addSums(terms), violation: maxBy(terms, (term) => term.violation, 0) };
-    const { squares, residuals } = addSums(replies.at(-1)!.flatMap(({ chunks }) => chunks));
-    const coupling = (shape.l2 / 2) * residuals;
-    if (coupling > tuning.maxCouplingRatio * sums.rowGaps)
-      steps.minStep = Math.min(1, 2 * steps.minStep);
-    // The second pass still corrects the overshoot of the first.
-    if (pass > 1 && sums.rowGaps + coupling > steps.lastGap) {
-      steps.damping *= tuning.backoff;
-      steps.momentum /= 2;
-    }
-    steps.lastGap = sums.rowGaps + coupling;
-    const implied = options.intercept ? viewIntercepts(shape, ctx.buffers.implied) : [];
-    const advance = {
-      ...sums,
-      passes: pass + 1,
-      limit: findNextLimit(shape, sums),
-      imbalance: Array.from(implied, (sum) => sum * shape.l2),
-      value: sums.loss + (shape.l2 / 2) * squares,
-      distance: Math.sqrt(residuals),
-    };
-    return [advance];
-  },
+export const advanceReplicas: Schedule = function* (ctx, [state], moments) {
+  const { shape, options } = ctx;
+  const { problem, limit, inset, passes: pass } = state!.cursor;
+  const steps = (state!.merge ??= yield* startReplicas(ctx, problem, moments));
+  const merge = { ...describeMerge(ctx, steps, moments), ...(pass === 0 && { momentum: 0 }) };
+  const { rounds } = planMerges(ctx, moments);
+  const plan = { problem, limit, inset, pass, rounds, merge, isMixed: options.isMixed };
+  const replies = [];
+  for (let round = 0; round < rounds; round++)
+    replies.push(yield* runRound(ctx, { ...plan, round }));
+  const sums = addRounds(replies.flat().flatMap(({ replicas }) => replicas));
+  const { squares, residuals } = addSums(replies.at(-1)!.flatMap(({ chunks }) => chunks));
+  const coupling = (shape.l2 / 2) * residuals;
+  if (coupling > tuning.maxCouplingRatio * sums.rowGaps)
+    steps.minStep = Math.min(1, 2 * steps.minStep);
+  // The second pass still corrects the overshoot of the first.
+  if (pass > 1 && sums.rowGaps + coupling > steps.lastGap) {
+    steps.damping *= tuning.backoff;
+    steps.momentum /= 2;
+  }
+  steps.lastGap = sums.rowGaps + coupling;
+  const implied = options.intercept ? viewIntercepts(shape, ctx.buffers.implied) : [];
+  const advance = {
+    ...sums,
+    passes: pass + 1,
+    limit: findNextLimit(shape, sums, moments.condition),
+    imbalance: Array.from(implied, (sum) => sum * shape.l2),
+    value: sums.loss + (shape.l2 / 2) * squares,
+    distance: Math.sqrt(residuals),
+  };
+  return [advance];
 };

@@ -10,12 +10,13 @@ import { drawOrder } from '../../../core/parallel/orders.ts';
 import { rangeItems } from '../../../core/parallel/phases.ts';
 import { storageCode, weightsAddress } from '../../../core/parallel/rows.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
+import { addSums } from '../../../core/solver/solver.ts';
 import { batchRows, countSlotBytes, dualsPiece, layOutWork, type Worker } from './layout.ts';
 
 /** Number of a file's blocks that a thread has in memory at once. */
 export const residentBlocks = 16;
 /** A row at a random address misses the cache in five arrays, so rows are read in groups of up to this many. */
-const maxGroupRows = 16;
+const maxGroupRows = 32;
 
 /** The rows of a partition, in one problem. */
 type Part = { readonly problem: number; readonly partition: number };
@@ -127,7 +128,7 @@ function* leaseBlocks(ctx: Worker, part: Part, { pass, round, rounds, isMixed }:
 }
 
 /** See `dual_scalar_ascend`. */
-type Step = Readonly<Record<'limit' | 'inverse' | 'rate' | 'boost', number>> &
+type Step = Readonly<Record<'limit' | 'inset' | 'inverse' | 'rate' | 'boost', number>> &
   Readonly<Record<'w' | 'steps' | 'out', Float32Array | number>>;
 
 /** Takes a step for each row of a round. `visits` is their number; the other sums are those of the kernels. */
@@ -160,10 +161,16 @@ export function ascendRows(ctx: Worker, round: Part & Round, step: Step) {
   return { rowGaps: sums[0]!, loss: sums[1]!, violation: sums[2]!, visits };
 }
 
+export const addRounds = (terms: readonly ReturnType<typeof ascendRows>[]) => ({
+  ...addSums(terms),
+  violation: maxBy(terms, ({ violation }) => violation, 0),
+});
+
 /** Sets duals of 0 to −φ′ at the weights `w`, which is a step without curvature. Adds their Σ β (x, 1) / l2 to `out`. */
 export function deriveDuals(ctx: Worker, part: Part, vectors: Pick<Step, 'w' | 'out'>): void {
   const step = {
     limit: findInitialLimit(ctx.shape),
+    inset: 0,
     inverse: 0,
     rate: 1 / ctx.shape.l2,
     boost: 1,
@@ -176,8 +183,13 @@ export function deriveDuals(ctx: Worker, part: Part, vectors: Pick<Step, 'w' | '
 export const findInitialLimit = ({ hasMargin }: Worker['shape']): number =>
   hasMargin ? Infinity : 0;
 
-/** The `limit` after a pass: its largest violation, or without a margin a small fraction of the rows' mean gap. */
+/**
+ * The `limit` after a pass: a fraction of its largest violation, or without a margin of the rows' mean gap. Under a small
+ * `condition` the gap falls too fast for rows to wait.
+ */
 export const findNextLimit = (
   { hasMargin, n }: Worker['shape'],
   { violation, rowGaps }: ReturnType<typeof ascendRows>,
-): number => (hasMargin ? violation || Infinity : (0.02 * rowGaps) / n);
+  condition: number,
+): number =>
+  hasMargin ? 0.15 * violation || Infinity : (0.02 * Math.min(1, condition) * rowGaps) / n;

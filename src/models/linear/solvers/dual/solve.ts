@@ -16,7 +16,6 @@ import {
   computeShape,
   countSlotBytes,
   describeLoss,
-  dualsPiece,
   layOutWork,
   type DualOptions,
 } from './layout.ts';
@@ -24,36 +23,39 @@ import { dualProgram } from './program.ts';
 import { chooseRowOrder } from './row-order.ts';
 import { residentBlocks } from './rows.ts';
 
-/** A replica needs this many vector operations in a pass, and entries for each column that it merges. */
+/**
+ * What a replica needs: vector operations in a pass, rows, and entries for each vector of weights that it merges. With
+ * less, real text takes two to four times the passes of a single replica.
+ */
 export const replicaLimits = {
   operations: 1 << 22,
-  entriesPerColumn: 16,
-  min: 4,
+  rows: 1 << 13,
+  entriesPerVector: 32,
   max: 16,
 } as const;
 
 /**
  * Replicas on a single host: a power of 2 that depends on the data alone, so that results do not depend on the threads.
- * One-vs-rest classes already occupy the threads, and a loss that is not smooth takes too many short passes to merge.
+ * One-vs-rest classes already occupy the threads, a loss that is not smooth takes too many short passes to merge, and
+ * dense rows with one score are vectorized only in a single replica.
  */
 export function countReplicas(data: Samples, loss: Loss): number {
-  const { problems, width, isSmooth } = describeLoss(data, loss);
-  if (problems > 1 || !isSmooth || data.spill !== undefined) return 1;
-  const { operations, entriesPerColumn, min, max } = replicaLimits;
-  const entries = countEntries(data);
+  const { problems, width, isSmooth, length } = describeLoss(data, loss);
+  if (problems > 1 || !isSmooth || data.spill || (width === 1 && data.storage === 'f32')) return 1;
+  const { operations, rows, entriesPerVector, max } = replicaLimits;
+  const work = countEntries(data) * Math.ceil(width / 4);
   const count = Math.min(
     max,
-    (entries * Math.ceil(width / 4)) / operations,
-    entries / data.columns / entriesPerColumn,
+    data.rows / rows,
+    work / Math.max(operations, (entriesPerVector * length) / 4),
   );
-  return count >= min ? 2 ** Math.floor(Math.log2(count)) : 1;
+  return 2 ** Math.floor(Math.log2(Math.max(1, count)));
 }
 
 /** Several hosts must use the partitions that their rows were split by. A resumed run keeps those of its checkpoint. */
 function choosePartitions({ world, keeping }: Session, data: Samples, loss: Loss): number {
   if (world.size > 1) return defaultPartitionCount(world);
-  const saved = keeping?.next?.parts.filter((name) => name.split(' ')[0] === dualsPiece);
-  return saved?.length || countReplicas(data, loss);
+  return keeping?.next?.kept.partitions ?? countReplicas(data, loss);
 }
 
 /** Bytes that the solver allocates on one host. */

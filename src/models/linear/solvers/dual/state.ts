@@ -10,6 +10,8 @@ export type Cursor = {
   passes: number;
   /** The kernels' threshold for skipping rows. */
   limit: number;
+  /** How far steps aim beyond the kink of a loss, so that small errors of the scores add no loss. */
+  inset: number;
   /** Σ β for each intercept; 0 at the optimum. */
   imbalance: readonly number[];
   /** The gap is measured after pass `nextCheck`, or once its estimate is at most `threshold`. */
@@ -33,26 +35,28 @@ export type ProblemState = {
   /** The estimated gap after the last pass, and its ratio to the true gap at the last measurement. */
   estimate: number;
   calibration: number;
+  /** The gap during the last pass, relative to the objective. */
+  gapMet: number;
   history: readonly Sample[];
   merge?: MergeState;
 };
 
-/** `meanNorm`: the rows' mean c ‖x‖². `boost`: B², or 0 without intercepts. `intercept`: its initial value. */
-export type Moments = Readonly<Record<'meanNorm' | 'boost' | 'intercept', number>>;
+/**
+ * `meanNorm`: the rows' mean c ‖x‖². `condition`: see progress.ts. `boost`: B², or 0 without intercepts. `intercept`: its
+ * initial value.
+ */
+export type Moments = Readonly<Record<'meanNorm' | 'condition' | 'boost' | 'intercept', number>>;
 
 /** `value`: the objective as far as the last pass has seen it. `visits`: the rows of all passes. */
 export type Advance = Pick<Cursor, 'passes' | 'limit' | 'imbalance'> &
   Readonly<Record<'rowGaps' | 'value' | 'distance' | 'visits', number>>;
 
-type Operation<T> = (ctx: Driver, problems: readonly ProblemState[], moments: Moments) => Steps<T>;
-
-/** How the rows are visited: by one replica (serial.ts), or by several (replicated.ts). */
-export type Schedule = {
-  /** Prepares the first pass. In a warm start the weights are the given ones, and have been measured. */
-  readonly start: Operation<void>;
-  /** Does the work of about one full pass. */
-  readonly advance: Operation<readonly Advance[]>;
-};
+/** Does the work of about one full pass: by one replica (serial.ts), or by several (replicated.ts). */
+export type Schedule = (
+  ctx: Driver,
+  problems: readonly ProblemState[],
+  moments: Moments,
+) => Steps<readonly Advance[]>;
 
 /** Sets a problem's weights to those that duals of 0 imply. */
 export function resetWeights(ctx: Worker, problem: number, intercept: number): void {

@@ -112,3 +112,30 @@ const sendWeights = solver.task('send', {}, (ctx) =>
 export function* gatherWeights(ctx: Driver): Steps<void> {
   if (ctx.partitions === 1 && ctx.hosts.length > 1) yield* sendWeights(ctx);
 }
+
+/** Every host copies the weights of some problems to its solution. `atZero`: it first clears them. */
+export const keepWeights = solver.workerTask(
+  'keep',
+  {},
+  (
+    ctx,
+    _,
+    { problems, atZero }: { readonly problems: readonly number[]; readonly atZero: boolean },
+  ) => {
+    const { d, classes, width, outputs } = ctx.shape;
+    if (locateOnHost(ctx).member > 0) return;
+    for (const problem of problems) {
+      ctx.poll();
+      if (atZero) resetWeights(ctx, problem, 0);
+      const to = ctx.buffers.solution.byteOffset + problem * 4;
+      ctx.kernels.dual_copy(
+        d + 1,
+        classes,
+        width,
+        viewWeights(ctx, problem).byteOffset,
+        outputs,
+        to,
+      );
+    }
+  },
+);

@@ -23,7 +23,7 @@ export type LegacyState = Pick<Snapshot, 'state' | 'parts'> & {
 };
 
 export type LegacyProgress = {
-  /** Passes of the λ or class that was being solved. */
+  /** If classes were solved in sequence: only the passes of the last. */
   readonly passesDone: number;
   /** For a path: all values of λ, and the solutions of those that were finished. Their gaps are absolute. */
   readonly path?: {
@@ -66,14 +66,13 @@ const readNewton: Reader = (saved) => {
   const width = classes > 1 ? align(classes, 4) : 1;
   const current = joinShards(saved, width, classes > 1 ? 3 : 4);
   if (current === undefined) return undefined;
-  const passesDone = passes - begun;
   if (problems === 1) {
     const path = lambdas.length > 1 && { path: { lambdas: [...lambdas], found } };
-    return { passesDone, ...path, weight: (j, k) => current[j * width + k]! };
+    return { passesDone: passes, ...path, weight: (j, k) => current[j * width + k]! };
   }
   const finished = viewF32(saved.parts['out']);
   return {
-    passesDone,
+    passesDone: passes - begun,
     weight: (j, k) =>
       k < found.length ? finished[j * problems + k]! : k === found.length ? current[j]! : 0,
   };

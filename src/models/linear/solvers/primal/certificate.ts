@@ -33,10 +33,15 @@ export function estimateScoreUnit({ ctx }: Run, value: number): number {
   return parameter + (kind === 'epsilon-insensitive' ? mean : Math.sqrt(2 * mean));
 }
 
-type Gradient = { readonly squares: number; readonly value: number; readonly vector: 'gradient' | 'residual' };
+type Gradient = {
+  readonly squares: number;
+  readonly value: number;
+  readonly vector: 'gradient' | 'residual';
+};
 
 const chargeImbalance = (run: Run, { value, vector }: Gradient): number =>
-  vectors.intercepts(run.ctx, vector).reduce((sum, x) => sum + Math.abs(x), 0) * estimateScoreUnit(run, value);
+  vectors.intercepts(run.ctx, vector).reduce((sum, x) => sum + Math.abs(x), 0) *
+  estimateScoreUnit(run, value);
 
 export function boundSmoothGap(run: Run, gradient: Gradient): number {
   const { l2 } = getPenalty(run);
@@ -61,10 +66,14 @@ export const scanGradient = vectors.reduce(
 function* boundGap(run: Run, gradient: Gradient): Steps<number> {
   const { ctx, point, state } = run;
   const { l1, l2 } = getPenalty(run);
-  if (l1 === 0) return l2 > 0 ? point.rowGaps + boundSmoothGap(run, gradient) : state.progress.decrease;
+  if (l1 === 0)
+    return l2 > 0 ? point.rowGaps + boundSmoothGap(run, gradient) : state.progress.decrease;
   const { inner, excess, largest } = yield* scanGradient(ctx, { l1, l2 });
   const conjugate = point.loss - inner;
-  const dual = Math.max(Math.min(1, l1 / largest) * conjugate, l2 > 0 ? conjugate - excess / (2 * l2) : 0);
+  const dual = Math.max(
+    Math.min(1, l1 / largest) * conjugate,
+    l2 > 0 ? conjugate - excess / (2 * l2) : 0,
+  );
   return point.objective - dual + chargeImbalance(run, gradient);
 }
 
@@ -72,6 +81,6 @@ export function* certify(run: Run): Steps<Certificate> {
   const { ctx, point } = run;
   const squares = yield* centreGradient(run);
   const gap = yield* boundGap(run, { squares, value: point.objective, vector: 'gradient' });
-  const knownBound = ctx.shape.rows * (ctx.options.bounds?.[getProblem(run)] ?? 0);
+  const knownBound = ctx.shape.rows * (run.state.start.bounds[getProblem(run)] ?? 0);
   return { squares, gap: Math.max(0, Math.min(gap, point.objective - knownBound)) };
 }

@@ -12,12 +12,15 @@ const maxProducts = 500;
 type Precision = 'f32' | 'f64';
 
 /** `search` ← the preconditioned residual + β `search`, rounded as the rows will get it. */
-const updateSearch = vectors.update('search', (ctx, { search, product, cells }, [beta, precision]: [number, Precision]) => {
-  const at = search.byteOffset;
-  if (beta === 0) copy(ctx, product, search);
-  else ctx.kernels.f64_xpay(search.length, beta, product.byteOffset, at);
-  if (precision === 'f32') ctx.kernels.weights_round(cells, at, at);
-});
+const updateSearch = vectors.update(
+  'search',
+  (ctx, { search, product, cells }, [beta, precision]: [number, Precision]) => {
+    const at = search.byteOffset;
+    if (beta === 0) copy(ctx, product, search);
+    else ctx.kernels.f64_xpay(search.length, beta, product.byteOffset, at);
+    if (precision === 'f32') ctx.kernels.weights_round(cells, at, at);
+  },
+);
 
 type Ridges = Readonly<Record<'l2' | 'damping' | 'intercepts', number>>;
 
@@ -41,10 +44,13 @@ export function* multiply(run: Run, precision: Precision = 'f64'): Steps<number>
   return (yield* addRidges(ctx, { l2, damping, intercepts: getInterceptRidge(run) })).curvature;
 }
 
-const advance = vectors.update('advance', (ctx, { search, product, direction, residual }, step: number) => {
-  axpy(ctx, step, search, direction);
-  axpy(ctx, -step, product, residual);
-});
+const advance = vectors.update(
+  'advance',
+  (ctx, { search, product, direction, residual }, step: number) => {
+    axpy(ctx, step, search, direction);
+    axpy(ctx, -step, product, residual);
+  },
+);
 
 export type Iterate = {
   readonly products: number;
@@ -52,9 +58,8 @@ export type Iterate = {
   readonly ratio: number;
   /** The squared norm of the centred residual. */
   readonly squares: number;
-  /** Decrease of the quadratic model so far, and by the last product. */
+  /** Decrease of the quadratic model so far. */
   readonly decrease: number;
-  readonly gain: number;
 };
 
 /** Improves `direction` and its `residual` until `isDone`. */
@@ -66,15 +71,20 @@ export function* runConjugateGradients(
   const { ctx } = run;
   const first = yield* precondition(run);
   let [rho, beta] = [first.rho, 0];
-  let iterate: Iterate = { products: 0, ratio: 1, squares: first.squares, decrease: 0, gain: 0 };
+  let iterate: Iterate = { products: 0, ratio: 1, squares: first.squares, decrease: 0 };
   while (rho > 1e-28 * first.rho && iterate.products < maxProducts) {
-    updateSearch(ctx, [beta, precision]);
+    updateSearch(ctx, [beta, ctx.shape.isSharded ? precision : 'f64']);
     const step = rho / (yield* multiply(run, precision));
     if (!(step > 0 && step < Infinity)) break;
     advance(ctx, step);
     const { rho: next, squares } = yield* precondition(run);
     const [gain, ratio] = [(step * rho) / 2, Math.sqrt(Math.max(0, next) / first.rho)];
-    iterate = { products: iterate.products + 1, ratio, squares, decrease: iterate.decrease + gain, gain };
+    iterate = {
+      products: iterate.products + 1,
+      ratio,
+      squares,
+      decrease: iterate.decrease + gain,
+    };
     if (isDone(iterate) || ctx.ending) break;
     [rho, beta] = [next, next / rho];
   }

@@ -16,25 +16,38 @@ function locateField(shard: Shard<never>, vector: Float64Array, field: Field) {
 }
 
 /** For each field: the number of its features in the shard, then their sum for each output. */
-export const sumFields = (ctx: VectorContext, shard: Shard<never>, vector: Float64Array, fields: readonly Field[]) =>
+export const sumFields = (
+  ctx: VectorContext,
+  shard: Shard<never>,
+  vector: Float64Array,
+  fields: readonly Field[],
+) =>
   fields.flatMap((field) => {
     const [part, sums] = [locateField(shard, vector, field), shard.operands.fill(0)];
     callKernel(ctx, 'outputs_dot', { y: null, sums }, part);
     return [part.columns, ...sums];
   });
 
-type Projection = { name: Name; classes: number; fields: readonly Field[]; sums: readonly number[] };
+type Projection = {
+  name: Name;
+  classes: number;
+  fields: readonly Field[];
+  sums: readonly number[];
+};
 
-const project = vectors.update('deflate', (ctx, shard, { name, classes, fields, sums }: Projection) => {
-  const { width, cells, operands: shifts, [name]: x } = shard;
-  fields.forEach((field, i) => {
-    const first = i * (width + 1);
-    for (let k = 0; k < width; k++) shifts[k] = sums[first + 1 + k]! / sums[first]!;
-    callKernel(ctx, 'outputs_subtract', { shifts }, locateField(shard, x, field));
-    for (let k = cells; k < x.length; k++) x[k]! += field.value * shifts[k - cells]!;
-  });
-  if (classes > 1) ctx.kernels.classes_centre(x.length / width, classes, x.byteOffset);
-});
+const project = vectors.update(
+  'deflate',
+  (ctx, shard, { name, classes, fields, sums }: Projection) => {
+    const { width, cells, operands: shifts, [name]: x } = shard;
+    fields.forEach((field, i) => {
+      const first = i * (width + 1);
+      for (let k = 0; k < width; k++) shifts[k] = sums[first + 1 + k]! / sums[first]!;
+      callKernel(ctx, 'outputs_subtract', { shifts }, locateField(shard, x, field));
+      for (let k = cells; k < x.length; k++) x[k]! += field.value * shifts[k - cells]!;
+    });
+    if (classes > 1) ctx.kernels.classes_centre(x.length / width, classes, x.byteOffset);
+  },
+);
 
 /** `sums`: those of `sumFields` over all shards. */
 export const deflate = ({ ctx, fields }: Run, name: Name, sums: readonly number[]): void =>

@@ -23,17 +23,33 @@ const blockColumns = 64;
 
 type Matrix = { readonly offset: number; readonly stride: number };
 
-function factorRows({ kernels, buffers }: Pick<Driver, 'kernels' | 'buffers'>, { offset, stride }: Matrix, left: number, first: number): void {
+function factorRows(
+  { kernels, buffers }: Pick<Driver, 'kernels' | 'buffers'>,
+  { offset, stride }: Matrix,
+  left: number,
+  first: number,
+): void {
   const [last, right] = [Math.min(stride, first + blockColumns), left + blockColumns];
-  kernels.factor_block(first, last, left, right, buffers.floors.byteOffset, stride, buffers.gram.byteOffset + offset * 8);
+  kernels.factor_block(
+    first,
+    last,
+    left,
+    right,
+    buffers.floors.byteOffset,
+    stride,
+    buffers.gram.byteOffset + offset * 8,
+  );
 }
 
-const factorBelow = solver.parallelFor('factor', (ctx, { first, last }, [matrix, left]: [Matrix, number]) => {
-  for (let block = first; block < last; block++) {
-    ctx.poll();
-    factorRows(ctx, matrix, left, left + (block + 1) * blockColumns);
-  }
-});
+const factorBelow = solver.parallelFor(
+  'factor',
+  (ctx, { first, last }, [matrix, left]: [Matrix, number]) => {
+    for (let block = first; block < last; block++) {
+      ctx.poll();
+      factorRows(ctx, matrix, left, left + (block + 1) * blockColumns);
+    }
+  },
+);
 
 /** Factorizes the matrix + l2 I in place. Returns the function that solves with it. */
 function* factorize(ctx: Driver, matrix: Matrix, l2: number) {
@@ -49,7 +65,13 @@ function* factorize(ctx: Driver, matrix: Matrix, l2: number) {
   }
   return (x: Float64Array): void => {
     for (const transposed of [0, 1]) {
-      ctx.kernels.factor_substitute(x.length, transposed, stride, gram.byteOffset + offset * 8, x.byteOffset);
+      ctx.kernels.factor_substitute(
+        x.length,
+        transposed,
+        stride,
+        gram.byteOffset + offset * 8,
+        x.byteOffset,
+      );
     }
   };
 }
@@ -122,7 +144,14 @@ function* factorActiveRows(run: Run): Steps<(x: Float64Array) => void> {
   const count = yield* computeRowGram(ctx);
   const solve = yield* factorize(ctx, { offset: 0, stride: align(count, 4) }, l2);
   const [d, y] = [ctx.shape.columns, ctx.buffers.column.subarray(0, count)];
-  const rows = { storage: storageCode.f32, count, directory: ctx.buffers.activeIndex, d, width: 1, work: 0 };
+  const rows = {
+    storage: storageCode.f32,
+    count,
+    directory: ctx.buffers.activeIndex,
+    d,
+    width: 1,
+    work: 0,
+  };
   return (x) => {
     x[d] = 0;
     callKernel(ctx, 'rows_multiply', { scale: 1, V: x, Z: y }, rows);
@@ -144,5 +173,7 @@ export function planFactor(run: Run) {
   const byFeatures = maxFeatures > 0 ? classes * (gram + d ** 3 / 6) : Infinity;
   // A solve over rows also multiplies by them twice, and a factor serves several solves.
   const byRows = m > 0 && m <= maxRows ? m * d * (m / 2 + 200) + m ** 3 / 6 : Infinity;
-  return byRows < byFeatures ? { cost: byRows, build: factorActiveRows } : { cost: byFeatures, build: factorFeatures };
+  return byRows < byFeatures
+    ? { cost: byRows, build: factorActiveRows }
+    : { cost: byFeatures, build: factorFeatures };
 }

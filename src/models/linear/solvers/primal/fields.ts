@@ -38,7 +38,10 @@ function listFields(bounds: Int32Array): readonly Field[] {
 
 /** The bounds of the entries of a worker's rows; none if these have no fields. */
 const boundEntries = solver.workerTask('bounds', {}, (ctx, partitions) => {
-  const bounds = ctx.array('i32', 2 * half).fill(2 ** 31 - 1, 0, half).fill(-(2 ** 31), half);
+  const bounds = ctx
+    .array('i32', 2 * half)
+    .fill(2 ** 31 - 1, 0, half)
+    .fill(-(2 ** 31), half);
   let hasFields: boolean | undefined;
   for (const index of rangeItems(partitions)) {
     ctx.partition(index).scan(({ count, directory }) => {
@@ -55,7 +58,8 @@ const boundEntries = solver.workerTask('bounds', {}, (ctx, partitions) => {
 export function* findFields(ctx: Driver): Steps<readonly Field[]> {
   const { intercept, alpha, loss } = ctx.options;
   // A shift would destroy the zeros of the L1 penalty, and Crammer–Singer damps its intercepts.
-  if (ctx.data.storage !== 'csr' || !intercept || alpha > 0 || loss.kind === 'crammer-singer') return [];
+  if (ctx.data.storage !== 'csr' || !intercept || alpha > 0 || loss.kind === 'crammer-singer')
+    return [];
   const all = yield* boundEntries(ctx);
   if (all.some(({ length }) => length === 0)) return [];
   const merge = (i: number) => (i < half ? Math.min : Math.max)(...all.map((bounds) => bounds[i]!));

@@ -15,14 +15,29 @@ type Sample = Readonly<Record<'output' | 'spacing', number>>;
 const allRows: Sample = { output: 0, spacing: 0 };
 
 /** Visits the sampled rows. Their index entries are in the scratch `kept`, and their weights in U. */
-function scanSample(ctx: Worker, rows: Rows, { output, spacing }: Sample, visit: (chunk: Chunk<unknown>, count: number) => void): void {
+function scanSample(
+  ctx: Worker,
+  rows: Rows,
+  { output, spacing }: Sample,
+  visit: (chunk: Chunk<unknown>, count: number) => void,
+): void {
   const [{ kernels }, { width }, { U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
   const isSoftmax = Number(ctx.options.loss.kind === 'softmax');
   let carry = spacing / 2;
   rows.scan((chunk) => {
     const { count, directory, weights } = chunk;
     const H = locateRow(ctx, rows, chunk.row).curvature;
-    carry = kernels.curvature_sample(count, width, output, spacing, carry, isSoftmax, weights, H, U);
+    carry = kernels.curvature_sample(
+      count,
+      width,
+      output,
+      spacing,
+      carry,
+      isSoftmax,
+      weights,
+      H,
+      U,
+    );
     visit(chunk, kernels.rows_keep_nonzero(count, directory, 1, U, kept));
   });
 }
@@ -40,17 +55,33 @@ const sumBand = solver.task(
     const { first, last } = band;
     const [stride, G] = [align(last, 4), rows.term.byteOffset];
     const { U, kept, panel: packed } = getMemory(ctx);
-    const [features, centre, slots] = [buffers.features.byteOffset, buffers.centre.byteOffset, buffers.slots.byteOffset];
+    const [features, centre, slots] = [
+      buffers.features.byteOffset,
+      buffers.centre.byteOffset,
+      buffers.slots.byteOffset,
+    ];
     let filled = 0;
     const flush = () => {
       if (filled > 0) kernels.panel_square(first, last, filled, packed, stride, G);
       filled = 0;
     };
     scanSample(ctx, rows, band, ({ storage, scale, work }, count) => {
-      if (data.storage === 'csr') kernels.gram_add_sparse(count, kept, U, slots, first, last, stride, G, work);
-      for (let i = 0; data.storage !== 'csr' && i < count; ) {
+      if (data.storage === 'csr')
+        kernels.gram_add_sparse(count, kept, U, slots, first, last, stride, G, work);
+      for (let i = 0; data.storage !== 'csr' && i < count;) {
         const n = Math.min(count - i, panel.depth - filled);
-        kernels.panel_append(storage, n, kept + i * 16, scale, U + i * 8, last, features, centre, filled, packed);
+        kernels.panel_append(
+          storage,
+          n,
+          kept + i * 16,
+          scale,
+          U + i * 8,
+          last,
+          features,
+          centre,
+          filled,
+          packed,
+        );
         [i, filled] = [i + n, filled + n];
         if (filled === panel.depth) flush();
       }
@@ -60,10 +91,17 @@ const sumBand = solver.task(
 );
 
 /** Multiply-adds, or their equivalent in time, of a Gram matrix over `order` features and `rows` rows. */
-export function estimateGramCost({ shape, partitions }: Driver, order: number, rows: number): number {
+export function estimateGramCost(
+  { shape, partitions }: Driver,
+  order: number,
+  rows: number,
+): number {
   const { data, rowEntries } = shape;
   const bands = Math.ceil(order ** 2 / 2 / sliceCells);
-  const perRow = data.storage === 'csr' ? 6 * Math.min(order, rowEntries) ** 2 + 12 * bands * rowEntries : order * (order / 2 + 8 * bands);
+  const perRow =
+    data.storage === 'csr'
+      ? 6 * Math.min(order, rowEntries) ** 2 + 12 * bands * rowEntries
+      : order * (order / 2 + 8 * bands);
   return rows * perRow + 30 * bands * shape.rows + 3 * partitions * order ** 2;
 }
 
@@ -78,7 +116,11 @@ export function* computeFeatureGram(
 ): Steps<void> {
   const { kernels, buffers, shape, data } = ctx;
   const { means, diagonal, cells, width } = vectors.view(ctx);
-  const [order, stride, total] = [features.length, align(features.length, 4), means[cells + output]!];
+  const [order, stride, total] = [
+    features.length,
+    align(features.length, 4),
+    means[cells + output]!,
+  ];
   buffers.features.set(features);
   buffers.slots.fill(-1);
   features.forEach((j, slot) => {
@@ -87,18 +129,30 @@ export function* computeFeatureGram(
   });
   // Sparse rows are centred afterwards, which is exact only for all of them.
   const spacing = rows < shape.rows && data.storage !== 'csr' ? total / rows : 0;
-  for (let first = 0; first < order; ) {
+  for (let first = 0; first < order;) {
     const height = (Math.sqrt(first ** 2 + 4 * sliceCells) - first) / 2;
     const last = Math.min(order, first + 4 * Math.floor(height / 4));
     yield* sumBand(ctx, { first, last, output, spacing });
     const [bytes, to] = [align(last, 4) * 8, G.byteOffset + first * stride * 8];
-    kernels.rows_repack(align(last - first, 4), bytes, bytes, stride * 8, buffers.band.byteOffset, to);
+    kernels.rows_repack(
+      align(last - first, 4),
+      bytes,
+      bytes,
+      stride * 8,
+      buffers.band.byteOffset,
+      to,
+    );
     first = last;
   }
   features.forEach((j, slot) => {
-    const [row, cell, exact] = [G.byteOffset + slot * stride * 8, slot * (stride + 1), diagonal[j * width + output]!];
+    const [row, cell, exact] = [
+      G.byteOffset + slot * stride * 8,
+      slot * (stride + 1),
+      diagonal[j * width + output]!,
+    ];
     const { centre } = buffers;
-    if (data.storage === 'csr') kernels.f64_axpy(slot + 1, -total * centre[slot]!, centre.byteOffset, row);
+    if (data.storage === 'csr')
+      kernels.f64_axpy(slot + 1, -total * centre[slot]!, centre.byteOffset, row);
     // A sample can miss a rare feature.
     if (G[cell]! < exact / 4 || exact === 0) G[cell] = exact;
   });
@@ -112,17 +166,21 @@ const countActiveRows = solver.workerTask('count-active', {}, (ctx, partitions) 
   }),
 );
 
-const gatherActiveRows = solver.task('gather-active', { reads: ['centre'] }, (ctx, rows, counts: readonly number[]) => {
-  const { activeRows, centre: means } = ctx.buffers;
-  const [stride, { U, kept: directory }] = [align(ctx.shape.columns, 4), getMemory(ctx)];
-  const first = sumBy(counts.slice(0, rows.index)) * stride * 4;
-  let out = activeRows.byteOffset + first;
-  scanSample(ctx, rows, allRows, (chunk, count) => {
-    callKernel(ctx, 'rows_centre', { count, directory, U, means, stride, out }, chunk);
-    out += count * stride * 4;
-  });
-  ctx.share('activeRows', first, counts[rows.index]! * stride * 4);
-});
+const gatherActiveRows = solver.task(
+  'gather-active',
+  { reads: ['centre'] },
+  (ctx, rows, counts: readonly number[]) => {
+    const { activeRows, centre: means } = ctx.buffers;
+    const [stride, { U, kept: directory }] = [align(ctx.shape.columns, 4), getMemory(ctx)];
+    const first = sumBy(counts.slice(0, rows.index)) * stride * 4;
+    let out = activeRows.byteOffset + first;
+    scanSample(ctx, rows, allRows, (chunk, count) => {
+      callKernel(ctx, 'rows_centre', { count, directory, U, means, stride, out }, chunk);
+      out += count * stride * 4;
+    });
+    ctx.share('activeRows', first, counts[rows.index]! * stride * 4);
+  },
+);
 
 /** The triangle is divided among threads in this many bands of equal area. */
 const rowBands = 64;
@@ -130,16 +188,29 @@ const rowBands = 64;
 const squareActiveRows = solver.parallelFor('row-gram', (ctx, bands, order: number) => {
   const { arena, kernels, buffers, shape } = ctx;
   const [stride, rowBytes] = [align(order, 4), align(shape.columns, 4) * 4];
-  const [first = 0, last = 0] = [bands.first, bands.last].map((band) => align(Math.ceil(order * Math.sqrt(band / rowBands)), 4));
+  const [first = 0, last = 0] = [bands.first, bands.last].map((band) =>
+    align(Math.ceil(order * Math.sqrt(band / rowBands)), 4),
+  );
   const G = clear(ctx, buffers.gram.subarray(first * stride, last * stride)).byteOffset;
   const packed = getMemory(ctx).panel;
   arena.wipe(packed, last * panel.rowBytes);
   for (let left = 0; first < last && left < shape.columns; left += panel.depth) {
-    const [depth, from] = [Math.min(panel.depth, shape.columns - left), buffers.activeRows.byteOffset + left * 4];
-    for (let i = 0; i < Math.min(last, order); i++) kernels.f32_widen(depth, from + i * rowBytes, packed + i * panel.rowBytes);
+    const [depth, from] = [
+      Math.min(panel.depth, shape.columns - left),
+      buffers.activeRows.byteOffset + left * 4,
+    ];
+    for (let i = 0; i < Math.min(last, order); i++)
+      kernels.f32_widen(depth, from + i * rowBytes, packed + i * panel.rowBytes);
     for (let top = first; top < last; top += 128) {
       ctx.poll();
-      kernels.panel_square(top, Math.min(last, top + 128), depth, packed, stride, G + (top - first) * stride * 8);
+      kernels.panel_square(
+        top,
+        Math.min(last, top + 128),
+        depth,
+        packed,
+        stride,
+        G + (top - first) * stride * 8,
+      );
     }
   }
 });
@@ -152,7 +223,8 @@ export function* computeRowGram(ctx: Driver): Steps<number> {
   const counts = (yield* countActiveRows(ctx)).flat();
   const order = sumBy(counts);
   yield* gatherActiveRows(ctx, counts);
-  for (let i = 0; i < order; i++) activeIndex[4 * i] = activeRows.byteOffset + i * align(columns, 4) * 4;
+  for (let i = 0; i < order; i++)
+    activeIndex[4 * i] = activeRows.byteOffset + i * align(columns, 4) * 4;
   yield* squareActiveRows(ctx, rowBands, order);
   return order;
 }

@@ -12,7 +12,7 @@ import { Solver } from '../../../core/solver/solver.ts';
 import { blockBytes } from '../../shared/block.ts';
 import type { LambdaOptions } from '../../shared/lambdas.ts';
 import { defineResultTable } from '../../shared/results.ts';
-import { countOutputs, isPiecewiseLinear, type Problem } from '../problem.ts';
+import { countOutputs, hasMargin, type Problem } from '../problem.ts';
 
 /** The result for one λ, or for one one-vs-rest class. Its gap is absolute. */
 export type Found = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonzeros'>;
@@ -34,8 +34,16 @@ export type PrimalOptions = Omit<Problem, 'lambda'> &
 
 /** The first `savedVectors` outlive an iteration. `anchor`: the weights at which the Hessian was factorized. */
 export const vectorNames = [
-  'weights', 'anchor', 'means', 'diagonal',
-  'gradient', 'previous', 'direction', 'residual', 'search', 'product',
+  'weights',
+  'anchor',
+  'means',
+  'diagonal',
+  'gradient',
+  'previous',
+  'direction',
+  'residual',
+  'search',
+  'product',
 ] as const;
 export const savedVectors = 4;
 
@@ -52,7 +60,9 @@ const maxWorkingSet = 4096;
 function planMatrices(data: Samples, { alpha, isSharded }: PrimalOptions, classes: number) {
   const { rows, columns, spill } = data;
   const { min, max, onDisk } = matrixCells;
-  const cells = isSharded ? 0 : Math.min(spill ? onDisk : max, Math.max(min, 4 * countEntries(data)));
+  const cells = isSharded
+    ? 0
+    : Math.min(spill ? onDisk : max, Math.max(min, 4 * countEntries(data)));
   const order = Math.floor(Math.sqrt(cells / classes));
   if (alpha > 0) return { maxFeatures: Math.min(columns, order, maxWorkingSet), maxRows: 0 };
   const smaller = Math.min(rows, columns);
@@ -69,10 +79,18 @@ export function computeShape({ data, options }: { data: Samples; options: Primal
   const width = classes === 1 ? 1 : align(classes, 2);
   const rowEntries = countEntries(data) / Math.max(1, rows);
   return {
-    data, rows, columns, classes, problems, outputs, width, rowEntries, isSharded,
+    data,
+    rows,
+    columns,
+    classes,
+    problems,
+    outputs,
+    width,
+    rowEntries,
+    isSharded,
     ...planMatrices(data, options, classes),
     hasL1: alpha > 0,
-    hasMultipliers: isPiecewiseLinear(loss),
+    hasMultipliers: hasMargin(loss),
     /** A softmax rarely needs a line search, and its scores could outgrow the data. */
     keepsScores: loss.kind !== 'softmax',
     solutions: Math.max(problems, path),
@@ -84,7 +102,12 @@ export type Shape = ReturnType<typeof computeShape>;
 
 /** `exhausted`: number of solutions that used up their iterations. */
 export const results = defineResultTable('results', ['passes', 'wrong', 'solved', 'exhausted']);
-export const solutionRecords = defineResultTable('solutions', ['lambda', 'objective', 'gap', 'nonzeros']);
+export const solutionRecords = defineResultTable('solutions', [
+  'lambda',
+  'objective',
+  'gap',
+  'nonzeros',
+]);
 
 function listBuffers(shape: Shape) {
   const { data, columns, classes, maxFeatures, maxRows, hasL1 } = shape;
@@ -111,7 +134,7 @@ export const solver = new Solver({
   shape: computeShape,
   buffers: listBuffers,
   local: ({ columns, outputs, isSharded, maxRows }) => ({
- activeRows: f32(maxRows * align(columns, 4)),
+    activeRows: f32(maxRows * align(columns, 4)),
     model: f32((columns + 1) * outputs),
     slice: f32(isSharded ? sliceCells : 0),
   }),

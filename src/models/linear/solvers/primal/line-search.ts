@@ -1,5 +1,4 @@
 // Moves the weights along `direction`. The full step is evaluated first, and is usually taken.
-import { TUNE } from './tune.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { axpy, copy, dot } from '../../../core/solver/vectors.ts';
 import { vectors } from './layout.ts';
@@ -10,14 +9,17 @@ const maxTrials = 60;
 /** Relative error of a sum over the rows. */
 export const roundingError = 1e-13;
 
-/** The slope may keep these fractions of its size: after the full step, and after a search. */
+/** The slope may keep these fractions of its size: where another trial takes a pass over the rows, and where only their scores. */
 const flatness = { full: 0.2, searched: 0.05 } as const;
 
-const beginLine = vectors.reduce('line', (ctx, { cells, weights, previous, direction, gradient }) => {
-  const [w, p] = [weights.subarray(0, cells), direction.subarray(0, cells)];
-  copy(ctx, weights, previous);
-  return { slope: dot(ctx, gradient, direction), cross: dot(ctx, w, p), squares: dot(ctx, p, p) };
-});
+const beginLine = vectors.reduce(
+  'line',
+  (ctx, { cells, weights, previous, direction, gradient }) => {
+    const [w, p] = [weights.subarray(0, cells), direction.subarray(0, cells)];
+    copy(ctx, weights, previous);
+    return { slope: dot(ctx, gradient, direction), cross: dot(ctx, w, p), squares: dot(ctx, p, p) };
+  },
+);
 
 const move = vectors.update('move', (ctx, { weights, previous, direction }, step: number) => {
   copy(ctx, previous, weights);
@@ -37,8 +39,17 @@ function* moveTo(run: Run, step: number): Steps<Trial> {
 }
 
 /** The next step in the search for a zero of the slope: by the secant, kept away from the ends of the bracket. */
-function proposeStep(start: Trial, low: Trial, high: Trial | undefined, mustBisect: boolean): number {
-  if (high === undefined) return low.step * Math.min(4, Math.max(1.3, start.slope / Math.min(-1e-300, start.slope - low.slope)));
+function proposeStep(
+  start: Trial,
+  low: Trial,
+  high: Trial | undefined,
+  mustBisect: boolean,
+): number {
+  if (high === undefined)
+    return (
+      low.step *
+      Math.min(4, Math.max(1.3, start.slope / Math.min(-1e-300, start.slope - low.slope)))
+    );
   const fraction = low.slope / (low.slope - high.slope) || 0;
   if (low.step === 0) return high.step * Math.min(mustBisect ? 0.1 : 0.9, Math.max(0.01, fraction));
   if (mustBisect) return Math.sqrt(low.step * high.step);
@@ -53,7 +64,8 @@ export function* searchLine(run: Run): Steps<number> {
   if (!(slope < 0)) return 0;
   const start: Trial = { step: 0, value: point.value, slope };
   const isFlat = (trial: Trial, fraction: number) =>
-    Math.abs(trial.slope) <= -fraction * slope && trial.value <= start.value + roundingError * Math.abs(start.value);
+    Math.abs(trial.slope) <= -fraction * slope &&
+    trial.value <= start.value + roundingError * Math.abs(start.value);
   function* probe(step: number): Steps<Trial> {
     const rows = yield* probeScores(ctx, [describeLoss(run), step]);
     const penalty = point.value - point.smoothed + l2 * step * (cross + (step * squares) / 2);
@@ -63,11 +75,12 @@ export function* searchLine(run: Run): Steps<number> {
   let trial = yield* moveTo(run, 1);
   if (isFlat(trial, flatness.full)) return 1;
   let [low, high, wasShort]: [Trial, (Trial | undefined)?, (boolean | undefined)?] = [start];
-  for (let i = 0; !isFlat(trial, keepsScores ? flatness.searched : TUNE('flat', 0.25)); i++) {
+  for (let i = 0; !isFlat(trial, keepsScores ? flatness.searched : flatness.full); i++) {
     const isShort = trial.slope < 0;
     if (isShort) low = trial;
     else high = trial;
-    if (i === maxTrials || low.step > (1 - 1e-9) * (high?.step ?? Infinity)) return (yield* moveTo(run, low.step)).step;
+    if (i === maxTrials || low.step > (1 - 1e-9) * (high?.step ?? Infinity))
+      return (yield* moveTo(run, low.step)).step;
     const step = proposeStep(start, low, high, isShort === wasShort);
     trial = yield* keepsScores ? probe(step) : moveTo(run, step);
     wasShort = isShort;

@@ -1,38 +1,90 @@
 // The augmented Lagrangian method for piecewise linear losses (Rockafellar 1976). Newton's method minimizes the loss as
 // assembly/primal/losses.ts smooths it. Then the multipliers move to the rows' gradients, and σ grows.
-import { TUNE } from './tune.ts';
+//
+// σ follows the size of the multipliers. On separable data these are tiny, and with a larger σ every step would stop at
+// the next row that reaches its margin. Squared margin losses have the same trouble there, and get the same cure.
 import type { Steps } from '../../../core/solver/solver.ts';
 import { estimateScoreUnit, getTarget } from './certificate.ts';
 import { solver } from './layout.ts';
-import { describeLoss, evaluate, storeMultipliers } from './objective.ts';
-import type { Run } from './state.ts';
+import { describeLoss, evaluate, hasClassLabels, storeMultipliers } from './objective.ts';
+import { isPiecewiseLinear } from '../problem.ts';
+import { isSmoothed, type Run } from './state.ts';
+
+const schedule = {
+  /** The first σ as a multiple of the mean multiplier, and the excess over its due value at which σ is lowered. */
+  first: 3,
+  maxExcess: 10,
+  /** σ doubles after a subproblem that took at most this many iterations. Faster growth costs more than it saves. */
+  easyIterations: 2,
+  /** A subproblem is solved when a step gains less than this fraction of the rows' gaps. */
+  minGain: 0.05,
+} as const;
 
 const clearMultipliers = solver.task('clear-multipliers', {}, (ctx, { index }) => {
   const multipliers = ctx.pieces('multipliers');
   ctx.arena.wipe(multipliers.at(index), multipliers.bytes(index));
 });
 
-/** At first the loss is quadratic within about a typical error of its kink. */
+/** Call it with weights of 0. At first a loss is quadratic within a typical error of its kink. */
 export function* startMultipliers(run: Run): Steps<void> {
-  yield* clearMultipliers(run.ctx);
-  yield* evaluate(run, 'value');
-  run.state.progress.sigma = TUNE('s0', 1) / (estimateScoreUnit(run, run.point.loss) || 1);
+  const { ctx, state } = run;
+  const { progress } = state;
+  const { loss } = ctx.options;
+  yield* clearMultipliers(ctx);
+  if (isPiecewiseLinear(loss)) progress.sharpness = 1;
+  if (!hasClassLabels(loss.kind)) {
+    yield* evaluate(run, 'value');
+    progress.unit = estimateScoreUnit(run, run.point.loss) || 1;
+  }
+  progress.sigma = 1 / progress.unit;
 }
 
-/** Updates the multipliers if Newton's method gains little beside the rows' gaps, which only they can close. */
-export function* updateMultipliers(run: Run): Steps<boolean> {
+/** σ for a sharpness of 1. The objective is about the sum of the multipliers times the unit of the scores. */
+function scaleSigma({ ctx, point, state }: Run): number {
+  const { unit } = state.progress;
+  const multiplier =
+    Math.abs(point.value) / unit / Math.max(1, Math.min(ctx.shape.columns, point.active));
+  return (
+    Math.min(schedule.first * multiplier, isPiecewiseLinear(ctx.options.loss) ? 1 : Infinity) / unit
+  );
+}
+
+/** Moves the multipliers if Newton's method gains little beside the rows' gaps, which only they can close. */
+function* advance(run: Run): Steps<boolean> {
   const { ctx, point, state } = run;
   const { progress } = state;
-  const target = getTarget(run, point.objective);
-  const isSolved = progress.decrease <= TUNE('inner', 0.1) * point.rowGaps && (progress.step > 0.3 || progress.step === 0);
-  if (!isSolved || point.rowGaps <= 0.7 * target) return false;
+  const { kind, parameter = 0 } = ctx.options.loss;
+  const remaining = Math.min(point.rowGaps, 0.1 * Math.abs(point.value));
+  const isSolved =
+    progress.decrease <= schedule.minGain * remaining &&
+    (progress.step > 0.3 || progress.step === 0);
+  if (!isSolved || point.rowGaps <= 0.7 * getTarget(run, point.objective)) return false;
   yield* storeMultipliers(ctx, describeLoss(run));
-  const unit = estimateScoreUnit(run, point.loss) || 1;
-  if (progress.inner <= TUNE('few', 10)) progress.sigma = Math.min(1e6 / unit, TUNE('grow', 3) * progress.sigma);
+  if (progress.inner <= schedule.easyIterations)
+    progress.sharpness = Math.min(1e6, 2 * progress.sharpness);
   // A little slack keeps the rows at a kink on its flat side, even after the weights are rounded.
-  const maxSlack = ctx.options.loss.kind === 'epsilon-insensitive' ? (ctx.options.loss.parameter ?? 0) : 1;
-  progress.slack = Math.min(maxSlack / 100, (0.1 * getTarget(run, Math.max(0, point.value))) / point.mass || 0);
-  Object.assign(progress, { inner: 0, decrease: Number.MAX_VALUE, gradientNorm: 0 });
+  const affordable = (0.3 * getTarget(run, Math.abs(point.value))) / point.mass || 0;
+  progress.slack = Math.min((hasClassLabels(kind) ? 1 : parameter) / 100, affordable);
+  return true;
+}
+
+/** Returns true if the smoothed loss has changed. */
+export function* updateMultipliers(run: Run): Steps<boolean> {
+  const { progress } = run.state;
+  const [scale, sharpness] = [scaleSigma(run), progress.sharpness || 1];
+  // A squared loss has the curvature 2.
+  const isTooSharp =
+    (isSmoothed(run) ? progress.sigma : 2) > schedule.maxExcess * sharpness * scale;
+  if (scale === 0) return false;
+  if (isTooSharp) progress.sharpness = sharpness;
+  else if (!isSmoothed(run) || !(yield* advance(run))) return false;
+  progress.sigma = progress.sharpness * scale;
+  Object.assign(progress, {
+    inner: 0,
+    decrease: Number.MAX_VALUE,
+    gradientNorm: 0,
+    preconditioner: 'none',
+  });
   yield* evaluate(run);
   return true;
 }

@@ -2,7 +2,6 @@
 //
 // Conjugate gradients start with the diagonal as preconditioner. When their observed rate of convergence predicts more
 // work than a factorization takes, they continue with the factor. Work is counted in multiply-adds.
-import { TUNE } from './tune.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { axpy, clear } from '../../../core/solver/vectors.ts';
 import { isQuadratic } from '../problem.ts';
@@ -11,13 +10,17 @@ import { runConjugateGradients, type Iterate } from './conjugate-gradients.ts';
 import { planFactor } from './direct.ts';
 import { vectors } from './layout.ts';
 import { updateDiagonal, updateFactor } from './preconditioner.ts';
-import { getPenalty, type Run } from './state.ts';
+import { getPenalty, isSmoothed, type Run } from './state.ts';
 
 /** The time of a Hessian-vector product, in the multiply-adds of a matrix product. The constant is a clock. */
 export function estimateProductCost({ ctx, point }: Run): number {
   const { data, rows, columns, rowEntries, width } = ctx.shape;
-  const perEntry = data.storage === 'csr' ? 12 + 4 * width : 3 + 3 * width;
-  return point.active * rowEntries * perEntry + width * (30 * rows + (30 + 5 * ctx.partitions) * columns) + 1e6;
+  const perEntry = data.storage === 'csr' ? 12 + 4 * width : 4.5 + 1.5 * width;
+  return (
+    point.active * rowEntries * perEntry +
+    width * (30 * rows + (30 + 5 * ctx.partitions) * columns) +
+    1e6
+  );
 }
 
 /** The forcing term: a direction is only as accurate as the last quadratic model was (Eisenstat and Walker 1996). */
@@ -25,7 +28,7 @@ function chooseAccuracy(run: Run, norm: number): number {
   const { gradientNorm, predictedNorm } = run.state.progress;
   if (isQuadratic(run.ctx.options.loss)) return 1e-7;
   const disagreement = gradientNorm > 0 ? Math.abs(norm - predictedNorm) / gradientNorm : 1;
-  return Math.max(1e-4, Math.min(TUNE('eta', 0.25), TUNE('ew', 0.5) * disagreement));
+  return Math.max(1e-3, Math.min(0.15, 0.5 * disagreement));
 }
 
 const startDirection = vectors.update('start', (ctx, { gradient, direction, residual }) => {
@@ -33,57 +36,86 @@ const startDirection = vectors.update('start', (ctx, { gradient, direction, resi
   axpy(ctx, -1, gradient, clear(ctx, residual));
 });
 
-/** A factor is assumed to serve this many directions, and each to take that many products. */
-const factorUse = { directions: 2, products: 2 } as const;
+/** Products that a direction takes even with a new factor. */
+const factoredProducts = 2;
 
 /** Without a penalty, only a factor can scale the columns. It is then worth this many products from the start. */
 const leastSquaresProducts = 1000;
 
 /** Renews a preconditioner that has aged. Returns true if it belongs to the current curvature. */
-function* refreshPreconditioner(run: Run, factorProducts: number): Steps<boolean> {
-  const { ctx, state } = run;
-  const { preconditioner, lastProducts, spent } = state.progress;
-  if (preconditioner !== 'none' && isQuadratic(ctx.options.loss)) return true;
-  const credit = getPenalty(run).l2 === 0 ? leastSquaresProducts : Math.max(spent, preconditioner === 'none' ? factorUse.products : 0);
-  const shouldFactor = credit >= factorProducts;
-  const hasAged = preconditioner === 'none' || ctx.shape.hasMultipliers || (preconditioner === 'diagonal' && lastProducts > TUNE('aged', 3));
+function* refreshPreconditioner(run: Run, factorCost: number): Steps<boolean> {
+  const { preconditioner, lastProducts, credit } = run.state.progress;
+  const isNew = preconditioner === 'none';
+  if (!isNew && isQuadratic(run.ctx.options.loss)) return true;
+  const advance = getPenalty(run).l2 === 0 ? leastSquaresProducts : isNew ? factoredProducts : 0;
+  const shouldFactor = Math.max(credit, advance) >= factorCost;
+  const hasAged = isNew || (preconditioner === 'diagonal' && lastProducts > 2 * factoredProducts);
   if (hasAged || shouldFactor) yield* updateDiagonal(run);
   if (shouldFactor) yield* updateFactor(run);
   return hasAged || shouldFactor;
 }
 
+/** The factor by which the residual still has to fall: to `accuracy`, or until the step would meet the tolerance. */
+function computeRemainder(
+  run: Run,
+  accuracy: number,
+  { ratio, decrease, squares }: Iterate,
+): number {
+  const { ctx, point } = run;
+  const value = Math.max(0, Math.abs(point.value) - decrease);
+  const gap = boundSmoothGap(run, { squares, value, vector: 'residual' });
+  // With fewer curved rows than features, a small residual can hide a large decrease along the flat directions.
+  const hidden =
+    isSmoothed(run) && point.active < ctx.shape.columns ? squares / (2 * getPenalty(run).l2) : 0;
+  const forced = Math.max(ratio / accuracy, Math.sqrt(hidden / (3 * decrease)));
+  return Math.min(forced, Math.sqrt((2 * gap) / getTarget(run, value)));
+}
+
+/** Extrapolates the products still needed. The rate of a short run says little, because convergence is superlinear. */
+function projectProducts({ products, ratio }: Iterate, remainder: number): number {
+  const linear = Math.log(remainder) / Math.max(0, -Math.log(ratio));
+  return products * Math.max(1, Math.min(linear, Math.max(2, products / 16)));
+}
+
 export function* computeNewtonDirection(run: Run, { squares }: Certificate): Steps<void> {
-  const { ctx, point, state } = run;
-  const { progress } = state;
-  const factorProducts = 1 + planFactor(run).cost / estimateProductCost(run);
-  const isCurrent = yield* refreshPreconditioner(run, factorProducts);
+  const { ctx } = run;
+  const { progress } = run.state;
+  const { credit } = progress;
+  const factorCost = 1 + planFactor(run).cost / estimateProductCost(run);
+  const isCurrent = yield* refreshPreconditioner(run, factorCost);
+  const hasFactor = progress.preconditioner === 'factor';
   const accuracy = chooseAccuracy(run, Math.sqrt(squares));
-  let decreased = 0;
-  /** The factor by which the residual still has to fall. */
-  const computeRemainder = ({ ratio, decrease, squares: residual, gain, products }: Iterate): number => {
-    const value = Math.max(0, point.objective - decreased - decrease);
-    const gap = boundSmoothGap(run, { squares: residual, value, vector: 'residual' });
-    const nash = ratio > 0.01 ? (products * gain) / decrease / TUNE('nash', 100) : 0;
-    return Math.min(Math.max(nash, ratio / accuracy), Math.sqrt(gap / (0.5 * getTarget(run, value))));
-  };
-  const directions = isQuadratic(ctx.options.loss) ? 1 : factorUse.directions;
-  const isSlow = (iterate: Iterate): boolean => {
-    const { products, ratio } = iterate;
-    if ((isCurrent && progress.preconditioner === 'factor') || products < 2 + factorProducts / 8) return false;
-    const remaining = (products * Math.log(computeRemainder(iterate))) / Math.max(0, -Math.log(ratio));
-    return directions * Math.max(products, remaining) > factorProducts + factorUse.products;
+  const directionsPerFactor = isQuadratic(ctx.options.loss) || isSmoothed(run) ? 1 : 2;
+  const judge = (iterate: Iterate) => {
+    const remainder = computeRemainder(run, accuracy, iterate);
+    if (remainder <= 1) return 'done';
+    if ((isCurrent && hasFactor) || iterate.products <= factoredProducts) return 'open';
+    const saved = directionsPerFactor * (projectProducts(iterate, remainder) - factoredProducts);
+    return saved > factorCost ? 'slow' : 'open';
   };
   startDirection(ctx);
-  const precision = ctx.shape.isSharded && accuracy >= 1e-3 ? 'f32' : 'f64';
-  const isDone = (iterate: Iterate) => computeRemainder(iterate) <= 1;
-  let end = yield* runConjugateGradients(run, (it) => isDone(it) || isSlow(it), precision);
-  if (!isDone(end) && isSlow(end)) {
+  // A factor would amplify the rounding errors of f32.
+  const isRough = accuracy >= 1e-3 && !hasFactor && progress.idle === 0 && !isSmoothed(run);
+  let end = yield* runConjugateGradients(
+    run,
+    (it) => judge(it) !== 'open',
+    isRough ? 'f32' : 'f64',
+  );
+  const isSlow = judge(end) === 'slow';
+  if (isSlow) {
     if (!isCurrent) yield* updateDiagonal(run);
     yield* updateFactor(run);
-    decreased = end.decrease;
-    end = yield* runConjugateGradients(run, isDone);
+    const { decrease } = end;
+    end = yield* runConjugateGradients(
+      run,
+      (it) => judge({ ...it, decrease: decrease + it.decrease }) === 'done',
+    );
   }
+  const excess = Math.max(0, end.products - factoredProducts);
+  if (!hasFactor && !isSlow) progress.credit = directionsPerFactor * excess;
+  // A smoothed loss needs a new factor for each direction, so the diagonal gets another try now and then.
+  else if (isSmoothed(run)) progress.credit = isSlow ? 2 * factorCost : 0.8 * credit;
+  else progress.credit += excess;
   progress.lastProducts = end.products;
-  progress.spent += Math.max(0, end.products - factorUse.products);
   [progress.gradientNorm, progress.predictedNorm] = [Math.sqrt(squares), Math.sqrt(end.squares)];
 }

@@ -6,8 +6,15 @@ import type { Chunk } from '../../../core/solver/partition.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import type { LossKind } from '../problem.ts';
 import { solver, vectors, type Rows, type Worker } from './layout.ts';
-import { getMemory, locateRow } from './row-state.ts';
-import { getPenalty, getProblem, lossSumNames, type LossSums, type Run } from './state.ts';
+import { countNarrowBytes, getMemory, locateRow } from './row-state.ts';
+import {
+  getPenalty,
+  getProblem,
+  isSmoothed,
+  lossSumNames,
+  type LossSums,
+  type Run,
+} from './state.ts';
 
 /** The codes of assembly/primal/losses.ts. The squared loss is Huber's with δ = ∞. */
 const lossCodes: Readonly<Record<LossKind, number>> = {
@@ -26,12 +33,19 @@ const lossCodes: Readonly<Record<LossKind, number>> = {
 export const hasClassLabels = (kind: LossKind): boolean =>
   lossCodes[kind] <= lossCodes.hinge || lossCodes[kind] >= lossCodes.softmax;
 
-export const getPositiveClass = (run: Run): number => (run.ctx.shape.problems > 1 ? getProblem(run) : 1);
+export const getPositiveClass = (run: Run): number =>
+  run.ctx.shape.problems > 1 ? getProblem(run) : 1;
 
 export function describeLoss(run: Run) {
   const { kind, parameter = kind === 'squared' ? Number.MAX_VALUE : 0 } = run.ctx.options.loss;
   const { sigma, slack } = run.state.progress;
-  return { code: lossCodes[kind], parameter: hasClassLabels(kind) ? getPositiveClass(run) : parameter, sigma, slack };
+  return {
+    code: lossCodes[kind],
+    parameter: hasClassLabels(kind) ? getPositiveClass(run) : parameter,
+    sigma,
+    slack,
+    isSmoothed: isSmoothed(run),
+  };
 }
 type LossArguments = ReturnType<typeof describeLoss>;
 
@@ -42,18 +56,23 @@ export const locateOffsets = ({ offsets, first }: Samples, row: number): number 
 function evaluateScores(
   ctx: Worker,
   { row, count, directory, weights }: Chunk<unknown>,
-  { code, parameter, sigma, slack }: LossArguments,
+  { code, parameter, sigma, slack, isSmoothed: smooths }: LossArguments,
   { Z, H, multipliers }: Readonly<Record<'Z' | 'H' | 'multipliers', number>>,
 ): void {
   const { kernels, shape, data } = ctx;
-  const { U, sums } = getMemory(ctx);
+  const { U, sums, work } = getMemory(ctx);
   const rows = [sigma, slack, count, directory, weights] as const;
-  const cells = [multipliers, Z, U, H, sums.byteOffset] as const;
+  const cells = [smooths ? multipliers : 0, Z, U, H, sums.byteOffset] as const;
   if (shape.classes > 1) kernels.loss_evaluate_classes(code, shape.classes, ...rows, ...cells);
-  else kernels.loss_evaluate(code, parameter, ...rows, locateOffsets(data, row), ...cells);
+  else kernels.loss_evaluate(code, parameter, ...rows, locateOffsets(data, row), ...cells, work);
 }
 
-function evaluateRows(ctx: Worker, rows: Rows, { d, input, terms }: RowVectors, loss: LossArguments) {
+function evaluateRows(
+  ctx: Worker,
+  rows: Rows,
+  { d, input, terms }: RowVectors,
+  loss: LossArguments,
+) {
   const { arena, kernels, shape } = ctx;
   const { width } = shape;
   const { Z, U, kept, sums } = getMemory(ctx);
@@ -68,21 +87,30 @@ function evaluateRows(ctx: Worker, rows: Rows, { d, input, terms }: RowVectors, 
       arena.copy(previous, scores, count * width * 8);
       arena.copy(scores, Z, count * width * 8);
     }
-    const [n, G] = [kernels.rows_keep_nonzero(count, directory, width, U, kept), terms[0]!.byteOffset];
+    const [n, G] = [
+      kernels.rows_keep_nonzero(count, directory, width, U, kept),
+      terms[0]!.byteOffset,
+    ];
     kernels.rows_multiply_transposed(storage, n, kept, d, scale, width, 0, U, G, work);
   });
   return { sums: Array.from(sums) };
 }
 
 const sumLoss = vectors.rowTask('loss', { reads: 'weights' }, evaluateRows);
-const sumGradient = vectors.rowTask('gradient', { reads: 'weights', sums: ['gradient'] }, evaluateRows);
+const sumGradient = vectors.rowTask(
+  'gradient',
+  { reads: 'weights', sums: ['gradient'] },
+  evaluateRows,
+);
 
 const addPenalty = vectors.reduce(
   'penalty',
   ({ kernels }, { cells, weights, gradient }, { l1, l2 }: ReturnType<typeof getPenalty>) => {
     const w = weights.byteOffset;
     kernels.f64_axpy(cells, l2, w, gradient.byteOffset);
-    return { penalty: (l2 / 2) * kernels.f64_dot(cells, w, w) + (l1 && l1 * kernels.f64_sum_abs(cells, w)) };
+    return {
+      penalty: (l2 / 2) * kernels.f64_dot(cells, w, w) + (l1 && l1 * kernels.f64_sum_abs(cells, w)),
+    };
   },
 );
 
@@ -97,7 +125,11 @@ export function* evaluate(run: Run, what: 'gradient' | 'value' = 'gradient'): St
 }
 
 /** Visits the rows with curvature. Their index entries are in the scratch `kept`, and their curvatures in U. */
-function scanActive(ctx: Worker, rows: Rows, visit: (chunk: Chunk<unknown>, count: number) => void): void {
+function scanActive(
+  ctx: Worker,
+  rows: Rows,
+  visit: (chunk: Chunk<unknown>, count: number) => void,
+): void {
   const { kernels, shape } = ctx;
   const { U, kept } = getMemory(ctx);
   rows.scan((chunk) => {
@@ -106,11 +138,37 @@ function scanActive(ctx: Worker, rows: Rows, visit: (chunk: Chunk<unknown>, coun
   });
 }
 
+function multiplyInF32(ctx: Worker, rows: Rows, { d, input, terms }: RowVectors): void {
+  const [{ kernels }, { width }, { U, kept, work, narrow: V }] = [ctx, ctx.shape, getMemory(ctx)];
+  const bytes = countNarrowBytes(ctx.shape);
+  const [G, stride, from, to] = [V + bytes, bytes / d / 4, input.byteOffset, terms[0]!.byteOffset];
+  ctx.arena.wipe(V, 2 * bytes);
+  kernels.weights_narrow(d, width, width * 8, from, stride * 4, V);
+  scanActive(ctx, rows, ({ scale }, n) => {
+    kernels.hessian_multiply_f32(
+      n,
+      kept,
+      d,
+      scale,
+      width,
+      U,
+      V,
+      from + d * width * 8,
+      G,
+      to + d * width * 8,
+      work,
+    );
+  });
+  kernels.weights_transfer(0, d, width, width, 0, 0, to, stride, G);
+}
+
 /** `product` ← the Hessian of the loss times `search`. */
 export const multiplyHessian = vectors.rowTask(
   'hessian',
   { reads: 'search', sums: ['product'], precision: (precision: 'f32' | 'f64') => precision },
-  (ctx, rows, { d, input, terms }) => {
+  (ctx, rows, { d, input, terms }, precision) => {
+    if (precision === 'f32' && countNarrowBytes(ctx.shape) > 0)
+      return multiplyInF32(ctx, rows, { d, input, terms });
     const [{ kernels }, { width }, { Z, U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
     const G = terms[0]!.byteOffset;
     scanActive(ctx, rows, ({ storage, scale, work }, n) => {
@@ -122,34 +180,42 @@ export const multiplyHessian = vectors.rowTask(
 );
 
 /** `means` ← Σ h x, and `diagonal` ← Σ h x². */
-export const sumMoments = vectors.rowTask('moments', { sums: ['means', 'diagonal'] }, (ctx, rows, { d, terms }) => {
-  const [{ kernels }, { width }, { U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
-  scanActive(ctx, rows, ({ storage, scale, work }, n) => {
-    kernels.curvature_diagonal(n, width, U);
-    terms.forEach(({ byteOffset: G }, squared) => {
-      kernels.rows_multiply_transposed(storage, n, kept, d, scale, width, squared, U, G, work);
+export const sumMoments = vectors.rowTask(
+  'moments',
+  { sums: ['means', 'diagonal'] },
+  (ctx, rows, { d, terms }) => {
+    const [{ kernels }, { width }, { U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
+    scanActive(ctx, rows, ({ storage, scale, work }, n) => {
+      kernels.curvature_diagonal(n, width, U);
+      terms.forEach(({ byteOffset: G }, squared) => {
+        kernels.rows_multiply_transposed(storage, n, kept, d, scale, width, squared, U, G, work);
+      });
     });
-  });
-});
+  },
+);
 
 /** Loss and slope at the fraction `step` of the way between the last two evaluations, from the scores alone. */
-export const probeScores = solver.task('probe', {}, (ctx, rows, [loss, step]: [LossArguments, number]) => {
-  const { arena, kernels, shape } = ctx;
-  const { Z, U, H, change, sums } = getMemory(ctx);
-  let slope = 0;
-  sums.fill(0);
-  rows.scan((chunk) => {
-    const cells = chunk.count * shape.width;
-    const { scores, previous, multipliers } = locateRow(ctx, rows, chunk.row);
-    arena.copy(change, scores, cells * 8);
-    kernels.f64_axpy(cells, -1, previous, change);
-    arena.copy(Z, previous, cells * 8);
-    kernels.f64_axpy(cells, step, change, Z);
-    evaluateScores(ctx, chunk, loss, { Z, H, multipliers });
-    slope += kernels.f64_dot(cells, U, change);
-  });
-  return { value: sums[0]!, slope };
-});
+export const probeScores = solver.task(
+  'probe',
+  {},
+  (ctx, rows, [loss, step]: [LossArguments, number]) => {
+    const { arena, kernels, shape } = ctx;
+    const { Z, U, H, change, sums } = getMemory(ctx);
+    let slope = 0;
+    sums.fill(0);
+    rows.scan((chunk) => {
+      const cells = chunk.count * shape.width;
+      const { scores, previous, multipliers } = locateRow(ctx, rows, chunk.row);
+      arena.copy(change, scores, cells * 8);
+      kernels.f64_axpy(cells, -1, previous, change);
+      arena.copy(Z, previous, cells * 8);
+      kernels.f64_axpy(cells, step, change, Z);
+      evaluateScores(ctx, chunk, loss, { Z, H, multipliers });
+      slope += kernels.f64_dot(cells, U, change);
+    });
+    return { value: sums[0]!, slope };
+  },
+);
 
 /** The multipliers become the rows' gradients at the last evaluation. */
 export const storeMultipliers = solver.task('multipliers', {}, (ctx, rows, loss: LossArguments) => {

@@ -1,9 +1,9 @@
 // The preconditioner of conjugate gradients: centred features (assembly/primal/features.ts), divided by the Hessian's
 // diagonal or solved with its factor (direct.ts).
-import { TUNE } from './tune.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { copy } from '../../../core/solver/vectors.ts';
+import { isPiecewiseLinear } from '../problem.ts';
 import { deflate, sumFields } from './deflation.ts';
 import { planFactor } from './direct.ts';
 import { vectors } from './layout.ts';
@@ -12,8 +12,10 @@ import { getPenalty, type Field, type Run } from './state.ts';
 
 /** A smoothed piecewise linear loss can have a slope but no curvature along the intercepts. */
 export function getInterceptRidge({ ctx, point, state }: Run): number {
-  const { hasMultipliers, classes } = ctx.shape;
-  return hasMultipliers && (classes > 1 || point.active === 0) ? 0.01 * state.progress.sigma : 0;
+  const { classes } = ctx.shape;
+  return isPiecewiseLinear(ctx.options.loss) && (classes > 1 || point.active === 0)
+    ? 0.01 * state.progress.sigma
+    : 0;
 }
 
 /** The inverse curvature of each intercept; 0 for one that does not move. */
@@ -43,7 +45,7 @@ function* chooseFloor(run: Run): Steps<number> {
   const { l1, l2 } = getPenalty(run);
   if (l1 > 0) return 1e-300;
   // Any scaling would lead away from the minimum-norm solution.
-  const rows = l2 > 0 ? TUNE('theta', 0.5) * point.curvature ** 2 / point.curvatureSquares : 1;
+  const rows = l2 > 0 ? point.curvature ** 2 / point.curvatureSquares : 1;
   let floor = Number.MAX_VALUE;
   if (l2 > 0 && !(rows < columns)) return l2;
   for (let i = 0; i < 8; i++) {
@@ -67,11 +69,12 @@ export function* updateDiagonal(run: Run): Steps<void> {
 export function* updateFactor(run: Run): Steps<void> {
   const { progress } = run.state;
   const { weights, anchor } = vectors.view(run.ctx);
+
   run.solveFactor = yield* planFactor(run).build(run);
   copy(run.ctx, weights, anchor);
   progress.preconditioner = 'factor';
   progress.anchorSigma = progress.sigma;
-  progress.spent = 0;
+  progress.credit = 0;
 }
 
 /** Computes the factor of a checkpoint again. */
@@ -92,7 +95,11 @@ type Division = {
   readonly from: 'residual' | 'gradient';
   readonly bias: readonly number[];
   /** Absent: the vector is only centred. */
-  readonly by?: { readonly ridge: number; readonly floor: number; readonly fields: readonly Field[] };
+  readonly by?: {
+    readonly ridge: number;
+    readonly floor: number;
+    readonly fields: readonly Field[];
+  };
 };
 
 const divide = vectors.reduce('precondition', (ctx, shard, { from, bias, by }: Division) => {
@@ -100,7 +107,12 @@ const divide = vectors.reduce('precondition', (ctx, shard, { from, bias, by }: D
   const { ridge = 0, floor = 0, fields = [] } = by ?? {};
   operands.set(bias);
   const [diagonal, sums] = [by ? shard.diagonal : null, results.fill(0)];
-  callKernel(ctx, 'gradient_precondition', { ridge, floor, bias: operands, diagonal, r: shard[from], z, sums }, shard);
+  callKernel(
+    ctx,
+    'gradient_precondition',
+    { ridge, floor, bias: operands, diagonal, r: shard[from], z, sums },
+    shard,
+  );
   const [squares = 0, product = 0, ...shifts] = results;
   return { squares, product, shifts, fieldSums: sumFields(ctx, shard, z, fields) };
 });
@@ -119,7 +131,12 @@ function* divideByFactor(run: Run, bias: readonly number[]): ReturnType<typeof d
   run.solveFactor!(z);
   callKernel(ctx, 'outputs_dot', { x: z, y: means, sums: results.fill(0) }, shard);
   const product = ctx.kernels.f64_dot(cells, residual.byteOffset, z.byteOffset);
-  return { squares, product, shifts: Array.from(results), fieldSums: sumFields(ctx, shard, z, run.fields) };
+  return {
+    squares,
+    product,
+    shifts: Array.from(results),
+    fieldSums: sumFields(ctx, shard, z, run.fields),
+  };
 }
 
 /** `product` ← M⁻¹ `residual`. Returns their dot product, and the centred residual's squared norm. */

@@ -4,14 +4,19 @@
 //   certificate.ts ─▶ newton.ts, or proximal.ts with L1 ─▶ line-search.ts ─▶ multipliers.ts, for hinge-like losses
 //
 // The values of λ on a path, and the classes of one-vs-rest, are solved one after the other.
-import { TRACE } from './tune.ts';
 import { upTo } from '../../../../base/lists.ts';
 import { findPartIndex, splitRange } from '../../../../base/ranges.ts';
 import type { ShardedState } from '../../../../engine/program/pass-state.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { listLambdas } from '../../shared/lambdas.ts';
-import { certify, getAllowedGap, getTarget, scanGradient, type Certificate } from './certificate.ts';
+import {
+  certify,
+  getAllowedGap,
+  getTarget,
+  scanGradient,
+  type Certificate,
+} from './certificate.ts';
 import { findFields } from './fields.ts';
 import { results, savedVectors, solutionRecords, solver, vectors, type Driver } from './layout.ts';
 import { backtrack, roundingError, searchLine } from './line-search.ts';
@@ -21,8 +26,16 @@ import { evaluate } from './objective.ts';
 import { centreGradient, restoreFactor } from './preconditioner.ts';
 import { computeProximalDirection } from './proximal.ts';
 import { allocateRows } from './row-state.ts';
-import { createProgress, type Point, type Run, type State } from './state.ts';
-import { loadWeights, resetWeights, roundWeights, shareModel, storeWeights, sumLabels } from './weights.ts';
+import { createProgress, isSmoothed, type Point, type Run, type State } from './state.ts';
+import {
+  loadWeights,
+  resetWeights,
+  roundWeights,
+  shareModel,
+  storeWeights,
+  sumLabels,
+  copyInitialModel,
+} from './weights.ts';
 
 /** Limits of the iterations without any progress, and of the attempts to survive rounding to f32. */
 const [maxIdle, maxRetries] = [5, 3];
@@ -40,26 +53,42 @@ function* computeMaxLambda(run: Run): Steps<number> {
     if ((yield* searchLine(run)) === 0) break;
   }
   yield* centreGradient(run);
-  const lambda = (yield* scanGradient(ctx, { l1: 0, l2: 0 })).largest / (ctx.shape.rows * ctx.options.alpha);
+  const lambda =
+    (yield* scanGradient(ctx, { l1: 0, l2: 0 })).largest / (ctx.shape.rows * ctx.options.alpha);
   return Number.isFinite(lambda) ? lambda || 1 : 1;
 }
 
 function* startProblem(run: Run): Steps<void> {
   const { ctx, state } = run;
-  const { from, path, finished, lambda, passesDone = 0 } = ctx.options;
-  state.progress = createProgress(path > 0 ? 0 : passesDone);
+  state.progress = createProgress(ctx.options.path > 0 ? 0 : state.start.passes);
   resetWeights(run);
-  // A path begins where all weights are 0, and only from there does least squares reach the minimum norm.
-  if (from !== undefined && (path === 0 || finished !== undefined) && lambda !== 0) yield* loadWeights(run);
   if (ctx.shape.hasMultipliers) yield* startMultipliers(run);
+  if (state.start.hasWeights) yield* loadWeights(run);
+
   yield* evaluate(run);
+}
+
+function createState({ options }: Driver): State {
+  const { from, path, finished, lambda, passesDone: passes = 0, bounds = [] } = options;
+  // A path begins where all weights are 0, and only from there does least squares reach the minimum norm.
+  const hasWeights = from !== undefined && (path === 0 || finished !== undefined) && lambda !== 0;
+  const counts = { exhausted: 0, passes, products: 0, drawn: 0 };
+  return {
+    ...counts,
+    lambdas: [],
+    found: [],
+    start: { passes, bounds, hasWeights },
+    progress: createProgress(0),
+  };
 }
 
 function* begin(run: Run): Steps<void> {
   const { ctx, state } = run;
   const { lambda, finished } = ctx.options;
+  if (state.start.hasWeights) yield* copyInitialModel(ctx);
   if (finished !== undefined) Object.assign(state, finished);
-  else if (lambda === undefined) state.lambdas = [...listLambdas(ctx.options, yield* computeMaxLambda(run))];
+  else if (lambda === undefined)
+    state.lambdas = [...listLambdas(ctx.options, yield* computeMaxLambda(run))];
   else state.lambdas = upTo(ctx.shape.problems).map(() => lambda);
   yield* startProblem(run);
 }
@@ -67,18 +96,27 @@ function* begin(run: Run): Steps<void> {
 function* takeStep(run: Run, certificate: Certificate): Steps<void> {
   const { ctx, state, point } = run;
   const { progress } = state;
-  const predicted = ctx.shape.hasL1 ? yield* computeProximalDirection(run) : yield* computeNewtonDirection(run, certificate);
+  const predicted = ctx.shape.hasL1
+    ? yield* computeProximalDirection(run)
+    : yield* computeNewtonDirection(run, certificate);
   // Huber's linear part keeps some curvature while steps overshoot.
-  if (ctx.options.loss.kind === 'huber') progress.sigma = Math.min(1, Math.max(1e-6, progress.sigma * (progress.step < 0.5 ? 4 : 0.25)));
-  progress.step = yield* typeof predicted === 'number' ? backtrack(run, predicted) : searchLine(run);
+  if (ctx.options.loss.kind === 'huber')
+    progress.sigma = Math.min(1, Math.max(1e-6, progress.sigma * (progress.step < 0.5 ? 4 : 0.25)));
+  progress.step = yield* typeof predicted === 'number'
+    ? backtrack(run, predicted)
+    : searchLine(run);
   progress.decrease = Math.max(0, point.value - run.point.value);
-  const isIdle = progress.decrease <= roundingError * point.objective && !(certificate.gap < 0.9 * progress.bestGap);
+  const isIdle =
+    progress.decrease <= roundingError * point.objective &&
+    !(certificate.gap < 0.9 * progress.bestGap);
   progress.idle = isIdle ? progress.idle + 1 : 0;
   progress.bestGap = Math.min(progress.bestGap, certificate.gap);
-  if (isIdle || ctx.shape.hasMultipliers) progress.preconditioner = 'none';
+  if (isIdle || isSmoothed(run)) progress.preconditioner = 'none';
   progress.iterations += 1;
   progress.inner += 1;
-  state.passes += 1;
+  // One-vs-rest reports the most iterations of any class, which is what --passes limits.
+  state.passes =
+    ctx.shape.problems > 1 ? Math.max(state.passes, progress.iterations) : state.passes + 1;
 }
 
 /** Rounds the weights and records their result. Returns false if they need more iterations after all. */
@@ -88,13 +126,20 @@ function* finishProblem(run: Run, { gap }: Certificate, isFinal: boolean): Steps
   const nonzeros = yield* roundWeights(run);
   yield* evaluate(run, 'value');
   const { objective } = run.point;
-  if (!isFinal && objective - bound > getAllowedGap(run, objective) && state.progress.retries++ < maxRetries) {
+  if (
+    !isFinal &&
+    objective - bound > getAllowedGap(run, objective) &&
+    state.progress.retries++ < maxRetries
+  ) {
     yield* evaluate(run);
     return false;
   }
   yield* storeWeights(run);
   const [{ rows }, lambda] = [ctx.shape, state.lambdas[state.found.length]!];
-  state.found = [...state.found, { lambda, objective: objective / rows, gap: Math.max(0, objective - bound) / rows, nonzeros }];
+  state.found = [
+    ...state.found,
+    { lambda, objective: objective / rows, gap: Math.max(0, objective - bound) / rows, nonzeros },
+  ];
   return true;
 }
 
@@ -106,8 +151,13 @@ function* runPass(run: Run): Steps<boolean> {
   const certificate = yield* certify(run);
   const { objective } = run.point;
   const scale = options.scale === undefined ? objective : options.scale * shape.rows;
-  ctx.report({ pass, products, objective: objective / shape.rows, gap: certificate.gap / scale || 0 });
-  TRACE(run, certificate);
+  ctx.report({
+    pass,
+    products,
+    objective: objective / shape.rows,
+    gap: certificate.gap / scale || 0,
+  });
+
   const isSolved = certificate.gap <= getTarget(run, objective);
   const isExhausted = progress.iterations >= options.passes || ctx.ending;
   const isFinal = isExhausted || progress.idle >= maxIdle;
@@ -119,7 +169,8 @@ function* runPass(run: Run): Steps<boolean> {
   if (!(yield* finishProblem(run, certificate, isFinal))) return false;
   if (isExhausted) state.exhausted += 1;
   // Even a run that is asked to end gives every class its weights.
-  if (state.found.length === state.lambdas.length || (shape.problems === 1 && ctx.ending)) return true;
+  if (state.found.length === state.lambdas.length || (shape.problems === 1 && ctx.ending))
+    return true;
   if (shape.problems > 1) yield* startProblem(run);
   else {
     state.progress = { ...createProgress(0), decrease: 1e-3 * objective };
@@ -129,14 +180,21 @@ function* runPass(run: Run): Steps<boolean> {
 }
 
 /** `owned`: the number of features in each shard. */
-function describePieces({ shape, partitions, workers }: Driver, owned: readonly number[]): ShardedState | undefined {
+function describePieces(
+  { shape, partitions, workers }: Driver,
+  owned: readonly number[],
+): ShardedState | undefined {
   const { rows, width, isSharded, hasMultipliers } = shape;
   if (!isSharded && !hasMultipliers) return undefined;
   const ranges = upTo(partitions).map((index) => splitRange(rows, partitions, index));
   return {
     sizes: {
-      ...(isSharded && { shards: owned.map((columns) => savedVectors * (columns + 1) * width * 8) }),
-      ...(hasMultipliers && { multipliers: ranges.map(({ first, last }) => (last - first) * width * 8 + 16) }),
+      ...(isSharded && {
+        shards: owned.map((columns) => savedVectors * (columns + 1) * width * 8),
+      }),
+      ...(hasMultipliers && {
+        multipliers: ranges.map(({ first, last }) => (last - first) * width * 8 + 16),
+      }),
     },
     home: (partition) => findPartIndex(partitions, workers, partition),
   };
@@ -151,8 +209,7 @@ export const primalProgram = solver.program([], function* (ctx) {
   let run: Run | undefined;
   const { found, passes, exhausted } = yield* walkPasses(ctx, {
     *begin() {
-      const counts = { exhausted: 0, passes: ctx.options.passesDone ?? 0, products: 0, drawn: 0 };
-      run = createRun({ ...counts, lambdas: [], found: [], progress: createProgress(0) });
+      run = createRun(createState(ctx));
       yield* begin(run);
       return run.state;
     },

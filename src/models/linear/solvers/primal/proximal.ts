@@ -3,7 +3,6 @@
 //
 //   coordinate descent    on the Gram matrix of a working set (shared/block.ts)
 //   conjugate gradients   within an orthant, on Hessian-vector products (Byrd, Chin, Nocedal and Oztoprak 2016)
-import { TUNE } from './tune.ts';
 import { createPrng } from '../../../../base/prng.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { viewArray } from '../../../../engine/memory/arrays.ts';
@@ -21,6 +20,9 @@ import { getPenalty, type Run } from './state.ts';
 /** A working set may double, or grow by this many features. */
 const minNewFeatures = 256;
 
+/** Within an orthant: the best accuracy worth reaching, the most corrections, and the usual products of a direction. */
+const orthant = { accuracy: 0.03, rounds: 3, products: 20 } as const;
+
 /** The features with a nonzero weight, and the next ones of the schedule. `product` has the centred gradient. */
 function selectWorkingSet(run: Run): readonly number[] {
   const { ctx, state } = run;
@@ -35,7 +37,8 @@ function selectWorkingSet(run: Run): readonly number[] {
   const { uniform } = createPrng(ctx.seed, state.drawn);
   const rank = (j: number) => {
     const violation = Math.abs(gradient[j]!) - l1;
-    if (ctx.options.schedule === 'dynamic' || violation <= 0) return violation / Math.sqrt(diagonal[j]!);
+    if (ctx.options.schedule === 'dynamic' || violation <= 0)
+      return violation / Math.sqrt(diagonal[j]!);
     return ctx.options.schedule === 'random' ? uniform() : columns - ((j + state.drawn) % columns);
   };
   const ranked = candidates.map((j) => ({ j, rank: rank(j) })).sort((a, b) => b.rank - a.rank);
@@ -50,7 +53,10 @@ const chooseAccuracy = ({ state, point }: Run): number =>
 
 /** Sparse rows are not sampled. A sample of dense ones grows as the steps shrink. */
 const countSampleRows = (run: Run, features: number): number =>
-  Math.min(run.ctx.shape.rows, run.ctx.data.storage === 'csr' ? Infinity : (0.8 * (features + 100)) / chooseAccuracy(run));
+  Math.min(
+    run.ctx.shape.rows,
+    run.ctx.data.storage === 'csr' ? Infinity : (0.8 * (features + 100)) / chooseAccuracy(run),
+  );
 
 /** Solves in variables that are centred and have unit curvature. */
 function* solveWorkingSet(run: Run, features: readonly number[]): Steps<void> {
@@ -60,7 +66,8 @@ function* solveWorkingSet(run: Run, features: readonly number[]): Steps<void> {
   const [penalty, count, stride] = [getPenalty(run), features.length, align(features.length, 4)];
   yield* computeFeatureGram(ctx, gram, { features, output: 0, rows: countSampleRows(run, count) });
   const at = (index: number) => subproblem.byteOffset + index * stride * 8;
-  const view = (index: number) => viewArray(ctx.arena, 'f64', { at: at(index), length: stride }).fill(0);
+  const view = (index: number) =>
+    viewArray(ctx.arena, 'f64', { at: at(index), length: stride }).fill(0);
   const [scales, l1, l2, g, u] = [view(0), view(1), view(2), view(3), view(4)];
   features.forEach((j, slot) => {
     const scale = (scales[slot] = 1 / Math.sqrt(gram[slot * (stride + 1)]! + penalty.l2 || 1));
@@ -70,9 +77,22 @@ function* solveWorkingSet(run: Run, features: readonly number[]): Steps<void> {
     g[slot] = centred[j]! * scale;
     u[slot] = weights[j]! / scale;
   });
-  const block = { count, stride, l1: at(1), l2: at(2), g: at(3), u: at(4), G: at(5), work: at(5 + stride / 2) };
+  const block = {
+    count,
+    stride,
+    l1: at(1),
+    l2: at(2),
+    g: at(3),
+    u: at(4),
+    G: at(5),
+    work: at(5 + stride / 2),
+  };
   callKernel(ctx, 'gram_scale', { stride, scales, G: gram, out: block.G });
-  solveBlock(ctx, block, chooseAccuracy(run) * ctx.kernels.block_violation(count, block.g, block.u, block.l1, 0));
+  solveBlock(
+    ctx,
+    block,
+    chooseAccuracy(run) * ctx.kernels.block_violation(count, block.g, block.u, block.l1, 0),
+  );
   clear(ctx, direction);
   features.forEach((j, slot) => (direction[j] = u[slot]! * scales[slot]! - weights[j]!));
   direction[cells] = -gradient[cells]! * invertIntercepts(run)[0]! - dot(ctx, means, direction);
@@ -102,11 +122,11 @@ const restartResidual = vectors.update('restart', (ctx, { anchor, product, resid
 /** Weights that would change their sign stop at 0, and the others are solved for again. */
 function* solveOrthant(run: Run): Steps<void> {
   const { ctx } = run;
-  const accuracy = Math.max(TUNE('oacc', 0.03), chooseAccuracy(run));
+  const accuracy = Math.max(orthant.accuracy, chooseAccuracy(run));
   enterOrthant(ctx, getPenalty(run).l1);
   for (let round = 0; ; round++) {
     yield* runConjugateGradients(run, ({ ratio }) => ratio <= (round === 0 ? accuracy : 0.3));
-    if ((yield* clipDirection(ctx)).clipped === 0 || round === TUNE('rounds', 3)) return;
+    if ((yield* clipDirection(ctx)).clipped === 0 || round === orthant.rounds) return;
     yield* multiply(run);
     restartResidual(ctx);
   }
@@ -129,12 +149,15 @@ export function* computeProximalDirection(run: Run): Steps<number> {
     const features = selectWorkingSet(run);
     const { length } = features;
     const cost = estimateGramCost(ctx, length, countSampleRows(run, length)) + 200 * length ** 2;
-    if (length <= ctx.shape.maxFeatures && cost <= Math.max(TUNE('l1p', 20), 2 * progress.lastProducts) * estimateProductCost(run)) {
+    if (
+      length <= ctx.shape.maxFeatures &&
+      cost <= Math.max(orthant.products, 2 * progress.lastProducts) * estimateProductCost(run)
+    ) {
       yield* solveWorkingSet(run, features);
       return (yield* predictChange(ctx, l1)).change;
     }
   }
-  progress.damping = Math.max(1e-10, progress.damping * (progress.step < 1 ? 4 : TUNE('damp', 0.25)));
+  progress.damping = Math.max(1e-10, progress.damping * (progress.step < 1 ? 4 : 0.25));
   // Clipping can turn a direction uphill, but not one that is damped enough.
   for (;;) {
     yield* solveOrthant(run);

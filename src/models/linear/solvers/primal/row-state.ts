@@ -10,6 +10,10 @@ export const panel = { depth: 256, rowBytes: 2112 } as const;
 export const countPanelBytes = ({ maxFeatures, maxRows }: Shape): number =>
   align(Math.max(maxFeatures, maxRows), 4) * panel.rowBytes;
 
+/** Bytes of a vector for the f32 Hessian-vector product; 0 where that does not apply. */
+export const countNarrowBytes = ({ data, columns, width }: Shape): number =>
+  data.storage === 'f32' && width > 1 ? columns * align(width, 4) * 4 : 0;
+
 export const countRowBytes = ({ width, keepsScores, hasMultipliers }: Shape): number =>
   width * (4 + (keepsScores ? 16 : 0) + (hasMultipliers ? 8 : 0));
 
@@ -21,6 +25,9 @@ function createMemory({ arena, shape }: Worker) {
     U: arena.allocate(cells * 8),
     H: arena.allocate(cells * 4),
     change: arena.allocate(cells * 8),
+    work: arena.allocate(Math.max(32 * (shape.chunkRows + 1), 64 * (shape.width + 1))),
+    /** Two vectors in f32. */
+    narrow: arena.allocate(2 * countNarrowBytes(shape)),
     kept: arena.allocate(shape.chunkRows * 16),
     panel: arena.allocate(countPanelBytes(shape)),
     sums: viewArray(arena, 'f64', { at: arena.allocate(length * 8), length }),

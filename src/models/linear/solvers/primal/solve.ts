@@ -5,12 +5,23 @@ import { defaultPartitionCount } from '../../../../base/world.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Session } from '../../../core/model.ts';
 import { bufferAddress, countEntries, run } from '../../../core/run.ts';
-import { countTreeVectors, estimateBufferBytes, type SizeEstimate } from '../../../core/size-estimate.ts';
+import {
+  countTreeVectors,
+  estimateBufferBytes,
+  type SizeEstimate,
+} from '../../../core/size-estimate.ts';
 import { estimateShardBytes } from '../../../core/solver/shards.ts';
 import { countOutputs, type Loss, type Solution, type SolverRequest } from '../problem.ts';
-import { computeShape, results, sliceCells, solutionRecords, vectorNames, type Found, type PrimalOptions } from './layout.ts';
+import {
+  computeShape,
+  results,
+  solutionRecords,
+  vectorNames,
+  type Found,
+  type PrimalOptions,
+} from './layout.ts';
 import { primalProgram } from './program.ts';
-import { countPanelBytes, countRowBytes } from './row-state.ts';
+import { countPanelBytes, countRowBytes, countNarrowBytes } from './row-state.ts';
 
 export type PrimalProblem = Omit<PrimalOptions, 'isSharded'>;
 
@@ -26,44 +37,68 @@ export const canShardVectors = ({ storage, columns, spill }: Samples): boolean =
  */
 export function countPrimalPartitions(data: Samples): number | undefined {
   if (canShardVectors(data) && data.columns >= shardedColumns.always) return undefined;
-  const affordable = Math.max(2 ** 16, countEntries(data)) / (4 * data.columns);
+  const affordable =
+    Math.max(2 ** 16, countEntries(data) / (data.storage === 'csr' ? 1 : 32)) / (4 * data.columns);
   return affordable >= 16 ? undefined : 2 ** Math.max(1, Math.floor(Math.log2(affordable)));
 }
 
-/** Shards pay if whole vectors for all partitions would outweigh the rows. With L1 they rule out the working set. */
-function shouldShard(data: Samples, { partitions, hosts, alpha }: Readonly<Record<'partitions' | 'hosts' | 'alpha', number>>): boolean {
-  const isHuge = data.columns >= shardedColumns.always;
-  const pays = alpha > 0 ? isHuge && hosts > 1 : isHuge || (partitions > 2 && 2 * partitions * data.columns > data.nonzeros);
-  return canShardVectors(data) && pays;
+/**
+ * Shards pay if whole vectors for all partitions would outweigh the rows. With L1 they rule out coordinate descent, so
+ * they must also save a host memory: about 12 values for each column.
+ */
+export function shouldShard(
+  data: Samples,
+  { partitions, hosts, alpha }: Readonly<Record<'partitions' | 'hosts' | 'alpha', number>>,
+): boolean {
+  const { columns, nonzeros } = data;
+  if (!canShardVectors(data)) return false;
+  if (alpha > 0) return hosts > 1 && 12 * columns > nonzeros;
+  return (
+    columns >= shardedColumns.always || (partitions > 2 && 2 * partitions * columns > nonzeros)
+  );
 }
 
 /** Bytes that the solver allocates on one host. */
-export function estimatePrimalBytes(estimate: SizeEstimate, { loss, alpha }: { loss: Loss; alpha: number }): number {
+export function estimatePrimalBytes(
+  estimate: SizeEstimate,
+  { loss, alpha }: { loss: Loss; alpha: number },
+): number {
   const { data, threads, hosts = 1 } = estimate;
-  const partitions = countPrimalPartitions(data) ?? Math.max(16, threads);
+  const partitions =
+    (hosts === 1 ? countPrimalPartitions(data) : undefined) ??
+    defaultPartitionCount({ threads: [estimate.workers ?? threads] });
   const isSharded = shouldShard(data, { partitions, hosts, alpha });
   const options = { loss, alpha, path: 0, isSharded } as PrimalOptions;
   const shape = computeShape({ data, options });
-  const { width, columns, maxFeatures } = shape;
-  const termCells = Math.max(2 * columns * width, Math.min(sliceCells, maxFeatures ** 2));
+  const { width, columns } = shape;
   const sums = isSharded
     ? estimateShardBytes(data, { vectors: vectorNames.length, width, partitions, hosts })
-    : countTreeVectors(estimate, partitions) * termCells * 8;
-  const workers = data.rows * countRowBytes(shape) + Math.min(threads, partitions) * countPanelBytes(shape);
+    : countTreeVectors(estimate, partitions) * 2 * columns * width * 8;
+  const workers =
+    data.rows * countRowBytes(shape) +
+    Math.min(threads, partitions) * (countPanelBytes(shape) + 2 * countNarrowBytes(shape));
   return sums + workers + estimateBufferBytes(primalProgram, estimate, { options, partitions });
 }
 
 /** A resumed run keeps the partitions and the layout of its checkpoint. */
 function chooseLayout({ world, keeping }: Session, request: SolverRequest, alpha: number) {
   const { data } = request;
-  const saved = keeping?.next?.program === primalProgram.name ? keeping.next.parts : undefined;
-  const countPieces = (name: string) => saved?.filter((part) => part.split(' ')[0] === name).length ?? 0;
-  const preferred = countPieces('shards') || countPieces('multipliers') || countPrimalPartitions(data);
-  const partitions = request.partitions ?? (world.size === 1 ? preferred : undefined) ?? defaultPartitionCount(world);
-  const isSharded = saved ? countPieces('shards') > 0 : shouldShard(data, { partitions, hosts: world.size, alpha });
+  const saved = keeping?.next?.program === primalProgram.name ? keeping.next : undefined;
+  const preferred = saved?.kept.partitions ?? countPrimalPartitions(data);
+  const partitions =
+    request.partitions ??
+    (world.size === 1 ? preferred : undefined) ??
+    defaultPartitionCount(world);
+  const isSharded = saved
+    ? saved.parts.some((part) => part.split(' ')[0] === 'shards')
+    : shouldShard(data, { partitions, hosts: keeping?.hosts ?? world.size, alpha });
   if (isSharded && data.spill !== undefined) {
-    const rule = '--checkpoint: the checkpoint is from an in-memory run, but this run is out of core';
-    throw new SystemError('ERR_CONFIG', `${rule}\nallow as much memory as before, or start over with --fresh`);
+    const rule =
+      '--checkpoint: the checkpoint is from an in-memory run, but this run is out of core';
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${rule}\nallow as much memory as before, or start over with --fresh`,
+    );
   }
   return { partitions, isSharded };
 }
@@ -79,8 +114,19 @@ export async function solvePrimal(
   const { tolerance, scale, path } = problem;
   const { partitions, isSharded } = chooseLayout(session, request, problem.alpha);
   const { classes, problems, outputs } = countOutputs(data, problem.loss);
-  const [options, stepNs, mark] = [{ ...problem, isSharded }, (3 + classes) * countEntries(data), arena.mark()];
-  const result = await run(session, primalProgram, { data, seed, audit, options, partitions, stepNs });
+  const [options, stepNs, mark] = [
+    { ...problem, isSharded },
+    (3 + classes) * countEntries(data),
+    arena.mark(),
+  ];
+  const result = await run(session, primalProgram, {
+    data,
+    seed,
+    audit,
+    options,
+    partitions,
+    stepNs,
+  });
   const { passes, wrong, solved, exhausted } = results.read(session, result);
   const values = upTo(solved).map((row) => solutionRecords.read(session, result, row));
   // Only the weights outlive the run.
@@ -91,8 +137,21 @@ export async function solvePrimal(
   const sum = (name: 'objective' | 'gap') => sumBy(values.slice(-problems), (value) => value[name]);
   const total = { objective: sum('objective'), gap: sum('gap') };
   const converged =
-    solved >= path && (problems > 1 ? [total] : values).every(({ gap, objective }) => gap <= tolerance * (scale ?? objective));
+    solved >= path &&
+    (problems > 1 ? [total] : values).every(
+      ({ gap, objective }) => gap <= tolerance * (scale ?? objective),
+    );
   const stalled = !converged && exhausted === 0 && ({ stalled: 'rounding' } as const);
   const { objective } = total;
-  return { run: result, at, objective, gap: objective > 0 ? total.gap / objective : 0, converged, passes, wrong, values, ...stalled };
+  return {
+    run: result,
+    at,
+    objective,
+    gap: objective > 0 ? total.gap / objective : 0,
+    converged,
+    passes,
+    wrong,
+    values,
+    ...stalled,
+  };
 }

@@ -12,6 +12,12 @@ export type State = {
   products: number;
   /** Features that a static, cyclic or random schedule has drawn. */
   drawn: number;
+  /** What an earlier method has left: its iterations, its lower bounds, and whether `model` has its weights. */
+  readonly start: {
+    readonly passes: number;
+    readonly bounds: readonly number[];
+    readonly hasWeights: boolean;
+  };
   progress: Progress;
 };
 
@@ -32,6 +38,9 @@ export type Progress = {
   /** See assembly/primal/losses.ts. */
   sigma: number;
   slack: number;
+  /** The typical error of a score at the start, and σ in its natural unit; 0 while the loss is not smoothed. */
+  unit: number;
+  sharpness: number;
   /** Iterations since the multipliers were updated. */
   inner: number;
   /** Levenberg–Marquardt damping of directions under the L1 penalty. */
@@ -41,9 +50,9 @@ export type Progress = {
   floor: number;
   /** σ at the anchor. */
   anchorSigma: number;
-  /** Products that the last direction took, and their cost in multiply-adds. */
+  /** Products that the last direction took, and those that a new factor is expected to save. */
   lastProducts: number;
-  spent: number;
+  credit: number;
 };
 
 export const createProgress = (iterations: number): Progress => ({
@@ -57,17 +66,28 @@ export const createProgress = (iterations: number): Progress => ({
   predictedNorm: 0,
   sigma: 1,
   slack: 0,
+  unit: 1,
+  sharpness: 0,
   inner: 0,
   damping: 0.1,
   preconditioner: 'none',
   floor: 0,
   anchorSigma: 1,
   lastProducts: 0,
-  spent: 0,
+  credit: 0,
 });
 
 /** The sums of assembly/primal/losses.ts, in its order. */
-export const lossSumNames = ['smoothed', 'loss', 'rowGaps', 'wrong', 'mass', 'curvature', 'curvatureSquares', 'active'] as const;
+export const lossSumNames = [
+  'smoothed',
+  'loss',
+  'rowGaps',
+  'wrong',
+  'mass',
+  'curvature',
+  'curvatureSquares',
+  'active',
+] as const;
 export type LossSums = Readonly<Record<(typeof lossSumNames)[number], number>>;
 
 /** `value` is what Newton's method minimizes. It equals the `objective`, unless the loss is smoothed. */
@@ -87,9 +107,12 @@ export type Run = {
 };
 
 /** Index of the current one-vs-rest class; 0 for a single problem. */
-export const getProblem = ({ ctx, state }: Run): number => (ctx.shape.problems > 1 ? state.found.length : 0);
+export const getProblem = ({ ctx, state }: Run): number =>
+  ctx.shape.problems > 1 ? state.found.length : 0;
 
 export function getPenalty({ ctx, state }: Run): Readonly<Record<'l1' | 'l2', number>> {
   const strength = ctx.shape.rows * (state.lambdas[state.found.length] ?? 0);
   return { l1: strength * ctx.options.alpha, l2: strength * (1 - ctx.options.alpha) };
 }
+
+export const isSmoothed = ({ state }: Run): boolean => state.progress.sharpness > 0;

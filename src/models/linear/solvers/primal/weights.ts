@@ -10,10 +10,21 @@ import { sliceCells, solver, vectors, type Driver } from './layout.ts';
 import { getPositiveClass, hasClassLabels, locateOffsets } from './objective.ts';
 import { getProblem, type Run } from './state.ts';
 
-export const sumLabels = solver.task('labels', { sums: 'labelSums' }, (ctx, { scan, term: sums }) => {
-  const classes = hasClassLabels(ctx.options.loss.kind);
-  scan((chunk) => callKernel(ctx, 'labels_sum', { classes, offsets: locateOffsets(ctx.data, chunk.row), sums }, chunk));
-});
+export const sumLabels = solver.task(
+  'labels',
+  { sums: 'labelSums' },
+  (ctx, { scan, term: sums }) => {
+    const classes = hasClassLabels(ctx.options.loss.kind);
+    scan((chunk) =>
+      callKernel(
+        ctx,
+        'labels_sum',
+        { classes, offsets: locateOffsets(ctx.data, chunk.row), sums },
+        chunk,
+      ),
+    );
+  },
+);
 
 /** The best intercepts for weights of 0, or nearly. Those of a class without rows would be infinite. */
 function estimateIntercepts(run: Run): readonly number[] {
@@ -35,28 +46,65 @@ const clearVectors = vectors.update('clear', (ctx, { weights, means, direction }
 
 export function resetWeights(run: Run): void {
   clearVectors(run.ctx);
-  if (run.ctx.options.intercept) vectors.intercepts(run.ctx, 'weights').set(estimateIntercepts(run));
+  if (run.ctx.options.intercept)
+    vectors.intercepts(run.ctx, 'weights').set(estimateIntercepts(run));
 }
 
-const describeModel = ({ shape }: Pick<Driver, 'shape'>) => ({ classes: shape.classes, width: shape.width, stride: shape.outputs, base: 0, ids: null });
+const describeModel = ({ shape }: Pick<Driver, 'shape'>) => ({
+  classes: shape.classes,
+  width: shape.width,
+  stride: shape.outputs,
+  base: 0,
+  ids: null,
+});
+
+/** Puts the initial weights into `model`, which a checkpoint saves. */
+export const copyInitialModel = solver.workerTask(
+  'initial',
+  {},
+  ({ arena, buffers: { model }, options, shape, hosts, worker }) => {
+    if (!hosts.some(({ first }) => first === worker)) return;
+    const [{ weights, intercept }, cells] = [options.from!, shape.columns * shape.outputs];
+    arena.copy(model.byteOffset, weights, cells * 4);
+    model.fill(0, cells);
+    if (options.intercept && intercept > 0)
+      arena.copy(model.byteOffset + cells * 4, intercept, shape.outputs * 4);
+  },
+);
+
+/** Copies the driver's part of the current problem's weights to or from `model`. */
+function transferOwn(run: Run, stores: boolean): void {
+  const { ctx } = run;
+  const { columns, weights: x } = vectors.view(ctx);
+  const model = ctx.buffers.model.subarray(
+    (ctx.shape.columns - columns) * ctx.shape.outputs + getProblem(run),
+  );
+  callKernel(
+    ctx,
+    'weights_transfer',
+    { stores, columns: columns + 1, x, model },
+    describeModel(ctx),
+  );
+}
 
 const loadShards = solver.workerTask('load', {}, (ctx, _, problem: number) => {
-  const model = ctx.options.from!.weights + problem * 4;
+  const model = ctx.buffers.model.subarray(problem);
   for (const { columns, ids, weights: x } of vectors.listShards(ctx)) {
-    callKernel(ctx, 'weights_transfer', { stores: false, columns, ids, x, model }, describeModel(ctx));
+    callKernel(
+      ctx,
+      'weights_transfer',
+      { stores: false, columns, ids, x, model },
+      describeModel(ctx),
+    );
   }
 });
 
 /** Loads the current problem's initial weights, after `resetWeights`. */
 export function* loadWeights(run: Run): Steps<void> {
   const { ctx } = run;
-  const [from, problem, { weights, columns }] = [ctx.options.from!, getProblem(run), vectors.view(ctx)];
-  const load = (x: Float64Array, count: number, at: number) =>
-    callKernel(ctx, 'weights_transfer', { stores: false, columns: count, x, model: at + problem * 4 }, describeModel(ctx));
-  load(weights, columns, from.weights);
-  if (ctx.options.intercept && from.intercept > 0) load(vectors.intercepts(ctx, 'weights'), 1, from.intercept);
+  transferOwn(run, false);
   yield* vectors.flush(ctx);
-  if (ctx.shape.isSharded) yield* loadShards(ctx, problem);
+  if (ctx.shape.isSharded) yield* loadShards(ctx, getProblem(run));
   yield* deflateWeights(run);
 }
 
@@ -66,7 +114,10 @@ const roundFeatures = vectors.reduce('round', (ctx, shard) => {
   ctx.kernels.weights_round(cells, weights.byteOffset, weights.byteOffset);
   axpy(ctx, -1, weights, error);
   callKernel(ctx, 'outputs_dot', { x: error, y: means, sums: sums.fill(0) }, shard);
-  return { shifts: Array.from(sums), nonzeros: ctx.kernels.lasso_support(cells, weights.byteOffset, search.byteOffset) };
+  return {
+    shifts: Array.from(sums),
+    nonzeros: ctx.kernels.lasso_support(cells, weights.byteOffset, search.byteOffset),
+  };
 });
 
 /** Rounds the weights to f32. The intercepts absorb the mean error of the scores. Returns the number of nonzeros. */
@@ -85,10 +136,25 @@ const storeShards = solver.workerTask('store', {}, (ctx, _, [range, problem]: [R
   const term = ctx.array('f32', count * classes);
   for (const shard of vectors.listShards(ctx)) {
     const { first, last } = locateColumns(shard, range);
-    const owned = { columns: last - first, ids: shard.ids!.subarray(first), x: shard.weights.subarray(first * width) };
-    callKernel(ctx, 'weights_transfer', { stores: true, classes, width, base, stride: classes, model: term }, owned);
+    const owned = {
+      columns: last - first,
+      ids: shard.ids!.subarray(first),
+      x: shard.weights.subarray(first * width),
+    };
+    callKernel(
+      ctx,
+      'weights_transfer',
+      { stores: true, classes, width, base, stride: classes, model: term },
+      owned,
+    );
   }
-  ctx.allReduce({ type: 'f32', length: term.length, terms: term.byteOffset, into: slice.byteOffset, sparse: true });
+  ctx.allReduce({
+    type: 'f32',
+    length: term.length,
+    terms: term.byteOffset,
+    into: slice.byteOffset,
+    sparse: true,
+  });
   ctx.afterCollectives(() => {
     if (!ctx.hosts.some(({ first }) => first === ctx.worker)) return;
     const to = model.byteOffset + (base * outputs + problem) * 4;
@@ -100,13 +166,14 @@ const storeShards = solver.workerTask('store', {}, (ctx, _, [range, problem]: [R
 /** Writes the current problem's weights to `model`. */
 export function* storeWeights(run: Run): Steps<void> {
   const { ctx } = run;
-  const { columns, classes, outputs } = ctx.shape;
-  const [problem, own] = [getProblem(run), vectors.view(ctx)];
-  const sharded = columns - own.columns;
-  const model = ctx.buffers.model.subarray(sharded * outputs + problem);
-  callKernel(ctx, 'weights_transfer', { stores: true, columns: own.columns + 1, x: own.weights, model }, describeModel(ctx));
-  for (let first = 0, step = Math.floor(sliceCells / classes); first < sharded; first += step) {
-    yield* storeShards(ctx, [{ first, last: Math.min(sharded, first + step) }, problem]);
+  const { columns, classes, isSharded } = ctx.shape;
+  transferOwn(run, true);
+  for (
+    let first = 0, step = Math.floor(sliceCells / classes);
+    isSharded && first < columns;
+    first += step
+  ) {
+    yield* storeShards(ctx, [{ first, last: Math.min(columns, first + step) }, getProblem(run)]);
   }
 }
 

@@ -8,7 +8,8 @@ import {
   addColumns,
   computeColumnDots,
   computeColumnMoments,
-  transposePartition,
+  buildColumns,
+  readChunks,
 } from '../../shared/columns.ts';
 import { isWeighted, phaseSolver, sendPartial, viewPhase, type Worker } from './layout.ts';
 
@@ -60,7 +61,11 @@ const sumVector = (ctx: Worker, part: Part, z: number) =>
 /** Builds the columns; adds up each of them, and the targets. */
 export const openColumns = phaseSolver.task('start', {}, (ctx, rows) => {
   const { kernels, options, data } = ctx;
-  const columns = transposePartition(ctx, rows);
+  const columns = buildColumns(ctx, data, {
+    rows: rows.last - rows.first,
+    chunks: readChunks(ctx, rows),
+    allocateEntries: (bytes) => ctx.arena.allocate(bytes),
+  });
   const { directory } = ctx.reader.blocks(rows).lease(0);
   const vector = () => clear(ctx, allocateArray(ctx, f64(columns.length + 2))).byteOffset;
   const [y, z, column] = [vector(), vector(), vector()];

@@ -1,8 +1,6 @@
 // Column access for data that is spilled to a file. Some workers append a column-major copy to the file, and all
 // workers read the columns that they need. For Gram matrices, a few whole partitions are loaded at a time.
-import { splitRange } from '../../../../base/ranges.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import { createRowReader, type RowReader } from '../../../../engine/dataset/rows/blocks.ts';
 import type { Context, Setup } from '../../../../engine/program/program.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import {
@@ -10,17 +8,14 @@ import {
   estimatePartitionBytes,
   planColumnFile,
   columnBufferBytes,
-  fileUnitBytes,
-  writeToSpill,
-  type Columns,
   type ColumnBuffer,
 } from '../../shared/column-file.ts';
-import { buildColumns, maxReadBytes } from '../../shared/columns.ts';
+import { maxReadBytes } from '../../shared/columns.ts';
 import { byRowBytes } from '../../shared/gram.ts';
+import { defineState } from '../../../core/solver/solver.ts';
 
 /** A worker's memory for columns in a file. */
-export type DiskColumnState = {
-  readonly reader: RowReader;
+type DiskColumnState = {
   readonly buffer: ColumnBuffer;
   /** Address of a row-major copy of a partition's entries. */
   readonly byRow: number;
@@ -34,8 +29,6 @@ type Sizes = Pick<Samples, 'rows' | 'columns' | 'nonzeros' | 'storage'>;
 const maxResidentBytes = 2 ** 30;
 /** Largest number of columns in one read; a working set never has more. */
 const maxReadColumns = 1 << 16;
-/** The number of rows in a leased block is a multiple of this, which dense columns require. */
-const grain = 16;
 
 /** Number of workers of a host that have memory for a whole partition. */
 export function countLoaders(
@@ -79,13 +72,10 @@ export function estimateDiskColumnBytes(
   );
 }
 
-export function createDiskColumnState(
-  ctx: Context<unknown>,
-  data: Samples,
-  worker: number,
-): DiskColumnState | undefined {
-  if (data.spill === undefined) return undefined;
-  const { partitions, hosts } = ctx;
+function createDiskColumnState(
+  ctx: Omit<Context<unknown>, 'buffer'> & { readonly data: Samples; readonly worker: number },
+): DiskColumnState {
+  const { data, worker, partitions, hosts } = ctx;
   const { units, bytes } = planColumnFile(ctx, data, partitions);
   const { first = 0 } = hosts.find((host) => host.first <= worker && worker < host.last) ?? {};
   const isLoader = worker - first < countLoaders(data, ctx);
@@ -94,47 +84,10 @@ export function createDiskColumnState(
   const rows = Math.ceil(data.rows / partitions);
   const isNeeded = isLoader && data.storage === 'csr';
   return {
-    reader: createRowReader(ctx, data, { directory: 0, grain }),
     buffer: allocateColumnBuffer(ctx, bufferSize, data.columns),
     byRow: isNeeded ? ctx.arena.allocate(byRowBytes({ rows, entries: bytes })) : 0,
     units,
   };
 }
 
-/** Yields the rows of a range in chunks, as they are read from the file. */
-export function* leasedChunks(
-  ctx: Pick<Context<unknown>, 'poll'>,
-  { blocks }: RowReader,
-  range: { readonly first: number; readonly last: number },
-): Generator<readonly [count: number, first: number, directory: number]> {
-  const source = blocks(range);
-  for (let i = 0; i < source.count; i++) {
-    ctx.poll();
-    const { first, last, directory } = source.lease(i);
-    yield [last - first, first - range.first, directory];
-    source.release(i);
-  }
-}
-
-/** Builds the columns of partition p, and writes them into the file. */
-export function writePartition(
-  ctx: Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll' | 'partitions'>,
-  data: Samples,
-  { reader, buffer, units }: DiskColumnState,
-  p: number,
-): { readonly columns: Columns; readonly unit: number } {
-  const range = splitRange(data.rows, ctx.partitions, p);
-  const columns = buildColumns(ctx, data, {
-    rows: range.last - range.first,
-    chunks: { [Symbol.iterator]: () => leasedChunks(ctx, reader, range) },
-    allocateEntries: () => buffer.entries,
-  });
-  const unit = units.get(p)!;
-  const bytes = columns.dense ? 4 * columns.length * columns.columns : 8 * columns.nonzeros;
-  writeToSpill(ctx, data.spill!, {
-    fileOffset: unit * fileUnitBytes,
-    address: buffer.entries,
-    bytes,
-  });
-  return { columns, unit };
-}
+export const getDiskColumnState = defineState(createDiskColumnState);

@@ -1,66 +1,73 @@
 // How the lasso's schedule moves to a new point: it sends the changes of β to the workers, which update their residuals
 // and multiply them with the columns. The sums of these products give the gradient.
-import { call } from '../../../core/parallel/call.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
+import type { Steps } from '../../../core/solver/solver.ts';
 import {
   cell,
   columnVectors,
-  locateColumnSums,
-  survivorList,
   sumCell,
+  survivorVectors,
+  type Driver,
   type Survivors,
-  type Workspace,
 } from './layout.ts';
-import type { Phases, Solver } from './solver-state.ts';
+import { sumActiveGradient, sumGradient, type Changes } from './residuals.ts';
+import type { SolverState } from './solver-state.ts';
 
-/** `count` variables at `list` (i32), and their next values at `next` (f64). */
-type NextValues = { readonly count: number; readonly list: number; readonly next: number };
+/** The first `count` variables of `list`, and their next values. */
+type NextValues = {
+  readonly count: number;
+  readonly list: Int32Array;
+  readonly next: Float64Array;
+};
 
-/** The number of coefficients whose changes the workers have to apply, and the shift of all residuals. */
-export type Changes = { readonly changes: number; readonly shift: number };
-
-/** Sets the coefficients, and shares their changes. `outList`: see the kernel. */
-function shareChanges(workspace: Workspace, values: NextValues, outList: number): Changes {
-  const changes = call(workspace, 'lasso_changes', {
-    ...columnVectors(workspace),
-    ...values,
-    outList,
-    outValues: workspace.at('changes'),
-    sums: workspace.at('scalars'),
-  });
-  workspace.share('changes', 0, changes * 8);
-  return { changes, shift: workspace.arena.f64[workspace.at('scalars') / 8] ?? 0 };
+/** Sets the coefficients, and lists those that changed for the next gradient. Without `outList`, all count as changed. */
+export function recordChanges(
+  ctx: Driver,
+  values: NextValues,
+  outList: Int32Array | null = ctx.buffers.changed,
+): Changes {
+  const { changes: outValues, scalars: sums } = ctx.buffers;
+  const changes = callKernel(
+    ctx,
+    'lasso_changes',
+    { ...values, outList, outValues, sums },
+    columnVectors(ctx),
+  );
+  return { changes, shift: sums[0]! };
 }
 
-/** Sets the coefficients, and lists those that changed for the next `updateGradient`. */
-export function recordChanges(workspace: Workspace, values: NextValues): Changes {
-  const recorded = shareChanges(workspace, values, workspace.at('changed'));
-  workspace.share('changed', 0, recorded.changes * 4);
-  return recorded;
-}
-
-function computeCorrelations({ workspace, n }: Solver, survivors: Survivors): void {
-  call(workspace, 'lasso_fold', {
-    ...columnVectors(workspace),
-    ...survivorList(workspace, survivors),
-    ...locateColumnSums(workspace),
-    residualSum: sumCell(workspace, cell.residual),
+function computeCorrelations({ ctx, n }: SolverState, survivors: Survivors): void {
+  const sums = {
+    parts: 1,
+    partBytes: 0,
+    part: ctx.buffers.totals,
+    residualSum: sumCell(ctx, cell.residual),
     n,
-  });
+  };
+  callKernel(ctx, 'lasso_fold', sums, survivorVectors(ctx, survivors));
 }
 
 /** Applies the changes of β to the residuals, and computes the gradient c of the survivors. */
 export function* updateGradient(
-  solver: Solver,
+  solver: SolverState,
   { changes, shift, survivors }: Changes & { readonly survivors: Survivors },
-): Phases<void> {
-  yield { kind: 'gradient', changes, shift, survivors };
+): Steps<void> {
+  yield* sumGradient(solver.ctx, { changes, shift, survivors });
   computeCorrelations(solver, survivors);
 }
 
-/** Moves the `count` active variables to the values at `next`, and computes their gradient c. */
-export function* moveActiveVariables(solver: Solver, count: number, next: number): Phases<void> {
-  const { workspace } = solver;
-  const { shift } = shareChanges(workspace, { count, list: workspace.at('survivors'), next }, 0);
-  yield { kind: 'move', count, shift };
-  computeCorrelations(solver, count);
+/** Moves the active variables to `next`, and computes their gradient c. `isNew`: the active set has changed. */
+export function* moveActiveVariables(
+  solver: SolverState,
+  next: Float64Array,
+  isNew: boolean,
+): Steps<void> {
+  const { ctx } = solver;
+  const changes = recordChanges(
+    ctx,
+    { count: next.length, list: ctx.buffers.survivors, next },
+    null,
+  );
+  yield* sumActiveGradient(ctx, { ...changes, isNew });
+  computeCorrelations(solver, next.length);
 }

@@ -1,31 +1,26 @@
 // The whole job: the λ values, cross-validation, the path, and its results. The cross-validation is one pass, and
 // each λ is another. `listCheckpointParts` has the state that a pass leaves to the next one.
 import { SystemError } from '../../../../base/errors.ts';
-import type { Progress } from '../../../../engine/program/events.ts';
-import type { Passes } from '../../../../engine/program/passes.ts';
 import type { Parts } from '../../../../engine/program/pass-state.ts';
-import type { ScheduleSteps } from '../../../core/parallel/phases.ts';
-import { call } from '../../../core/parallel/call.ts';
+import { walkPasses } from '../../../../engine/program/passes.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
+import type { Steps, TaskCall } from '../../../core/solver/solver.ts';
+import { crossValidate, findBestLambdas, hasParallelFolds } from '../../lasso/folds.ts';
 import { listLambdas } from '../../shared/lambdas.ts';
-import { findBestLambdas, solveFoldPath, scoreFolds } from '../../lasso/folds.ts';
+import { recordChanges, updateGradient } from './gradient.ts';
 import {
-  bufferName,
   columnVectors,
   lambdaCell,
-  viewLambdaRecord,
-  maxLambdaCount,
-  workspaceSizes,
   result,
   resultCells,
-  resultsBytes,
-  type Workspace,
+  viewLambdaRecord,
+  type Driver,
+  type LassoOptions,
 } from './layout.ts';
-import { computeMaxSlope, solveLambda, snapshotSolver, startSolver } from './solver.ts';
-import { recordChanges, updateGradient } from './gradient.ts';
-import type { Phases, Solver, SolverSnapshot } from './solver-state.ts';
-import type { LassoWork } from './work.ts';
-
-type WorkSteps<T> = ScheduleSteps<LassoWork, void, T>;
+import { buildPartitions } from './partitions.ts';
+import { gatherResiduals } from './residuals.ts';
+import { computeMaxSlope, snapshotSolver, solveLambda, startSolver } from './solver.ts';
+import type { SolverSnapshot, SolverState } from './solver-state.ts';
 
 /** State between two passes. */
 type State = {
@@ -39,137 +34,106 @@ type State = {
   solver: SolverSnapshot & { readonly partial?: boolean };
 };
 
-/** The memory and callbacks that the caller supplies for a job. */
-export type Job = {
-  readonly workspace: Workspace;
-  /** The workspace with masked rows, for folds; it has the same memory. */
-  readonly masked: Workspace;
-  readonly foldErrors: number;
-  readonly results: number;
-  readonly out: number;
-  run<T>(phases: Phases<T>, masked: boolean): WorkSteps<T>;
-  walk(passes: Passes<LassoWork, void, State>): WorkSteps<State>;
-  share(name: 'results' | 'out', from: number, bytes: number): void;
-  report(values: Progress): void;
-  /** Builds work items in which each fold is solved by a single worker. Undefined if no worker has all rows. */
-  readonly distributeFolds: ((folds: number, from: number) => readonly LassoWork[]) | undefined;
-};
+/** A path starts from 0, so only a single λ starts from given coefficients. */
+const findWarmStart = ({ from, path }: LassoOptions) => (path === 0 ? from : undefined);
 
-export function* solveAll(job: Job): WorkSteps<void> {
-  const { workspace, results } = job;
-  const { f64 } = workspace.arena;
-  const solver = yield* job.run(startSolver(workspace, { fold: -1, open: true }), false);
+export function* solveAll(ctx: Driver): Steps<void> {
+  const { results } = ctx.buffers;
+  yield* buildPartitions(ctx);
+  // A warm start needs the gradient at 0 only to derive λ from it.
+  const skipsGradient =
+    findWarmStart(ctx.options) !== undefined && ctx.options.lambda !== undefined;
+  const solver = yield* startSolver(ctx, -1, skipsGradient ? 0 : 'all');
   checkFinite(solver);
   // If no column varies, every λ has the same solution.
-  const lambdaMax = computeMaxSlope(solver) / workspace.options.alpha || 1;
-  const { chosen, blocks } = yield* job.walk({
-    begin: () => begin(job, solver, lambdaMax),
+  const lambdaMax = (skipsGradient ? 0 : computeMaxSlope(solver)) / ctx.options.alpha || 1;
+  const { chosen, blocks } = yield* walkPasses<LassoOptions, TaskCall, unknown, State>(ctx, {
+    begin: () => begin(solver, lambdaMax),
     restored: (state) => void (state.solver.sweeping ||= state.solver.partial === true),
     *pass(state) {
       Object.assign(solver, state.solver);
       let isLast = false;
-      if (state.next < 0) yield* chooseLambda(job, solver, { state, lambdaMax });
-      else isLast = yield* solveNext(job, solver, state);
+      if (state.next < 0) yield* chooseLambda(solver, { state, lambdaMax });
+      else isLast = yield* solveNext(solver, state);
       state.solver = snapshotSolver(solver);
       return isLast;
     },
-    keeps: () => listCheckpointParts(workspace, solver),
-    gather: () => job.run(gather(), false),
+    keeps: () => listCheckpointParts(ctx, solver),
+    gather: () => gatherResiduals(ctx),
   });
-  f64[results / 8 + result.chosen] = chosen;
-  f64[results / 8 + result.passes] = blocks;
-  f64[results / 8 + result.updates] = solver.updates;
-  job.share('results', 0, resultsBytes(workspace.options));
+  results[result.chosen] = chosen;
+  results[result.passes] = blocks;
+  results[result.updates] = solver.updates;
 }
 
 /** Writes the λ values to `results`; returns their number. */
-function setLambdas(job: Job, lambdas: Float64Array): number {
-  const { f64 } = job.workspace.arena;
-  f64[job.results / 8 + result.count] = lambdas.length;
+function setLambdas(ctx: Driver, lambdas: Float64Array): number {
+  ctx.buffers.results[result.count] = lambdas.length;
   lambdas.forEach((lambda, index) => {
-    viewLambdaRecord(job.workspace, job.results, index).fill(0)[lambdaCell.lambda] = lambda;
+    viewLambdaRecord(ctx, index).fill(0)[lambdaCell.lambda] = lambda;
   });
   return lambdas.length;
 }
 
 /** Starts from the coefficients of a trained model instead of 0. `weights`: address of an f32 for each column. */
-function* loadWarmStart(solver: Solver, weights: number): Phases<void> {
-  const { workspace } = solver;
-  const { f32, f64, i32 } = workspace.arena;
-  const [list, next] = [workspace.at('violators'), workspace.at('priorities')];
+function* loadWarmStart(solver: SolverState, weights: number): Steps<void> {
+  const { ctx } = solver;
+  const { f32 } = ctx.arena;
+  const [list, next] = [ctx.buffers.violators, ctx.buffers.priorities];
   let count = 0;
-  for (let j = 0; j < workspace.shape.columns; j++) {
+  for (let j = 0; j < ctx.shape.columns; j++) {
     const beta = f32[weights / 4 + j]!;
     // The coefficient of a constant column stays 0.
-    if (beta === 0 || f64[workspace.at('penaltyFactors') / 8 + j] === 0) continue;
-    i32[list / 4 + count] = j;
-    f64[next / 8 + count] = beta / f64[workspace.at('scales') / 8 + j]!;
+    if (beta === 0 || ctx.buffers.penaltyFactors[j] === 0) continue;
+    list[count] = j;
+    next[count] = beta / ctx.buffers.scales[j]!;
     count += 1;
   }
-  const step = recordChanges(workspace, { count, list, next });
+  const step = recordChanges(ctx, { count, list, next });
   yield* updateGradient(solver, { ...step, survivors: 'all' });
 }
 
-function* begin(job: Job, solver: Solver, lambdaMax: number): WorkSteps<State> {
-  const { workspace, results } = job;
-  const { from, path, folds } = workspace.options;
-  const { f64 } = workspace.arena;
-  f64.fill(0, results / 8, results / 8 + resultCells);
-  f64[results / 8 + result.scale] = solver.scale;
-  f64[results / 8 + result.columns] = solver.varyingColumns;
-  const count = setLambdas(job, listLambdas(workspace.options, lambdaMax));
-  // A path starts from 0, so only a single λ starts from given coefficients.
-  if (from !== undefined && path === 0) yield* job.run(loadWarmStart(solver, from), false);
+function* begin(solver: SolverState, lambdaMax: number): Steps<State> {
+  const { ctx } = solver;
+  const { results } = ctx.buffers;
+  const { folds } = ctx.options;
+  results.fill(0, 0, resultCells);
+  results[result.scale] = solver.scale;
+  results[result.columns] = solver.varyingColumns;
+  const count = setLambdas(ctx, listLambdas(ctx.options, lambdaMax));
+  const from = findWarmStart(ctx.options);
+  if (from !== undefined) yield* loadWarmStart(solver, from);
   const next = folds > 0 ? -1 : 0;
   return { next, chosen: count - 1, blocks: 0, solver: snapshotSolver(solver) };
 }
 
 /** Chooses λ by cross-validation. */
 function* chooseLambda(
-  job: Job,
-  solver: Solver,
+  solver: SolverState,
   { state, lambdaMax }: { readonly state: State; readonly lambdaMax: number },
-): WorkSteps<void> {
-  const { workspace, results } = job;
-  const { options } = workspace;
-  yield* crossValidate(job, 0);
+): Steps<void> {
+  const { ctx } = solver;
+  const { options } = ctx;
+  yield* crossValidate(ctx, 0);
   // If the smallest λ wins, extend the path: an even smaller λ may be better.
-  if (findBestLambdas(workspace, results).best === state.chosen && !workspace.ending()) {
-    setLambdas(job, listLambdas(options, lambdaMax, maxLambdaCount(options)));
-    yield* crossValidate(job, state.chosen + 1);
+  if (findBestLambdas(ctx).best === state.chosen && !ctx.ending) {
+    setLambdas(ctx, listLambdas(options, lambdaMax, ctx.shape.lambdas));
+    yield* crossValidate(ctx, state.chosen + 1);
   }
-  const { best, within } = findBestLambdas(workspace, results);
+  const { best, within } = findBestLambdas(ctx);
   state.chosen = options.oneStandardError ? within : best;
   state.next = 0;
-  if (job.distributeFolds !== undefined) return;
   // Folds that ran on all workers have overwritten the solver's vectors.
-  const fullData = { fold: -1, open: false };
-  Object.assign(solver, yield* job.run(startSolver(workspace, fullData), false));
-}
-
-/**
- * Solves every fold's path from λ index `from` on: each path on its own worker, or one path after the other on all
- * workers.
- */
-function* crossValidate(job: Job, from: number): WorkSteps<void> {
-  const { workspace, masked, foldErrors: errors, results } = job;
-  const { folds } = workspace.options;
-  if (job.distributeFolds !== undefined) yield job.distributeFolds(folds, from);
-  else {
-    for (let fold = 0; fold < folds; fold++) {
-      yield* job.run(solveFoldPath(masked, fold, { errors, results, from }), true);
-    }
-  }
-  scoreFolds(workspace, { errors, results });
+  if (!hasParallelFolds(ctx)) Object.assign(solver, yield* startSolver(ctx, -1));
 }
 
 /** Solves the next λ. Returns true if it was the last one. */
-function* solveNext(job: Job, solver: Solver, state: State): WorkSteps<boolean> {
-  const { workspace, results } = job;
-  const { f64 } = workspace.arena;
-  const values = f64[results / 8 + result.count]!;
+function* solveNext(solver: SolverState, state: State): Steps<boolean> {
+  const { ctx } = solver;
+  const { results } = ctx.buffers;
+  const values = results[result.count]!;
   const index = state.next;
-  const record = viewLambdaRecord(workspace, results, index);
+  const record = viewLambdaRecord(ctx, index);
   const lambda = record[lambdaCell.lambda]!;
   // A path is reported once for each λ; a single λ is reported after each block.
   const onProgress: Parameters<typeof solveLambda>[3] = ({
@@ -177,68 +141,56 @@ function* solveNext(job: Job, solver: Solver, state: State): WorkSteps<boolean> 
     objective,
     gap,
     nonzeros,
-  }) => job.report({ pass, objective, gap, nonzeros });
-  const target = workspace.options.tolerance * solver.scale;
+  }) => ctx.report({ pass, objective, gap, nonzeros });
+  const target = ctx.options.tolerance * solver.scale;
   const blocks = solveLambda(solver, lambda, target, values === 1 ? onProgress : undefined);
-  const { passes, objective, gap, nonzeros } = yield* job.run(blocks, false);
+  const { passes, objective, gap, nonzeros } = yield* blocks;
   if (!Number.isFinite(objective)) throw divergenceError(objective);
   record[lambdaCell.objective] = objective;
   record[lambdaCell.gap] = gap;
   record[lambdaCell.nonzeros] = nonzeros;
-  job.report({ value: index + 1, values, lambda, objective, gap, nonzeros });
-  const isLast = index + 1 === values || workspace.ending();
+  ctx.report({ value: index + 1, values, lambda, objective, gap, nonzeros });
+  const isLast = index + 1 === values || ctx.ending;
   if (isLast) {
     state.chosen = Math.min(state.chosen, index);
-    f64[results / 8 + result.count] = index + 1;
+    results[result.count] = index + 1;
   }
-  if (index === state.chosen) writeOut(job, solver);
+  if (index === state.chosen) writeOut(solver);
   state.blocks += passes;
   state.next += 1;
   return isLast;
 }
 
-function* gather(): Phases<void> {
-  yield { kind: 'gather' };
-}
-
-const checkpointVectors = [
-  'coefficients',
-  'correlations',
-  'residuals',
+const checkpointBuffers = [
+  'u',
+  'c',
+  'v',
   'sums',
   'slotOf',
   'slotList',
   'slotMeans',
   'slotScales',
+  'results',
 ] as const;
 
 /** State that the next λ needs. */
-function listCheckpointParts({ shape, options }: Workspace, { used }: SolverSnapshot): Parts {
-  const sizes = workspaceSizes(shape);
-  return {
-    ...Object.fromEntries(checkpointVectors.map((name) => [bufferName(name), sizes[name]])),
-    gram: used * shape.slots * 4,
-    results: resultsBytes(options),
-    out: shape.columns * 4,
-  };
-}
+const listCheckpointParts = ({ shape, buffers }: Driver, { used }: SolverSnapshot): Parts => ({
+  ...Object.fromEntries(checkpointBuffers.map((name) => [name, buffers[name].byteLength])),
+  gram: used * shape.slots * 4,
+  out: shape.columns * 4,
+});
 
 /** Writes the coefficients β in f32, and their intercept. */
-function writeOut(job: Job, { workspace, labelMean }: Solver): void {
-  const { columns } = workspace.shape;
-  const { f32, f64 } = workspace.arena;
-  const moved = call(workspace, 'lasso_export', {
-    ...columnVectors(workspace),
-    columns,
-    out: job.out,
-  });
-  const bad = workspace.kernels.f32_finite(columns, job.out);
-  if (bad >= 0) throw divergenceError(f32[job.out / 4 + bad] ?? NaN);
-  f64[job.results / 8 + result.intercept] = workspace.options.intercept ? labelMean - moved : 0;
-  job.share('out', 0, columns * 4);
+function writeOut({ ctx, labelMean }: SolverState): void {
+  const { columns } = ctx.shape;
+  const { out, results } = ctx.buffers;
+  const moved = callKernel(ctx, 'lasso_export', { columns, out }, columnVectors(ctx));
+  const bad = ctx.kernels.f32_finite(columns, out.byteOffset);
+  if (bad >= 0) throw divergenceError(out[bad]!);
+  results[result.intercept] = ctx.options.intercept ? labelMean - moved : 0;
 }
 
-function checkFinite(solver: Solver): void {
+function checkFinite(solver: SolverState): void {
   if (Number.isFinite(solver.scale)) return;
   throw new SystemError(
     'ERR_NOT_FINITE',

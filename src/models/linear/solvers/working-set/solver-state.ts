@@ -1,12 +1,8 @@
 // The state of the lasso's solver (solver.ts), which its working set (working-set.ts) reads and updates.
-import type { Workspace } from './layout.ts';
 import type { VariableSelector } from '../../lasso/variable-selector.ts';
-import type { LassoPhase } from './work.ts';
+import type { Driver } from './layout.ts';
 
-/** Phases for the workers. The generator resumes when all workers are done with a phase. */
-export type Phases<T> = Generator<LassoPhase, T, void>;
-
-/** State that the next λ needs, besides the vectors of the workspace. */
+/** State that the next λ needs, besides the buffers. */
 export type SolverSnapshot = {
   /** Number of slots in use. */
   used: number;
@@ -15,8 +11,10 @@ export type SolverSnapshot = {
   updates: number;
 };
 
-export type Solver = SolverSnapshot & {
-  readonly workspace: Workspace;
+export type SolverState = SolverSnapshot & {
+  readonly ctx: Driver;
+  /** Number of slots that all hosts know. */
+  sent: number;
   /** Chooses the variables that join the working set for the current λ. */
   selector: VariableSelector;
   /** Number of rows that are not held out. `scale`: ‖y‖²/2n, where y is centred if there is an intercept. */

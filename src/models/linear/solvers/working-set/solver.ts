@@ -1,5 +1,4 @@
-// Solves the lasso and the elastic net for one λ after the other, in one workspace. The solver is a generator that yields
-// phases for the workers. All workers of all hosts can run them, or one worker alone for a fold.
+// Solves the lasso and the elastic net for one λ after the other.
 //
 //   gradient of all ─▶ duality gap small enough? ─▶ done, and where the next λ starts
 //        ▲                   │ no
@@ -15,23 +14,25 @@
 //
 // Objective, gap and gradient are f64 and computed from the columns. Second moments are f32, and only give
 // directions.
+import type { PathPoint } from '../../../core/options.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
+import type { Steps } from '../../../core/solver/solver.ts';
+import { clear } from '../../../core/solver/vectors.ts';
+import { createVariableSelector, type VariableSelector } from '../../lasso/variable-selector.ts';
 import { solveBlock } from '../../shared/block.ts';
-import { call } from '../../../core/parallel/call.ts';
+import { recordChanges, updateGradient } from './gradient.ts';
 import {
   cell,
   columnVectors,
-  locateColumnSums,
-  survivorList,
   sumCell,
-  type Workspace,
+  survivorVectors,
+  type Driver,
   type Survivors,
 } from './layout.ts';
-import { recordChanges, updateGradient, type Changes } from './gradient.ts';
-import { takeQuasiNewtonStep } from './quasi-newton.ts';
-import { createVariableSelector, type VariableSelector } from '../../lasso/variable-selector.ts';
+import { budgetWarmStart, takeQuasiNewtonStep } from './quasi-newton.ts';
+import { computeMeans, resetResiduals, sumSquares, type Changes } from './residuals.ts';
+import type { Penalty, SolverSnapshot, SolverState } from './solver-state.ts';
 import { createSupportForecast, growWorkingSet } from './working-set.ts';
-import type { PathPoint } from '../../../core/options.ts';
-import type { Phases, SolverSnapshot, Solver, Penalty } from './solver-state.ts';
 
 export type LambdaSolution = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonzeros'> & {
   /** Number of blocks solved for this λ. */
@@ -44,7 +45,7 @@ export const snapshotSolver = ({ used, sweeping, updates }: SolverSnapshot): Sol
   return { used, sweeping, updates };
 };
 
-const createSelector = ({ options, shape, seed }: Workspace): VariableSelector =>
+const createSelector = ({ options, shape, seed }: Driver): VariableSelector =>
   createVariableSelector(options.schedule, shape.columns, seed);
 
 /**
@@ -60,50 +61,46 @@ const nearEndFactor = 100;
 /** If more than this fraction of the columns survives screening, scanning all columns is faster than using the list. */
 const maxListedFraction = 0.5;
 
-/** Starts at β = 0: computes the columns' means and scales, the mean of the labels and the first gradient. */
+/**
+ * Starts at β = 0: computes the columns' means and scales, the mean of the labels, and the gradient of `survivors`.
+ * `fold`: the fold that is held out; −1: none.
+ */
 export function* startSolver(
-  workspace: Workspace,
-  args: { readonly fold: number; readonly open: boolean },
-): Phases<Solver> {
-  const { arena, kernels, options, shape } = workspace;
-  const { columns } = shape;
-  const isOnDisk = shape.loaders > 0;
-  if (isOnDisk && args.open) yield { kind: 'write' };
-  yield { kind: 'start', fold: args.fold, open: args.open && !isOnDisk };
-  const n = sumCell(workspace, cell.totalWeight);
-  const mean = sumCell(workspace, cell.labels) / n;
-  const labelMean = options.intercept ? mean : 0;
-  yield { kind: 'means', n };
-  yield { kind: 'squares' };
-  const [means, t, omega] = [
-    workspace.at('means'),
-    workspace.at('scales'),
-    workspace.at('penaltyFactors'),
-  ];
-  const { parts, partBytes, part } = locateColumnSums(workspace);
-  kernels.parts_mean(columns, parts, partBytes, n, part, t);
-  const varyingColumns = kernels.lasso_scales(
-    columns,
-    options.standardize ? 1 : 0,
-    means,
-    t,
-    omega,
+  ctx: Driver,
+  fold: number,
+  survivors: Survivors = 'all',
+): Steps<SolverState> {
+  const { intercept, standardize } = ctx.options;
+  const { columns } = ctx.shape;
+  const { totals, scales, u, slotOf } = ctx.buffers;
+  yield* resetResiduals(ctx, fold);
+  const n = sumCell(ctx, cell.totalWeight);
+  const labelMean = intercept ? sumCell(ctx, cell.labels) / n : 0;
+  yield* computeMeans(ctx, n);
+  yield* sumSquares(ctx);
+  callKernel(ctx, 'parts_mean', { columns, parts: 1, partBytes: 0, n, part: totals, out: scales });
+  const varyingColumns = callKernel(
+    ctx,
+    'lasso_scales',
+    { columns, standardize },
+    columnVectors(ctx),
   );
-  arena.wipe(workspace.at('coefficients'), columns * 8);
-  arena.i32.fill(-1, workspace.at('slotOf') / 4, workspace.at('slotOf') / 4 + columns);
-  const solver: Solver = {
-    workspace,
-    selector: createSelector(workspace),
+  clear(ctx, u);
+  slotOf.fill(-1);
+  const solver: SolverState = {
+    ctx,
+    selector: createSelector(ctx),
     n,
     labelMean,
     varyingColumns,
     used: 0,
+    sent: 0,
     sweeping: false,
     updates: 0,
     scale: 0,
   };
-  yield* updateGradient(solver, { changes: 0, shift: -labelMean, survivors: 'all' });
-  return { ...solver, scale: sumCell(workspace, cell.squares) / (2 * n) };
+  yield* updateGradient(solver, { changes: 0, shift: -labelMean, survivors });
+  return { ...solver, scale: sumCell(ctx, cell.squares) / (2 * n) };
 }
 
 type Certificate = {
@@ -118,18 +115,16 @@ type Certificate = {
 };
 
 /** The objective and its gap at the last gradient, over the listed variables. */
-function certify(solver: Solver, { l1, l2 }: Penalty, survivors: Survivors): Certificate {
-  const { workspace, n } = solver;
-  const out = workspace.at('scalars');
-  const vectors = columnVectors(workspace);
-  call(workspace, 'lasso_scan', { ...vectors, ...survivorList(workspace, survivors), l1, l2, out });
-  const [maxSlope = 0, l1Norm = 0, squares = 0, excess = 0, nonzeros = 0] =
-    workspace.arena.f64.subarray(out / 8, out / 8 + 5);
+function certify(solver: SolverState, { l1, l2 }: Penalty, survivors: Survivors): Certificate {
+  const { ctx, n } = solver;
+  const out = ctx.buffers.scalars;
+  callKernel(ctx, 'lasso_scan', { l1, l2, out }, survivorVectors(ctx, survivors));
+  const [maxSlope = 0, l1Norm = 0, squares = 0, excess = 0, nonzeros = 0] = out;
   // With an intercept, residuals add up to 0 except for rounding errors, which are removed here.
-  const residualSum = sumCell(workspace, cell.residual);
-  const centred = workspace.options.intercept;
-  const rr = sumCell(workspace, cell.squares) - (centred ? (residualSum * residualSum) / n : 0);
-  const ry = sumCell(workspace, cell.withLabels) - (centred ? residualSum * solver.labelMean : 0);
+  const residualSum = sumCell(ctx, cell.residual);
+  const centred = ctx.options.intercept;
+  const rr = sumCell(ctx, cell.squares) - (centred ? (residualSum * residualSum) / n : 0);
+  const ry = sumCell(ctx, cell.withLabels) - (centred ? residualSum * solver.labelMean : 0);
   const objective = rr / (2 * n) + l1 * l1Norm + (l2 / 2) * squares;
   const s = maxSlope > l1 ? l1 / maxSlope : 1;
   let dual = (s * ry) / n - (s * s * (rr / n + l2 * squares)) / 2;
@@ -138,32 +133,20 @@ function certify(solver: Solver, { l1, l2 }: Penalty, survivors: Survivors): Cer
 }
 
 /** The smallest λ₁ for which all variables are 0 at the optimum: the largest |c|/ω at β = 0. */
-export function computeMaxSlope(solver: Solver): number {
-  const { workspace } = solver;
-  const out = workspace.at('scalars');
-  call(workspace, 'lasso_scan', {
-    ...columnVectors(workspace),
-    ...survivorList(workspace, 'all'),
-    l1: 0,
-    l2: 0,
-    out,
-  });
-  return workspace.arena.f64[out / 8] ?? 0;
-}
+export const computeMaxSlope = (solver: SolverState): number =>
+  certify(solver, { l1: 0, l2: 0 }, 'all').maxSlope;
 
 /**
  * Lists the variables that may be nonzero at the optimum; returns their number. The rule is gap-safe: all other
  * variables are certainly 0 there.
  */
 function screen(
-  { workspace }: Solver,
+  { ctx }: SolverState,
   penalty: Penalty,
   { from, s, gap }: { s: number; gap: number; from: Survivors },
 ): number {
-  const radius = Math.sqrt(2 * gap);
-  const to = { out: workspace.at('survivors') };
-  const args = { ...columnVectors(workspace), ...survivorList(workspace, from), ...to };
-  return call(workspace, 'lasso_screen', { ...args, ...penalty, s, radius });
+  const operands = { ...penalty, s, radius: Math.sqrt(2 * gap), out: ctx.buffers.survivors };
+  return callKernel(ctx, 'lasso_screen', operands, survivorVectors(ctx, from));
 }
 
 type BlockTarget = { readonly gap: number; readonly l1Norm: number; readonly maxSlope: number };
@@ -193,21 +176,20 @@ type Step = Changes & {
 
 /** Solves for all variables in the working set, and writes the changes of β for the workers. */
 function takeBlockStep(
-  solver: Solver,
+  solver: SolverState,
   { l1, l2 }: Penalty,
   target: BlockTarget & { readonly damping: number; readonly objective: number },
 ): Step {
-  const { workspace, used } = solver;
-  const { kernels, shape } = workspace;
-  const list = workspace.at('slotList');
-  const [slotL1, slotL2] = [workspace.at('slotL1'), workspace.at('slotL2')];
+  const { ctx, used } = solver;
+  const { kernels, shape, buffers } = ctx;
+  const list = ctx.buffers.slotList;
+  const [slotL1, slotL2] = [buffers.slotL1.byteOffset, buffers.slotL2.byteOffset];
   const [g, u, units] = [
-    workspace.at('slotGradient'),
-    workspace.at('slotCoefficients'),
-    workspace.at('slotUnits'),
+    buffers.slotGradient.byteOffset,
+    buffers.slotCoefficients.byteOffset,
+    buffers.slotUnits.byteOffset,
   ];
-  call(workspace, 'lasso_block', {
-    ...columnVectors(workspace),
+  const operands = {
     count: used,
     list,
     l1,
@@ -218,37 +200,38 @@ function takeBlockStep(
     outG: g,
     outU: u,
     outUnits: units,
-  });
+  };
+  callKernel(ctx, 'lasso_block', operands, columnVectors(ctx));
   // With coefficients near 0, `blockTolerance` allows almost any violation. So also require the violation to halve.
   const violation = kernels.block_violation(used, g, u, slotL1, units);
   const tolerance = Math.min(blockTolerance(used, { l1, l2 }, target), violation / 2);
-  const matrix = {
+  const block = {
     count: used,
     stride: shape.slots,
-    G: workspace.at('gram'),
-    work: workspace.at('block'),
+    G: buffers.gram.byteOffset,
+    work: buffers.block.byteOffset,
+    l1: slotL1,
+    l2: slotL2,
+    g,
+    u,
+    units,
   };
-  const end = solveBlock(workspace, { ...matrix, l1: slotL1, l2: slotL2, g, u, units }, tolerance);
+  const end = solveBlock(ctx, block, tolerance);
   solver.updates += end.updates;
-  const changes = recordChanges(workspace, { count: used, list, next: u });
+  const changes = recordChanges(ctx, { count: used, list, next: buffers.slotCoefficients });
   return { ...changes, maxObjective: target.objective };
 }
 
 /** Undoes the last step. With almost equal columns, f32 second moments can give a wrong direction. */
-function revert(solver: Solver, changes: number): number {
-  const { workspace } = solver;
-  const { i32, f64 } = workspace.arena;
+function revert({ ctx }: SolverState, count: number): number {
+  const { changed, changes, u, scales, means } = ctx.buffers;
   let shift = 0;
-  for (let k = 0; k < changes; k++) {
-    const variable = i32[workspace.at('changed') / 4 + k] ?? 0;
-    const at = workspace.at('changes') / 8 + k;
-    const beta = f64[at] ?? 0;
-    f64[at] = -beta;
-    f64[workspace.at('coefficients') / 8 + variable]! +=
-      beta / (f64[workspace.at('scales') / 8 + variable] ?? 1);
-    shift += beta * (f64[workspace.at('means') / 8 + variable] ?? 0);
+  for (let k = 0; k < count; k++) {
+    const [variable, beta] = [changed[k]!, changes[k]!];
+    changes[k] = -beta;
+    u[variable]! += beta / scales[variable]!;
+    shift += beta * means[variable]!;
   }
-  workspace.share('changes', 0, changes * 8);
   return shift;
 }
 
@@ -257,25 +240,26 @@ type ProgressCallback = (
   progress: Pick<LambdaSolution, 'passes' | 'objective' | 'gap' | 'nonzeros'>,
 ) => void;
 
-/** Solves for one λ, from the previous solution. Before and after, `correlations` is up to date for all variables. */
+/** Solves for one λ, from the previous solution. Before and after, the gradient c is up to date for all variables. */
 export function* solveLambda(
-  solver: Solver,
+  solver: SolverState,
   lambda: number,
   target: number,
   onProgress?: ProgressCallback,
-): Phases<LambdaSolution> {
-  const { workspace } = solver;
-  const { alpha, passes: maxPasses } = workspace.options;
-  solver.selector = createSelector(workspace);
+): Steps<LambdaSolution> {
+  const { ctx } = solver;
+  const { alpha, passes: maxPasses } = ctx.options;
+  solver.selector = createSelector(ctx);
   const penalty = { l1: lambda * alpha, l2: lambda * (1 - alpha) };
-  const forecastSupport = createSupportForecast(workspace, penalty);
+  const forecastSupport = createSupportForecast(ctx, penalty);
   let survivors: Survivors = 'all';
   let damping = 0;
   let passes = 0;
   let current = certify(solver, penalty, survivors);
   let last = false;
+  const maxUpdates = solver.used > 0 ? Infinity : budgetWarmStart(ctx, current.nonzeros);
   for (;;) {
-    if (current.gap <= target || (last ||= passes >= maxPasses || workspace.ending())) {
+    if (current.gap <= target || (last ||= passes >= maxPasses || ctx.ending)) {
       if (survivors === 'all') break;
       yield* updateGradient(solver, { changes: 0, shift: 0, survivors: 'all' });
       survivors = 'all';
@@ -286,7 +270,8 @@ export function* solveLambda(
     passes += 1;
     let step: Step;
     const survivorCount: number = screen(solver, penalty, { ...current, from: survivors });
-    const candidates = { ...current, survivors: survivorCount };
+    const candidates = { ...current, survivors: survivorCount, maxUpdates };
+    if (solver.updates >= maxUpdates) solver.sweeping = false;
     if (!solver.sweeping)
       yield* growWorkingSet(solver, penalty, { ...candidates, forecastSupport });
     if (solver.sweeping) {
@@ -301,9 +286,8 @@ export function* solveLambda(
       step = takeBlockStep(solver, penalty, { ...current, gap, damping });
       // Near convergence, compute the gradient of all variables. If this block is the last, that saves another pass.
       const isNearEnd = current.gap <= nearEndFactor * target;
-      const isLongList = survivorCount > maxListedFraction * workspace.shape.columns;
+      const isLongList = survivorCount > maxListedFraction * ctx.shape.columns;
       survivors = isNearEnd || isLongList ? 'all' : survivorCount;
-      if (survivors !== 'all') workspace.share('survivors', 0, survivorCount * 4);
     }
     yield* updateGradient(solver, { ...step, survivors });
     const after = certify(solver, penalty, survivors);
@@ -322,5 +306,5 @@ export function* solveLambda(
     current = certify(solver, penalty, survivors);
   }
   const { objective, gap, nonzeros } = current;
-  return { lambda, objective, gap, nonzeros, passes, held: sumCell(workspace, cell.holdoutErrors) };
+  return { lambda, objective, gap, nonzeros, passes, held: sumCell(ctx, cell.holdoutErrors) };
 }

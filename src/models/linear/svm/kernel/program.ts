@@ -1,4 +1,4 @@
-// Turns rows into RBF similarities to the landmark points. Formulas: assembly/margin/rbf.ts.
+// Turns rows into RBF similarities to the landmark points. Formulas: assembly/models/rbf.ts.
 //
 //   whitenPoints     K of the points, and L⁻¹                        once, one thread
 //   rbfRows   rows ─▶ k(x, l), or with L⁻¹ φ(x)               every row

@@ -1,0 +1,41 @@
+// Bounds of the entries at each position of sparse rows, from which src/models/linear/solvers/primal/fields.ts finds
+// one-hot fields.
+
+/** Widens the intervals [low[i], high[i]] to contain x[i], for n i32. `high` lies `apart` bytes after `low`. */
+// @ts-ignore: decorator
+@inline
+function widenBounds(n: i32, x: usize, low: usize, apart: usize): void {
+  const bytes = <usize>n << 2, high = low + apart;
+  let at: usize = 0;
+  for (; at + 16 <= bytes; at += 16) {
+    const four = v128.load(x + at);
+    v128.store(low + at, i32x4.min_s(v128.load(low + at), four));
+    v128.store(high + at, i32x4.max_s(v128.load(high + at), four));
+  }
+  for (; at < bytes; at += 4) {
+    store<i32>(low + at, min(load<i32>(low + at), load<i32>(x + at)));
+    store<i32>(high + at, max(load<i32>(high + at), load<i32>(x + at)));
+  }
+}
+
+/**
+ * Widens `bounds` by `count` rows. Returns 0 at the first row with more than `size` entries, else 1. Both halves of
+ * `bounds`, the minima and then the maxima, are 4 · size + 1 i32:
+ *
+ *   columns │ bits of values │ columns │ bits of values │ length of a row
+ *   rows aligned at the start  rows aligned at the end
+ */
+export function fields_bound(count: i32, size: i32, directory: usize, bounds: usize): i32 {
+  const line = <usize>size << 2, apart = (line << 2) + 4;
+  for (let i = 0; i < count; i++, directory += 16) {
+    const columns = load<usize>(directory), values = load<usize>(directory, 4), n = load<i32>(directory, 8);
+    if (n > size) return 0;
+    const aligned = bounds + line * 3 - (<usize>n << 2);
+    widenBounds(n, columns, bounds, apart);
+    widenBounds(n, values, bounds + line, apart);
+    widenBounds(n, columns, aligned, apart);
+    widenBounds(n, values, aligned + line, apart);
+    widenBounds(1, directory + 8, bounds + (line << 2), apart);
+  }
+  return 1;
+}
