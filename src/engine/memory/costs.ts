@@ -7,6 +7,7 @@
 // caches were large enough. Costs that depend on the data, such as nonzeros, are counted by reading that data.
 import { softmaxCosts } from './costs/classes.ts';
 import { clusterCosts } from './costs/clusters.ts';
+import { dualCosts } from './costs/dual.ts';
 import { factorCosts } from './costs/factors.ts';
 import { linalgCosts } from './costs/linalg.ts';
 import { linearCosts } from './costs/linear.ts';
@@ -24,6 +25,7 @@ type AnyCost = (args: Readonly<Record<string, number>>, data: MemoryReader) => C
 const costs = {
   ...linalgCosts,
   ...linearCosts,
+  ...dualCosts,
   ...softmaxCosts,
   ...primalCosts,
   ...clusterCosts,

@@ -109,10 +109,12 @@ function ascendReplica(ctx: Worker, plan: RoundPlan & { readonly partition: numb
   const { d, width, l2 } = ctx.shape;
   const step = { limit: plan.limit, inset: plan.inset, inverse: 1 / l2, steps, out };
   if (width === 1) return ascendRows(ctx, plan, { ...step, w: start, rate: 1, boost: 1 });
+  // The first round of a pass still has the steps of the previous one.
+  const hasUnitSteps = plan.round > 0 && plan.merge.minStep === 1;
   ctx.arena.copy(out, start.byteOffset, start.byteLength);
   const sums = ascendRows(ctx, plan, {
     ...step,
-    steps: plan.merge.minStep < 1 ? steps : 0,
+    steps: hasUnitSteps ? 0 : steps,
     w: out,
     rate: 1 / l2,
     boost: steps[d]!,
@@ -192,6 +194,10 @@ export const advanceReplicas: Schedule = function* (ctx, [state], moments) {
   const implied = options.intercept ? viewIntercepts(shape, ctx.buffers.implied) : [];
   const advance = {
     ...sums,
+    // Clearing, adding and merging two of a replica's weights takes about as long as visiting an entry.
+    visits:
+      sums.visits +
+      (shape.n * rounds * shape.replicas * shape.d) / (2 * countEntries(ctx.data) || 1),
     passes: pass + 1,
     limit: findNextLimit(shape, sums, moments.condition),
     imbalance: Array.from(implied, (sum) => sum * shape.l2),

@@ -60,7 +60,7 @@ function runWarmPass(ctx: Worker, plan: Plan) {
     const rounds = Math.ceil(Math.min(maxRounds, 1 + countEntries(data) / (shape.d + 1)));
     const given = computePenalty(ctx, w);
     const sums = runPass(ctx, warm, { rounds, shift });
-    // Otherwise these duals are worse than those of a cold start.
+    // Duals with a gap beyond the objective, or with much larger weights, are worse than those of a cold start.
     if (sums.rowGaps < sums.loss + given && computePenalty(ctx, w) <= 2 * given) {
       Object.assign(plan, warm);
       return sums;

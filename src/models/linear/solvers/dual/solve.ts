@@ -36,12 +36,14 @@ export const replicaLimits = {
 
 /**
  * Replicas on a single host: a power of 2 that depends on the data alone, so that results do not depend on the threads.
- * One-vs-rest classes already occupy the threads, a loss that is not smooth takes too many short passes to merge, and
- * dense rows with one score are vectorized only in a single replica.
+ * One-vs-rest classes already occupy the threads. Replicas of a loss with a kink, or of the logistic loss, take two or more
+ * times the passes. Dense rows with one score are vectorized only in a single replica.
  */
 export function countReplicas(data: Samples, loss: Loss): number {
   const { problems, width, isSmooth, length } = describeLoss(data, loss);
-  if (problems > 1 || !isSmooth || data.spill || (width === 1 && data.storage === 'f32')) return 1;
+  const isSerialFaster =
+    !isSmooth || loss.kind === 'logistic' || (width === 1 && data.storage === 'f32');
+  if (problems > 1 || data.spill || isSerialFaster) return 1;
   const { operations, rows, entriesPerVector, max } = replicaLimits;
   const work = countEntries(data) * Math.ceil(width / 4);
   const count = Math.min(

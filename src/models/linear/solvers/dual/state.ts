@@ -47,7 +47,7 @@ export type ProblemState = {
  */
 export type Moments = Readonly<Record<'meanNorm' | 'condition' | 'boost' | 'intercept', number>>;
 
-/** `value`: the objective as far as the last pass has seen it. `visits`: the rows of all passes. */
+/** `value`: the objective as far as the last pass has seen it. `visits`: the work of all passes, in rows. */
 export type Advance = Pick<Cursor, 'passes' | 'limit' | 'imbalance'> &
   Readonly<Record<'rowGaps' | 'value' | 'distance' | 'visits', number>>;
 

@@ -1,4 +1,4 @@
-// The consensus solver of svm, svr and mlr, against the solvers in float64. Hosts are simulated.
+// The dual ascent of the linear models, with one replica and with several. Hosts are simulated.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,8 +7,9 @@ import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { decodeSnapshot } from '../../../src/jobs/checkpoint/snapshot-codec.ts';
 import type { TrainDone } from '../../../src/jobs/job.ts';
-import { vectorLimits } from '../../../src/models/linear/solvers/consensus/layout.ts';
-import { largeData } from '../../../src/models/linear/solvers/newton/layout.ts';
+import { exceedsBudget, isHopeless } from '../../../src/models/linear/solvers/dual/progress.ts';
+import { countReplicas, replicaLimits } from '../../../src/models/linear/solvers/dual/solve.ts';
+import type { Samples } from '../../../src/engine/dataset/dataset.ts';
 import { some } from '../../helpers/long.ts';
 import {
   parseTrainJob,
@@ -18,7 +19,7 @@ import {
 } from '../../helpers/resumed.ts';
 import { readSafetensors } from '../../oracle/safetensors.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'perpetuum-consensus-'));
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-dual-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
 const [rows, fields, fieldSize] = [8000, 28, 1200];
@@ -81,9 +82,9 @@ const lines = [
 
 for (const line of some(lines, 3)) {
   const name = line.replace(`${folder}/`, '');
-  test(`consensus: ${name} has a valid gap, and resumes to the same bits on other hosts`, async () => {
+  test(`dual: ${name} has a valid gap, and resumes to the same bits on other hosts`, async () => {
     const { done, states, programs } = await traceSolvers(line, [1, 1]);
-    assert.equal(programs, ['consensus']);
+    assert.equal(programs, ['dual-ascent']);
     await checkOptimum(line, done);
     for (const threads of [[2, 1, 2], [3]]) {
       const resumed = await resumeTraining(line, { threads }, states[states.length - 2]!);
@@ -92,94 +93,89 @@ for (const line of some(lines, 3)) {
   });
 }
 
-/** Runs `action` with room for only `width` classes at a time. */
-async function withStages<T>(width: number, action: () => Promise<T>): Promise<T> {
-  const { smallWeights } = vectorLimits;
-  Object.assign(vectorLimits, { smallWeights: width * 18_000 });
-  try {
-    return await action();
-  } finally {
-    Object.assign(vectorLimits, { smallWeights });
-  }
-}
+const serialLines = [
+  `svm ${three} --lambda 0.005 --multi-class one-vs-rest --loss hinge`,
+  `svm ${three} --lambda 0.005 --multi-class crammer-singer`,
+  `logistic ${two} --lambda 0.005`,
+  `svr ${numbers} --lambda 0.00001 --loss hinge --epsilon 100`,
+  ...lines,
+];
 
-const five = writeRows('five.svm', (score) => toThree(score + 0.7) + toThree(score));
-const oneVsRest = `svm ${five} --lambda 0.05 --multi-class one-vs-rest --class-weight balanced`;
-
-for (const width of [1, 4]) {
-  test(`consensus: stages of up to ${width} classes find the weights of one host`, async () => {
-    const readModel = async (threads: readonly number[]) => {
-      const out = join(folder, `staged-${width}-${threads.length}`);
-      const done = await train(`${oneVsRest} --tolerance 1e-5 --out ${out}`, threads);
-      return { done, tensors: readSafetensors(readFileSync(join(out, 'weights.safetensors'))) };
-    };
-    const [expected, staged] = [
-      await readModel([1]),
-      await withStages(width, () => readModel([2, 1])),
-    ];
-    await checkOptimum(oneVsRest, staged.done);
-    for (const name of ['weights', 'intercept']) {
-      const { values } = staged.tensors.get(name)!;
-      const isClose = (x: number, i: number) => Math.abs(x - values[i]!) < 0.005;
-      assert.ok([...expected.tensors.get(name)!.values].every(isClose), name);
+for (const line of some(serialLines, 4)) {
+  test(`dual: one replica of ${line.replace(`${folder}/`, '')} resumes to the same bits on any host`, async () => {
+    const serial = `${line} --partitions 1`;
+    const { done, states, programs } = await traceSolvers(serial, [1, 1]);
+    assert.equal(programs, ['dual-ascent']);
+    await checkOptimum(line, done);
+    for (const threads of [[2], [1, 2]]) {
+      assert.is((await resumeTraining(serial, { threads }, states[1]!)).modelHash, done.modelHash);
     }
   });
-
-  test(`consensus: stages of up to ${width} classes resume within and between stages`, () =>
-    withStages(width, async () => {
-      const line = `${oneVsRest} --passes 2`;
-      const { done, states, programs } = await traceSolvers(line, [1, 1]);
-      assert.equal(
-        [programs, done.passes, done.converged],
-        [['consensus'], 2 * Math.ceil(5 / width), false],
-      );
-      for (const [i, threads] of [[2], [1, 2, 1], [1, 1]].entries()) {
-        const resumed = await resumeTraining(line, { threads }, states[i]!);
-        assert.equal([resumed.modelHash, resumed.objective], [done.modelHash, done.objective]);
-      }
-    }));
 }
 
-test('consensus: the last progress report has the objective of all stages', () =>
-  withStages(4, async () => {
-    let reported: number | undefined;
-    const done = await trainOnSite(parseTrainJob(oneVsRest), { threads: [1, 1] }, () => ({
-      onEvent(event) {
-        if (event.kind === 'progress') reported = event.values['objective'] ?? reported;
-      },
-    }));
-    assert.is(reported, done.objective);
-  }));
+const oneVsRest = `svm ${three} --lambda 0.05 --multi-class one-vs-rest --class-weight balanced`;
 
-test('consensus: four hosts need few more passes than one, and two all-reduces a pass', async () => {
+test('dual: replicas resume within and between one-vs-rest classes', async () => {
+  const line = `${oneVsRest} --passes 2`;
+  const { done, states, programs } = await traceSolvers(line, [1, 1]);
+  assert.equal([programs, done.passes, done.converged], [['dual-ascent'], 2, false]);
+  for (const [i, threads] of [[2], [1, 2, 1], [1, 1]].entries()) {
+    const resumed = await resumeTraining(line, { threads }, states[i]!);
+    assert.equal([resumed.modelHash, resumed.objective], [done.modelHash, done.objective]);
+  }
+});
+
+test('dual: the last progress report has the objective of all classes', async () => {
+  let reported: number | undefined;
+  const done = await trainOnSite(parseTrainJob(oneVsRest), { threads: [1, 1] }, () => ({
+    onEvent(event) {
+      if (event.kind === 'progress') reported = event.values['objective'] ?? reported;
+    },
+  }));
+  assert.is(reported, done.objective);
+  await checkOptimum(oneVsRest, done);
+});
+
+test('dual: a warm start from the solution ends within two passes', async () => {
+  for (const [i, line] of [svm, mlr].entries()) {
+    const out = join(folder, `warm-${i}`);
+    const cold = await train(`${line} --tolerance 1e-5 --out ${out}`, [1]);
+    for (const threads of [[1], [1, 1]]) {
+      const warm = await train(`${line} --warm-start ${out}`, threads);
+      assert.ok(
+        warm.converged && warm.passes <= 2,
+        `${warm.passes} passes of ${line} on ${threads.length}`,
+      );
+      assert.ok(warm.objective <= cold.objective * (1 + 1e-12));
+    }
+  }
+});
+
+test('dual: four hosts need few more passes than one, and two all-reduces a pass', async () => {
   const [one, several] = [await train(svm, [1]), await train(svm, [1, 1, 1, 1])];
   assert.ok(several.passes <= 1.5 * one.passes, `${several.passes} passes for ${one.passes}`);
   // Two rounds a pass, of one clock each; a measurement in some passes.
   assert.ok(several.clocks <= 3 * several.passes + 3, `${several.clocks} clocks`);
 });
 
-test('consensus: under a strong penalty the intercepts of mlr do not hold the gap up', async () => {
+test('dual: under a strong penalty the intercepts of mlr do not hold the gap up', async () => {
   const line = `mlr ${three} --lambda 0.1`;
   const done = await train(line, [1, 1]);
   await checkOptimum(line, done);
   assert.ok(done.passes <= 10, `${done.passes} passes`);
 });
 
-test('consensus: mlr shortens its steps under a weak penalty, and finds the optimum', async () => {
+test('dual: mlr shortens its steps under a weak penalty, and finds the optimum', async () => {
   const line = `mlr ${three} --lambda 0.001`;
-  const { done, states } = await traceSolvers(`${line} --tolerance 1e-5`, [1, 1]);
+  const { done, states } = await traceSolvers(`${line} --tolerance 1e-5 --method ascent`, [1, 1]);
   await checkOptimum(line, done);
-  const last = states.findLast(({ program }) => program === 'consensus')!;
-  assert.ok((decodeSnapshot(last.bytes).state as { stepScale: number }).stepScale < 1);
+  const readStep = ({ bytes }: (typeof states)[number]) =>
+    (decodeSnapshot(bytes).state as { problems: [{ merge: { minStep: number } }] }).problems[0]
+      .merge.minStep;
+  assert.ok(states.map(readStep).some((step, i, steps) => step < steps[i - 1]!));
 });
 
-test('consensus: a weak penalty gets four rounds a pass', async () => {
-  const { clocks } = await train(`svm ${two} --passes 3`, [1, 1]);
-  // Three clocks open and begin, and one measures.
-  assert.is(clocks, 4 * 3 + 4);
-});
-
-test('consensus: folds give the calibration of one host', async () => {
+test('dual: folds give the calibration of one host', async () => {
   const readMap = async (threads: readonly number[]) => {
     const out = join(folder, `calibrated-${threads.length}`);
     await train(`${svm} --calibration-folds 2 --out ${out}`, threads);
@@ -194,13 +190,12 @@ test('consensus: folds give the calibration of one host', async () => {
 const trend = writeRows('trend.svm', (score, row) => score + row / 500);
 
 for (const [model, file] of Object.entries({ svm: sorted, svr: trend })) {
-  test(`consensus: several hosts shuffle the sorted rows of ${model}, and resume in that order`, async () => {
+  test(`dual: several hosts shuffle the sorted rows of ${model}, and resume in that order`, async () => {
     const line = `${model} ${file} --lambda 0.005`;
     const { done, states, programs } = await traceSolvers(line, [1, 1]);
-    assert.equal(programs, ['consensus']);
+    assert.equal(programs, ['dual-ascent']);
     await checkOptimum(line, done);
-    const { isShuffled } = decodeSnapshot(states[0]!.bytes).state as { isShuffled: boolean };
-    assert.is(isShuffled, true);
+    assert.is((decodeSnapshot(states[0]!.bytes).state as { order: string }).order, 'shuffled');
     for (const threads of [[2], [1, 1, 1]]) {
       assert.is(
         (await resumeTraining(line, { threads }, states[states.length - 2]!)).modelHash,
@@ -210,17 +205,17 @@ for (const [model, file] of Object.entries({ svm: sorted, svr: trend })) {
   });
 }
 
-test('consensus: mlr with class weights finds the weighted optimum', async () => {
+test('dual: mlr with class weights finds the weighted optimum', async () => {
   const skewed = writeRows('skewed.svm', (score) => toThree(score - 1.5));
   const line = `mlr ${skewed} --lambda 0.05 --class-weight balanced`;
   const { done, programs } = await traceSolvers(line, [1, 1]);
-  assert.equal(programs, ['consensus']);
+  assert.equal(programs, ['dual-ascent']);
   await checkOptimum(line, done);
   const expected = (await train(line, [1])).metrics['trainAccuracy']!;
   assert.ok(Math.abs(done.metrics['trainAccuracy']! - expected) < 0.005);
 });
 
-test('consensus: sorted rows on disk need about as many passes as in memory', async () => {
+test('dual: sorted rows on disk need about as many passes as in memory', async () => {
   // Each of the four partitions has several blocks.
   const file = writeRows('disk.svm', toThree, { isSorted: true, length: 5 * rows });
   for (const model of ['svm', 'mlr']) {
@@ -237,45 +232,64 @@ test('consensus: sorted rows on disk need about as many passes as in memory', as
   }
 });
 
-test('consensus: another solver takes over when the gap stalls', async () => {
+test('dual: another solver takes over when the gap stalls', async () => {
   // Each partition has labels of its own, so the replicas disagree. The zigzag hides that from the test for sorted rows.
   const zigzag = writeRows('zigzag.svm', (_, row) => row + (row % 2) * 0.55 * rows);
   const line = `svr ${zigzag} --lambda 0.005`;
   const { done, programs } = await traceSolvers(`${line} --tolerance 1e-5`, [1, 1]);
-  assert.equal(programs, ['consensus', 'logistic']);
+  assert.equal(programs, ['dual-ascent', 'newton-cg']);
   await checkOptimum(line, done);
 });
 
-test('consensus: one host trains large data on several threads, sorted or not, to the same bits', async () => {
-  const line = `svm ${sorted} --lambda 0.005`;
-  const { entries } = largeData;
-  Object.assign(largeData, { entries: rows * fields });
+test('dual: one host trains a large sorted file on several threads, to the same bits', async () => {
+  const limits = { ...replicaLimits };
+  Object.assign(replicaLimits, { operations: 1, rows: rows / 4, entriesPerVector: 1 });
   try {
+    const line = `svm ${sorted} --lambda 0.005`;
     const { done, states, programs } = await traceSolvers(line, [1]);
-    assert.equal(programs, ['consensus']);
+    assert.equal([programs, decodeSnapshot(states[0]!.bytes).partitions], [['dual-ascent'], 4]);
     await checkOptimum(line, done);
     assert.is((await resumeTraining(line, { threads: [5] }, states[0]!)).modelHash, done.modelHash);
+    assert.ok(done.passes <= 1.5 * (await train(svm, [1])).passes);
   } finally {
-    Object.assign(largeData, { entries });
+    Object.assign(replicaLimits, limits);
   }
 });
 
-test('consensus: one host needs about as many passes on a long sorted file as on a mixed one', async () => {
-  const { entries } = largeData;
-  Object.assign(largeData, { entries: rows * fields });
-  const countPasses = async (isSorted: boolean) => {
-    const file = writeRows('long.svm', (score) => Number(score > 0), {
-      isSorted,
-      length: 12 * rows,
+test('dual: the replicas grow with the data, up to 16', () => {
+  const count = (length: number, kind: 'squared-hinge' | 'hinge') => {
+    const sizes = { kind: 'samples', rows: length, nonzeros: 50 * length, columns: 50_000 };
+    return countReplicas({ ...sizes, storage: 'csr', classes: ['a', 'b'] } as unknown as Samples, {
+      kind,
     });
-    return (await train(`svm ${file} --lambda 0.0005`, [1])).passes;
   };
-  try {
-    const [mixed, ordered] = [await countPasses(false), await countPasses(true)];
-    assert.ok(ordered <= 1.5 * mixed, `${ordered} passes for ${mixed}`);
-  } finally {
-    Object.assign(largeData, { entries });
-  }
+  assert.equal(
+    [1e4, 2e5, 1e6, 1e7].map((length) => count(length, 'squared-hinge')),
+    [1, 2, 8, 16],
+  );
+  assert.is(count(1e7, 'hinge'), 1);
+});
+
+test('dual: it gives up when the projected work exceeds the budget', () => {
+  const givesUp = (ratio: number, { length = 4, cost = 1, budget = 100, isSmooth = true } = {}) => {
+    const history = Array.from({ length }, (_, i) => ({ work: (i + 1) * cost, gap: ratio ** i }));
+    return exceedsBudget(history, { target: 1e-3, budget, isSmooth });
+  };
+  assert.equal(
+    [0.5, 0.95, 1, 2].map((ratio) => givesUp(ratio)),
+    [false, true, true, true],
+  );
+  assert.not(givesUp(0.95, { cost: 0.1 }), 'cheap passes');
+  assert.not(givesUp(2, { length: 3 }), 'too early');
+  assert.not(givesUp(2, { budget: Infinity }));
+  assert.equal(
+    [4, 8].map((length) => givesUp(1, { length, isSmooth: false })),
+    [false, true],
+  );
+  assert.equal(
+    [0.1, 100].map((rowsPerWeight) => isHopeless({ condition: 1000, rowsPerWeight }, 100)),
+    [false, true],
+  );
 });
 
 test.run();
