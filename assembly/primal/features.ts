@@ -125,13 +125,14 @@ export function logistic_free(d: i32, l1: f64, l2: f64, w: usize, g: usize, resi
 /**
  * For the L1 penalty: clips `step` so that no weight w leaves its orthant, which for w = 0 is the sign of `descent`.
  * Features that are clipped, or have no orthant, get an infinite `diagonal`, which keeps conjugate gradients from moving
- * them. Returns the number of clipped features.
+ * them. A feature without curvature is constant, so only the penalty acts on it: it is clipped at once. Returns the
+ * number of clipped features.
  */
 export function orthant_clip(columns: i32, w: usize, descent: usize, step: usize, diagonal: usize): i32 {
   let clipped = 0;
   for (let j: usize = 0; j < <usize>columns << 3; j += 8) {
     const weight = load<f64>(w + j), sign = weight == 0 ? load<f64>(descent + j) : weight;
-    const crosses = (weight + load<f64>(step + j)) * sign < 0;
+    const crosses = (weight + load<f64>(step + j)) * sign < 0 || load<f64>(diagonal + j) == 0;
     if (crosses) store<f64>(step + j, -weight);
     if (crosses || sign == 0) store<f64>(diagonal + j, Infinity);
     clipped += i32(crosses);

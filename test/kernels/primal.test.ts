@@ -306,6 +306,10 @@ onEveryBuild('the L1 penalty: steepest descent, and steps within an orthant', (l
   assert.is(kernels.f64_sum_capped(7, 4, diagonal), 25);
   kernels.diagonal_axpy(7, 0.5, diagonal, step, w);
   same(lab.f64(w, 7), [2, -1, 3.5, -2, 0, 6, 0], 'damped');
+  const [toZero, flat] = [place(0, 0), place(0, 0)];
+  kernels.orthant_clip(2, place(3, 0), place(-1, 1), toZero, flat);
+  same(lab.f64(toZero, 2), [-3, 0], 'constant features');
+  assert.equal([...lab.f64(flat, 2)], [Infinity, Infinity]);
   lab.check('orthant');
 });
 
