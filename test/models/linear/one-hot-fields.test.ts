@@ -44,7 +44,7 @@ const withTrainer = (
     );
   });
 
-test('one-hot fields: the same optimum in far fewer passes, with the same bits on three hosts', () =>
+test('one-hot fields: the same optimum in far fewer clocks, with the same bits on three hosts', () =>
   withTrainer(false, (trainFields) =>
     withTrainer(true, async (trainScattered) => {
       const options = '--tolerance 1e-7 --partitions 7';
@@ -58,8 +58,8 @@ test('one-hot fields: the same optimum in far fewer passes, with the same bits o
         `${fields.objective}`,
       );
       assert.ok(
-        fields.passes < scattered.passes / 2,
-        `${fields.passes} and ${scattered.passes} passes`,
+        fields.clocks < scattered.clocks / 2,
+        `${fields.clocks} and ${scattered.clocks} clocks`,
       );
       assert.is((await trainFields(options, [2, 1, 1])).modelHash, fields.modelHash);
     }),
@@ -71,7 +71,7 @@ test('hosts send no more with more partitions, with whole vectors and with shard
     writeFileSync(path, formatRows(false));
     const train = (options: string, threads: readonly number[]) =>
       trainWithCheckpoints(join(folder, 'state'), `logistic ${path} ${options}`, threads, () => {});
-    // A warm start has no ascent, whose rounds depend on the partitions.
+
     await train(`--lambda 1e-2 --out ${first}`, [1]);
     // The hosts are reused, and keep counting.
     let total = 0;

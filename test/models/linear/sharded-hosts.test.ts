@@ -52,7 +52,7 @@ for (const line of some(lines, 3)) {
   });
 }
 
-test('sharded vectors: the gap of a margin loss is a bound, and close enough to end after the ascent', () =>
+test('sharded vectors: the gap of a margin loss is a bound, and a close one', () =>
   withFolder(async (folder) => {
     const { below } = createPrng(1);
     const entries = () => Array.from({ length: 10 }, (_, j) => `${1 + j * 1700 + below(1700)}:0.3`);
@@ -65,13 +65,12 @@ test('sharded vectors: the gap of a margin loss is a bound, and close enough to 
     for (const line of [`svm ${data} --calibration-folds 0`, `svr ${data} --loss squared`]) {
       const at = (more: string) => train(`${line} --lambda 0.01 --partitions 4 ${more}`, [1, 1]);
       const { objective: best } = await at('--tolerance 1e-9');
-      const { objective, gap, passes } = await at('--tolerance 0.01');
+      const { objective, gap } = await at('--tolerance 0.01');
       const distance = 1 - best / objective;
       assert.ok(
         distance <= gap! && gap! < 2 * distance,
         `${line}: gap ${gap}, distance ${distance}`,
       );
-      assert.is(passes, 3, 'two passes of the ascent, and one evaluation');
     }
   }));
 
@@ -88,17 +87,5 @@ test('logistic takes two partitions for small wide data, on three hosts too', as
   assert.is((await train(`${line} --partitions 2`, [1])).objective, objective);
   assert.is.not((await train(`${line} --partitions 16`, [1])).objective, objective);
 });
-
-test('whole vectors: lanes of the hinge loss merge once a pass, if they have more columns than entries', () =>
-  withFolder(async (folder) => {
-    const path = join(folder, 'wide.svm');
-    const formatRow = (_: unknown, i: number) => `${i % 2} ${1 + 2 * i}:1 ${2 + 2 * i}:1\n`;
-    writeFileSync(path, Array.from({ length: 9000 }, formatRow).join(''));
-    const countClocks = async (passes: number) => {
-      const line = `svm ${path} --loss hinge --partitions 2 --tolerance 1e-12 --passes ${passes}`;
-      return (await train(line, [1, 1])).clocks;
-    };
-    assert.is((await countClocks(2)) - (await countClocks(1)), 1);
-  }));
 
 test.run();

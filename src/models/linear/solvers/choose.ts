@@ -26,13 +26,26 @@ export function estimateNewtonPasses(data: Samples, loss: Loss): number {
   return Math.min(20 + 4 * iterations, iterations * (2 + factorPasses));
 }
 
+const ascentLosses: readonly LossKind[] = [
+  'softmax',
+  'hinge',
+  'squared-hinge',
+  'crammer-singer',
+  'epsilon-insensitive',
+  'squared-epsilon-insensitive',
+];
+
+/** Starting a second program, should the ascent give up, takes as long as a pass over this many entries. */
+const startEntries = 5e6;
+
 /** The ascent's work at its best. Each row undoes some of the steps of those that share its columns. */
 function estimateAscentPasses(data: Samples, loss: Loss): number {
-  const { kind } = loss;
-  if (kind === 'squared' || kind === 'huber' || kind === 'deviance') return Infinity;
-  const rowsPerWeight = data.rows / Math.max(1, data.columns * countOutputs(data, loss).classes);
+  if (!ascentLosses.includes(loss.kind)) return Infinity;
+  const { classes, outputs } = countOutputs(data, loss);
+  const rowsPerWeight = data.rows / Math.max(1, data.columns * classes);
   // Dense rows share all columns, and Newton's method multiplies several of them at once.
-  return data.storage === 'f32' ? 20 + 20 * rowsPerWeight : 10 + Math.sqrt(rowsPerWeight);
+  const passes = data.storage === 'f32' ? 20 + 20 * rowsPerWeight : 10 + Math.sqrt(rowsPerWeight);
+  return passes + startEntries / (countEntries(data) * outputs);
 }
 
 export function chooseMethod(data: Samples, { loss, alpha }: Objective, hosts: number): Method {

@@ -23,6 +23,7 @@ export type LinearProblem = Omit<PrimalProblem, keyof typeof defaults> &
     readonly method?: 'primal' | 'dual' | undefined;
   };
 
+/** `values`: the results for each λ, from Newton's method. */
 export type LinearSolution = Solution & { readonly values: readonly Found[] };
 
 export const splitWeights = (at: number, { columns }: Samples, outputs = 1): InitialWeights => ({
@@ -68,11 +69,9 @@ export async function solveLinear(
     solved: _,
     ...ascent
   } = await solveDual(session, request, { ...problem, lambda, budget });
-  const { at, passes, objective, gap } = ascent;
+  const { at, passes } = ascent;
   if (ascent.converged || passes >= problem.passes || (await hasEndedEarly(session))) {
-    const weights = session.host.arena.f32.subarray(at / 4, at / 4 + data.columns);
-    const nonzeros = weights.reduce((count, weight) => count + Number(weight !== 0), 0);
-    return { ...ascent, values: [{ lambda, objective, gap: gap * objective, nonzeros }] };
+    return { ...ascent, values: [] };
   }
   const from = splitWeights(at, data, countOutputs(data, loss).outputs);
   return solvePrimal(session, request, { ...problem, from, bounds, passesDone: passes });
