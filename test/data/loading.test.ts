@@ -179,6 +179,22 @@ test('progress rises and ends at the size of the text, compressed or not', async
   }
 });
 
+test('progress does not count the chunks that are sampled for the spill policy', async () => {
+  const reports: number[] = [];
+  // Waits for the timer that reports progress.
+  const choose = async () => {
+    await new Promise((resolve) => setTimeout(resolve, 250));
+    assert.equal(reports, [0]);
+    return undefined;
+  };
+  const options = {
+    onProgress: (done: number) => reports.push(done),
+    spillPolicy: { minBytes: 0, choose },
+  };
+  await loadPlainSamples(host, [put(host, big)], options);
+  assert.is(reports.at(-1), big.length);
+});
+
 test('the event loop of the caller stays free: p99 below 20 ms while 5 MB load in 2000 tasks', async () => {
   const path = put(host, big);
   const lag = monitorEventLoopDelay({ resolution: 1 });

@@ -50,7 +50,7 @@ test('one partition: --partitions uses all hosts, and so does --memory that rank
   withFolder(async (folder) => {
     const line = `mlr ${broadClasses} --passes 2`;
     const { bytesSent } = await train(folder, line, [1, 1, 1]);
-    for (const option of ['--partitions 3', '--threads 1 --memory 134M']) {
+    for (const option of ['--partitions 3', '--threads 1 --memory 124M']) {
       const all = await train(folder, `${line} ${option}`, [1, 1, 1]);
       assert.not.match(all.said, singleHostNote, option);
       assert.ok(all.bytesSent > bytesSent, option);

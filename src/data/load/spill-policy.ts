@@ -5,6 +5,7 @@ import { countTextBytes, type Probe } from '../probe/shapes.ts';
 import { createParseTasks, type FilePlan } from './files.ts';
 import type { SpillFile } from '../../engine/dataset/spill/locations.ts';
 import type { Session } from './session.ts';
+import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 
 /** A data set without its blocks: the sizes estimated before parsing. */
@@ -39,7 +40,7 @@ export type ChunkSample = {
 /** Number of chunks sampled; each takes a few milliseconds. */
 const sampledChunks = 16;
 
-/** Rows sampled from a chunk of a typed table, which may be far larger than a chunk of text. */
+/** Most rows sampled from a chunk of a typed table, which may be far larger than a chunk of text. */
 const sampledRows = 4096;
 
 const measureTask = ({ source }: ParseTask) => source.chunkBytes;
@@ -48,7 +49,8 @@ function shortenTask(task: ParseTask): ParseTask {
   const { typed, chunkBytes } = task.source;
   if (typed === undefined) return task;
   const { first, last } = typed.chunk;
-  const rows = Math.min(last - first, sampledRows);
+  const fitting = Math.ceil(((last - first) * limits.chunkBytes) / Math.max(1, chunkBytes));
+  const rows = Math.min(last - first, sampledRows, fitting);
   const part = {
     typed: { ...typed, chunk: { ...typed.chunk, last: first + rows } },
     chunkBytes: Math.ceil((chunkBytes * rows) / (last - first)),

@@ -81,7 +81,8 @@ async function parse(thread: LoaderThread, task: ParseTask): Promise<ParseResult
   if (source.typed !== undefined && isTableTask(task)) {
     await feedTyped({ thread, task, done, rules: task.rules }, createPass(task));
   } else parseText(thread, task, done);
-  addProgress(source.control, source.chunkBytes);
+  // A chunk that is only measured will be read again.
+  if (task.keep?.last !== 0) addProgress(source.control, source.chunkBytes);
   const { last: _, profile, ...result } = done;
   return profile === undefined
     ? result

@@ -18,12 +18,10 @@ function readTallies(thread: LoaderThread, at: number, records: number, lines: n
   const { arena, u32 } = thread;
   const numbers = new Float64Array(4 * records);
   const unread: UnreadCells[] = [];
+  const offsets = [0, 1, 4, 5];
   for (let record = 0; record < records; record++) {
     const from = at + record * TALLY_BYTES;
-    numbers.set(
-      [0, 1, 4, 5].map((offset) => arena.f64[from / 8 + offset]!),
-      4 * record,
-    );
+    for (let i = 0; i < 4; i++) numbers[4 * record + i] = arena.f64[from / 8 + offsets[i]!]!;
     const cells = arena.i32[from / 4 + 4]!;
     if (cells === 0) continue;
     const [line = 0, address = 0, length = 0] = u32.subarray(from / 4 + 5, from / 4 + 8);

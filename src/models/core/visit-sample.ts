@@ -55,13 +55,20 @@ export function* visitSampleInMemory(
 }
 
 /** The row of an entry of a row index (assembly/data.ts). */
-function readIndexedRow(arena: Arena, { storage, columns, scale }: Samples, entry: number) {
+function readIndexedRow(
+  arena: Arena,
+  { storage, columns, scale }: Samples,
+  entry: number,
+  localIndex: number,
+): SampledRow {
   const { u8, f32, i32 } = arena;
   const at = readAddress(arena, entry);
   const target = entry / 4 + 3;
-  if (storage === 'u8') return { target, cells: u8, from: at, count: columns, scale };
-  if (storage === 'f32') return { target, cells: f32, from: at / 4, count: columns, scale };
+  if (storage === 'u8') return { localIndex, target, cells: u8, from: at, count: columns, scale };
+  if (storage === 'f32')
+    return { localIndex, target, cells: f32, from: at / 4, count: columns, scale };
   return {
+    localIndex,
     target,
     cells: f32.subarray(readAddress(arena, entry + 4) / 4),
     columns: i32.subarray(at / 4),
@@ -90,8 +97,7 @@ async function visitSampleOnDisk(
     const localIndex = first - data.first;
     visitRows(reader, { first, last }, ({ directory }) => {
       for (let i = 0; i <= more; i++) {
-        const row = readIndexedRow(arena, data, directory + i * step * 16);
-        visit({ ...row, localIndex: localIndex + i * step });
+        visit(readIndexedRow(arena, data, directory + i * step * 16, localIndex + i * step));
       }
     });
     rows += more + 1;

@@ -226,10 +226,20 @@ const nativeTypes: Readonly<Record<string, new (buffer: ArrayBuffer) => ArrayLik
   '|u1': Uint8Array,
 };
 
-function gatherNumbers(all: ArrayLike<number>, first: number, step: number, count: number) {
-  const values = new Float64Array(count);
-  for (let row = 0; row < count; row++) values[row] = all[first + row * step]!;
-  return values;
+/** The columns share one buffer: in a wide table, allocating each would take longer than filling it. */
+function gatherColumns(
+  elements: ReturnType<typeof readElements>,
+  { Type, step, count }: { Type: (typeof nativeTypes)[string]; step: number; count: number },
+  isUsed: (column: number) => boolean,
+): (Column | undefined)[] {
+  const buffer = new Float64Array(elements.length * count);
+  return elements.map(({ view, first }, i) => {
+    if (!isUsed(i)) return undefined;
+    const all = new Type(view.buffer as ArrayBuffer);
+    const values = buffer.subarray(i * count, (i + 1) * count);
+    for (let row = 0; row < count; row++) values[row] = all[first + row * step]!;
+    return { type: 'numbers', values };
+  });
 }
 
 /** @throws ERR_DATA for cells that only Python reads, RangeError when the file is cut off. */
@@ -264,14 +274,12 @@ export function readNumpyArray(path: string, bytes: ArrayBytes): NumpyArray {
         : { first: start, last: bytes.size },
     readColumns(range, isUsed) {
       const Type = typeof descr === 'string' ? nativeTypes[descr] : undefined;
-      return readElements(layout, range).flatMap((element, i) =>
+      const elements = readElements(layout, range);
+      const count = range.last - range.first;
+      if (Type !== undefined) return gatherColumns(elements, { Type, step, count }, isUsed);
+      return elements.flatMap((element, i) =>
         cells.map(({ read, at }, k): Column | undefined => {
           if (!isUsed(i * cells.length + k)) return undefined;
-          const count = range.last - range.first;
-          if (Type !== undefined) {
-            const all = new Type(element.view.buffer as ArrayBuffer);
-            return { type: 'numbers', values: gatherNumbers(all, element.first, step, count) };
-          }
           const readRow = (row: number) =>
             read(element.view, (element.first + row * step) * size + at);
           return buildColumn(upTo(count).map(readRow));

@@ -101,10 +101,7 @@ export async function computeLabelStdDev(
   data: Samples,
   { intercept }: { readonly intercept: boolean },
 ): Promise<number> {
-  const { arena } = session.host;
-  const weights = arena.allocate(data.columns * 4);
-  arena.f32.fill(0, weights / 4, weights / 4 + data.columns);
-  const { labels, squares } = await computeErrorSums(session, { weights, intercept: 0 }, data);
+  const { labels, squares } = await computeErrorSums(session, { weights: 0, intercept: 0 }, data);
   const mean = intercept ? labels / data.rows : 0;
   return Math.sqrt(Math.max(0, squares / data.rows - mean ** 2));
 }

@@ -3,13 +3,20 @@
 //
 //   { weights: columns × f32, intercept } ─▶ scores: rows × f64      sums: Σ (y − s)², Σ y, Σ y²
 import type { Setup } from '../../../engine/program/program.ts';
+import { storageCode } from '../../../engine/dataset/rows/row-index.ts';
 import { callKernel, f64 } from '../../core/solver/buffers.ts';
 import { Solver } from '../../core/solver/solver.ts';
 
 export type LinearScoreOptions = {
-  /** Byte offset of the weights in the shared memory. */
+  /** Byte offset of the weights in the shared memory; 0 if all weights are zero. */
   readonly weights: number;
   readonly intercept: number;
+  /** Scores several models in one pass instead. Their weights follow each other; their f32 scores go to the rows at `to`. */
+  readonly models?: {
+    readonly intercepts: readonly number[];
+    readonly to: number;
+    readonly rowBytes: number;
+  };
 };
 
 const solver = new Solver({
@@ -24,8 +31,24 @@ const solver = new Solver({
 
 const scoreRows = solver.task('score', {}, (ctx, { scan }) => {
   const sums = ctx.array('f64', 3);
-  const operands = { ...ctx.shape, sums };
-  scan((chunk) => callKernel(ctx, 'linear_scores', operands, chunk));
+  const { weights, models } = ctx.options;
+  // Without weights, the kernel sees dense rows of no columns.
+  const operands = { ...ctx.shape, sums, ...(weights === 0 && { storage: storageCode.f32, d: 0 }) };
+  scan((chunk) => {
+    if (models === undefined) return void callKernel(ctx, 'linear_scores', operands, chunk);
+    const { intercepts, to, rowBytes } = models;
+    intercepts.forEach((intercept, k) => {
+      callKernel(ctx, 'linear_scores', { w: weights + k * chunk.d * 4, intercept, sums }, chunk);
+      ctx.kernels.weights_narrow(
+        chunk.count,
+        1,
+        8,
+        chunk.scores,
+        rowBytes,
+        to + chunk.row * rowBytes + k * 4,
+      );
+    });
+  });
   return { sums: [...sums] };
 });
 

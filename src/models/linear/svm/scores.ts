@@ -1,8 +1,7 @@
 // Computes the machines' scores for each row. calibrate.ts and couple.ts use them as the features for fitting a map.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
-import { bufferAddress, runLocal } from '../../core/run.ts';
-import { countLocalRows } from '../../core/parallel/rows.ts';
+import { runLocal } from '../../core/run.ts';
 import type { WeightAddresses } from '../shared/predict.ts';
 import { linearScore } from '../shared/score.ts';
 import { align } from '../../../engine/memory/address.ts';
@@ -20,15 +19,20 @@ export async function computeMachineScores(
   const rowBytes = scoreStride(width) * 4;
   const scores = arena.allocate(data.rows * rowBytes);
   arena.wipe(scores, data.rows * rowBytes);
-  const weights = arena.allocate(data.columns * 4 + 16);
-  for (let k = 0; k < width; k++) {
-    const mark = arena.mark();
-    kernels.rows_repack(data.columns, 4, width * 4, 4, from + k * 4, weights);
-    const options = { weights, intercept: arena.f32[intercept / 4 + k]! };
-    const run = await runLocal(session, linearScore, { data, options });
-    const to = scores + data.first * rowBytes + k * 4;
-    kernels.weights_narrow(countLocalRows(data), 1, 8, bufferAddress(run, 'scores'), rowBytes, to);
-    arena.release(mark);
-  }
+  const mark = arena.mark();
+  const weights = arena.allocate(width * data.columns * 4 + 16);
+  for (let k = 0; k < width; k++)
+    kernels.rows_repack(
+      data.columns,
+      4,
+      width * 4,
+      4,
+      from + k * 4,
+      weights + k * data.columns * 4,
+    );
+  const intercepts = [...arena.f32.subarray(intercept / 4, intercept / 4 + width)];
+  const models = { intercepts, to: scores + data.first * rowBytes, rowBytes };
+  await runLocal(session, linearScore, { data, options: { weights, intercept: 0, models } });
+  arena.release(mark);
   return scores;
 }
