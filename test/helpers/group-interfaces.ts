@@ -218,7 +218,6 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   'src/data/shuffle/permutation.ts': ['src/models/nets/holdout.ts'],
   'src/data/shuffle/samples.ts': [
     'src/models/core/shuffling.ts',
-    'src/models/linear/solvers/consensus/solve.ts',
   ],
   'src/data/table/missing-markers.ts': ['src/models/core/label-values.ts'],
   'src/data/table/derived-features.ts': ['src/models/explain/fields.ts'],

@@ -5,7 +5,7 @@
 //   working-set    coordinate descent for the squared loss with an L1 penalty
 //
 // sgd and scheduled-cd are the paper's programs, and run only when an option names them.
-import { type Loss, isPiecewiseLinear, isQuadratic, countOutputs } from './problem.ts';
+import { type Loss, type LossKind, isPiecewiseLinear, isQuadratic, countOutputs } from './problem.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { countEntries } from '../../core/run.ts';
 import { shouldShard } from './primal/solve.ts';
