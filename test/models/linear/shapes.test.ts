@@ -69,7 +69,7 @@ for (const [rows, columns] of [
     test(`${lambda ? 'ridge' : 'least squares'} on ${rows} × ${columns} with collinear columns has the minimum norm`, async () => {
       const drawn = draw(rows, columns);
       const X = drawn.X.map((row, i) => [4 * row[1]!, i % 2, 1 - (i % 2), 3, ...row]);
-      const expected = solveRidge(X, drawn.y, lambda || 1e-11);
+      const expected = solveRidge(X, drawn.y, lambda || (rows > columns ? 1e-7 : 1e-11));
       for (const matrix of [X, toSparse(X)]) {
         const model = await new ElasticNet({
           l1Ratio: 0,

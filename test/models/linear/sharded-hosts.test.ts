@@ -24,7 +24,7 @@ const lines = [
   `lasso ${broad} --lambda-ratio 0.05`,
   `mlr ${broadClasses} --lambda 2e-3`,
   `svm ${broadClasses} --calibration-folds 0`,
-];
+].map((line) => `${line} --partitions 4`);
 
 for (const line of some(lines, 3)) {
   const [model] = line.split(' ');

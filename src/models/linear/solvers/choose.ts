@@ -5,10 +5,16 @@
 //   working-set    coordinate descent for the squared loss with an L1 penalty
 //
 // sgd and scheduled-cd are the paper's programs, and run only when an option names them.
-import { type Loss, type LossKind, isPiecewiseLinear, isQuadratic, countOutputs } from './problem.ts';
+import {
+  type Loss,
+  type LossKind,
+  isPiecewiseLinear,
+  isQuadratic,
+  countOutputs,
+} from './problem.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { countEntries } from '../../core/run.ts';
-import { shouldShard } from './primal/solve.ts';
+import { canShardVectors, shouldShard } from './primal/solve.ts';
 
 export type Method = 'primal' | 'dual' | 'working-set';
 
@@ -48,11 +54,17 @@ function estimateAscentPasses(data: Samples, loss: Loss): number {
   return passes + startEntries / (countEntries(data) * outputs);
 }
 
+/** Every host holds the ascent's whole vectors: about 700 MB for this many weights. */
+const maxReplicatedWeights = 1 << 24;
+
 export function chooseMethod(data: Samples, { loss, alpha }: Objective, hosts: number): Method {
   // Only Newton's method divides its vectors among the hosts.
   if (alpha > 0)
     return loss.kind === 'squared' && !shouldShard(data, { partitions: hosts, hosts, alpha })
       ? 'working-set'
       : 'primal';
+  const weights = data.columns * countOutputs(data, loss).classes;
+  if (hosts > 1 && canShardVectors(data) && weights > Math.min(data.nonzeros, maxReplicatedWeights))
+    return 'primal';
   return estimateAscentPasses(data, loss) < estimateNewtonPasses(data, loss) ? 'dual' : 'primal';
 }

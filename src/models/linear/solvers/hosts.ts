@@ -20,10 +20,10 @@ export function chooseLinearPartitions(
   objective: Objective,
   hosts: number,
 ): number | undefined {
-  if (hosts === 1 || isMemoryBound(data, objective)) return undefined;
+  if (isMemoryBound(data, objective)) return undefined;
   const { loss } = objective;
   const { outputs } = countOutputs(data, loss);
-  const isDual = chooseMethod(data, objective, hosts) === 'dual';
+  const isDual = chooseMethod(data, objective, 1) === 'dual';
   const alone = preferSingleHost(data, hosts, {
     steps: isPiecewiseLinear(loss) ? 500 : 50,
     computeNs: (countEntries(data) * (3 + outputs)) / (data.storage === 'csr' ? 2 : 8),

@@ -60,7 +60,9 @@ export async function solveLinear(
   const resumed = job.keeping?.next?.program;
   // Newton's method keeps migrated weights as they are; the ascent would rebuild them from duals.
   const isMigrated = problem.from !== given.from;
-  const first = isMigrated ? 'primal' : (method ?? chooseMethod(data, problem, job.world.size));
+  const first = isMigrated
+    ? 'primal'
+    : (method ?? chooseMethod(data, problem, job.keeping?.hosts ?? job.world.size));
   if (resumed !== 'dual-ascent' && (first !== 'dual' || resumed === 'newton-cg'))
     return solvePrimal(session, request, problem);
   const budget = method === 'dual' ? Infinity : estimateNewtonPasses(data, loss);

@@ -57,7 +57,7 @@ const matrixCells = { min: 1 << 20, max: 1 << 26, onDisk: 1 << 21 } as const;
 const maxWorkingSet = 4096;
 
 /** The largest Gram matrices that fit: over features, and over rows. */
-function planMatrices(data: Samples, { alpha, isSharded }: PrimalOptions, classes: number) {
+function planMatrices(data: Samples, { loss, alpha, isSharded }: PrimalOptions, classes: number) {
   const { rows, columns, spill } = data;
   const { min, max, onDisk } = matrixCells;
   const cells = isSharded
@@ -65,7 +65,8 @@ function planMatrices(data: Samples, { alpha, isSharded }: PrimalOptions, classe
     : Math.min(spill ? onDisk : max, Math.max(min, 4 * countEntries(data)));
   const order = Math.floor(Math.sqrt(cells / classes));
   if (alpha > 0) return { maxFeatures: Math.min(columns, order, maxWorkingSet), maxRows: 0 };
-  const smaller = Math.min(rows, columns);
+  // Tall data has few rows with curvature only under a margin loss.
+  const smaller = rows <= columns ? rows : hasMargin(loss) ? columns : 0;
   return {
     maxFeatures: columns <= order ? columns : 0,
     maxRows: classes === 1 && smaller * columns <= cells ? smaller : 0,

@@ -7,8 +7,8 @@ import { lossSumNames } from './state.ts';
 /** Values in a row of a panel, and its bytes (assembly/primal/gram.ts). */
 export const panel = { depth: 256, rowBytes: 2112 } as const;
 
-export const countPanelBytes = ({ maxFeatures, maxRows }: Shape): number =>
-  align(Math.max(maxFeatures, maxRows), 4) * panel.rowBytes;
+export const countPanelBytes = ({ data, maxFeatures, maxRows }: Shape): number =>
+  align(Math.max(data.storage === 'csr' ? 0 : maxFeatures, maxRows), 4) * panel.rowBytes;
 
 /** Bytes of a vector for the f32 Hessian-vector product; 0 where that does not apply. */
 export const countNarrowBytes = ({ data, columns, width }: Shape): number =>
