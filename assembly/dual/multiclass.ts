@@ -85,10 +85,10 @@ function solveSoftmax(bytes: usize, curvature: f32, alpha: usize, z: usize, p: u
   }
 }
 
-/** Like dual_scalar_ascend, but a replica's `w` is a copy of the weights, and `steps` has s_j. work: 4 width + 3 (d + 16) f32. */
+/** Like dual_scalar_ascend, but a replica's `w` is a copy of the weights, and `stepSizes` has s_j. work: 4 width + 3 (d + 16) f32. */
 export function dual_softmax_ascend(
   storage: i32, count: i32, batch: usize, d: i32, scale: f32, K: i32, width: i32, limit: f64, inverse: f32, rate: f32,
-  boost: f32, w: usize, steps: usize, out: usize, sums: usize, work: usize,
+  boost: f32, w: usize, stepSizes: usize, out: usize, sums: usize, work: usize,
 ): void {
   const bytes = <usize>width << 2, last = <usize>d * bytes, z = work, p = z + bytes, u = p + bytes, pairs = u + bytes;
   for (const end = batch + (<usize>count << 4); batch < end; batch += 16) {
@@ -101,7 +101,7 @@ export function dual_softmax_ascend(
     addTo<f64>(sums, gap);
     // No dual is ever at a bound, but a row whose gap is far below the mean can wait.
     if (gap < limit) store<u8>(load<usize>(batch, 8), 8 * gap < limit ? 3 : 1);
-    const scaled = scaleValues(n, columns, values, d, steps, pairs);
+    const scaled = scaleValues(n, columns, values, d, stepSizes, pairs);
     solveSoftmax(bytes, c * inverse * (dotValues(n, values, scaled) + boost), alpha, z, p, u);
     for (let at = <usize>K << 2; at < bytes; at += 4) store<f32>(p + at, 0);
     const normalizer = f32x4.splat(1 / sumValues(bytes, p));
@@ -120,12 +120,12 @@ export function dual_softmax_ascend(
   }
 }
 
-/** Returns the address of the values s_j x_j. `steps` is 0 if all s_j are 1. */
-function scaleValues(n: i32, columns: usize, values: usize, d: i32, steps: usize, pairs: usize): usize {
-  if (!steps) return values;
+/** Returns the address of the values s_j x_j. `stepSizes` is 0 if all s_j are 1. */
+function scaleValues(n: i32, columns: usize, values: usize, d: i32, stepSizes: usize, pairs: usize): usize {
+  if (!stepSizes) return values;
   const scaled = pairs + (<usize>(d + 16) << 3);
   for (let at: usize = 0; at < <usize>n << 2; at += 4) {
-    store<f32>(scaled + at, load<f32>(values + at) * load<f32>(steps + (load<usize>(columns + at) << 2)));
+    store<f32>(scaled + at, load<f32>(values + at) * load<f32>(stepSizes + (load<usize>(columns + at) << 2)));
   }
   return scaled;
 }
@@ -149,7 +149,7 @@ function findThreshold(n: usize, v: usize, theta: f64): f64 {
 /** Like dual_softmax_ascend. A step projects α + (z + [k ≠ y]) / q onto the simplex of the row's active classes. */
 export function dual_crammer_ascend(
   storage: i32, count: i32, batch: usize, d: i32, scale: f32, K: i32, width: i32, limit: f64, inverse: f32, rate: f32,
-  boost: f32, w: usize, steps: usize, out: usize, sums: usize, work: usize,
+  boost: f32, w: usize, stepSizes: usize, out: usize, sums: usize, work: usize,
 ): void {
   const bytes = <usize>width << 2, last = <usize>d * bytes, z = work, rivals = z + bytes, v = rivals + bytes, pairs = v + 2 * bytes;
   for (const end = batch + (<usize>count << 4); batch < end; batch += 16) {
@@ -182,7 +182,7 @@ export function dual_crammer_ascend(
     addTo<f64>(sums + 8, <f64>c * top);
     store<f64>(sums, max(load<f64>(sums, 16), top - bottom), 16);
 
-    const scaled = scaleValues(n, columns, values, d, steps, pairs);
+    const scaled = scaleValues(n, columns, values, d, stepSizes, pairs);
     const length = 1 / max<f64>(c * inverse * (dotValues(n, values, scaled) + boost), 1e-7);
     for (let i: usize = 0; i < active; i++) {
       const k = load<usize>(rivals + (i << 2));
@@ -256,9 +256,9 @@ export function dual_multiclass_measure(
 }
 
 /** Turns a replica's copy of the weights into its Σ Δβ x: row j becomes (copy_j − start_j) / (inverse · s_j), or 0 if s_j is 0. */
-export function dual_change(rows: i32, width: i32, inverse: f32, steps: usize, start: usize, copy: usize): void {
+export function dual_change(rows: i32, width: i32, inverse: f32, stepSizes: usize, start: usize, copy: usize): void {
   for (let j: usize = 0, at: usize = 0; j < <usize>rows; j++) {
-    const step = inverse * load<f32>(steps + (j << 2)), factor = f32x4.splat(step > 0 ? 1 / step : 0);
+    const step = inverse * load<f32>(stepSizes + (j << 2)), factor = f32x4.splat(step > 0 ? 1 / step : 0);
     for (const end = at + (<usize>width << 2); at < end; at += 16) {
       v128.store(copy + at, f32x4.mul(factor, f32x4.sub(v128.load(copy + at), v128.load(start + at))));
     }

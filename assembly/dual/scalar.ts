@@ -58,16 +58,16 @@ function solveLogistic(m0: f64, p: f64, a: f64, q: f64): f64 {
 
 /**
  * Steps through a batch (batch.ts). Scores come from `w`, d + 1 f32, and a step adds rate · Δβ · (x, boost) to `out`, which
- * may be `w`. `inverse` is 1/l2. If `steps` is not 0, the rows belong to a replica (assembly/linear/consensus.ts): `w`
+ * may be `w`. `inverse` is 1/l2. If `stepSizes` is not 0, the rows belong to a replica (assembly/linear/consensus.ts): `w`
  * has pairs (start_j, s_j), and weight j is start_j + s_j out_j / l2. Steps aim `inset` inside the region without loss.
  *
  * sums, f64: estimates of Σ gap and Σ φ, each taken before its row's step; the largest violation. work: 2 (d + 16) f32.
  */
 export function dual_scalar_ascend(
   storage: i32, count: i32, batch: usize, d: i32, scale: f32, loss: i32, positive: i32, epsilon: f64, limit: f64,
-  inset: f64, inverse: f32, rate: f32, boost: f32, w: usize, steps: usize, out: usize, sums: usize, work: usize,
+  inset: f64, inverse: f32, rate: f32, boost: f32, w: usize, stepSizes: usize, out: usize, sums: usize, work: usize,
 ): void {
-  const isDense = storage == STORAGE_F32 && !steps, last = <usize>d << 2, factor: f32 = isDense ? scale : 1;
+  const isDense = storage == STORAGE_F32 && !stepSizes, last = <usize>d << 2, factor: f32 = isDense ? scale : 1;
   let gaps: f64 = 0, losses: f64 = 0, worst = load<f64>(sums, 16);
   for (const end = batch + (<usize>count << 4); batch < end; batch += 16) {
     const entry = load<usize>(batch), dual = load<usize>(batch, 4), c = <f64>load<f32>(batch, 12);
@@ -75,7 +75,7 @@ export function dual_scalar_ascend(
     const n = isDense ? d : openRow(storage, entry, d, scale, work), columns = rowColumns(storage, entry, work);
     const values = isDense ? load<usize>(entry) : rowValues(storage, entry, d, work);
     let z: f64, norm: f32 = 0;
-    if (steps) {
+    if (stepSizes) {
       norm = load<f32>(w + 2 * last, 4);
       let fixed = load<f32>(w + 2 * last), moved = norm * load<f32>(out + last);
       for (let at: usize = 0; at < <usize>n << 2; at += 4) {
@@ -97,7 +97,7 @@ export function dual_scalar_ascend(
       if (violation > worst) worst = violation;
       gaps += value + old * (z - y + 0.5 * curvature * old) + epsilon * abs(old);
     }
-    if (!steps) norm = factor * factor * dotValues(n, values, values) + boost;
+    if (!stepSizes) norm = factor * factor * dotValues(n, values, values) + boost;
     const q = <f64>inverse * <f64>norm;
     let beta: f64;
     if (loss == LOGISTIC) {

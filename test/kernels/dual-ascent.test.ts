@@ -85,7 +85,7 @@ for (const [name, [loss, classes, computeTerms]] of Object.entries(losses)) {
         inverse: 1,
         rate: 1,
         boost: 1,
-        steps: 0,
+        stepSizes: 0,
         out: w,
       };
       const measure = () => {

@@ -72,7 +72,7 @@ export const kernelArguments = {
   columns_add_dense: ['count', 'list', 'stride', 'x', 'a', 'v'],
   dual_shuffle: ['storage', 'count', 'seed', 'batch'],
   dual_copy: ['rows', 'count', 'fromStride', 'from', 'toStride', 'to'],
-  dual_change: ['rows', 'width', 'inverse', 'steps', 'start', 'copy'],
+  dual_change: ['rows', 'width', 'inverse', 'stepSizes', 'start', 'copy'],
   gram_compact: ['count', 'list', 'places', 'cursor'],
   gram_place: ['base', 'count', 'stride', 'part', 'G'],
   block_violation: ['count', 'g', 'u', 'l1', 'units'],

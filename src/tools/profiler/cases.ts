@@ -8,6 +8,7 @@ import type { KernelName } from '../../engine/memory/signatures.ts';
 import type { TimingCase } from './case.ts';
 import { classes } from './cases/classes.ts';
 import { distances } from './cases/distances.ts';
+import { dual } from './cases/dual.ts';
 import { factors } from './cases/factors.ts';
 import { linalg } from './cases/linalg.ts';
 import { linear } from './cases/linear.ts';
@@ -23,6 +24,7 @@ export const cases = {
   ...linear,
   ...classes,
   ...primal,
+  ...dual,
   ...distances,
   ...factors,
   ...parse,

@@ -8,6 +8,7 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { decodeSnapshot } from '../../../src/jobs/checkpoint/snapshot-codec.ts';
 import type { TrainDone } from '../../../src/jobs/job.ts';
 import { exceedsBudget, isHopeless } from '../../../src/models/linear/solvers/dual/progress.ts';
+import { shortenLocalSteps } from '../../../src/models/linear/solvers/dual/replicated.ts';
 import { countReplicas, replicaLimits } from '../../../src/models/linear/solvers/dual/solve.ts';
 import type { Samples } from '../../../src/engine/dataset/dataset.ts';
 import { some } from '../../helpers/long.ts';
@@ -59,6 +60,11 @@ const train = (line: string, threads: readonly number[]) =>
 async function traceSolvers(line: string, threads: readonly number[]) {
   const { done, states } = await takeAllCheckpoints(line, { threads });
   return { done, states, programs: [...new Set(states.map(({ program }) => program))] };
+}
+
+function readStep({ bytes }: { readonly bytes: Uint8Array }): number {
+  const state = decodeSnapshot(bytes).state as { problems: [{ merge: { minStep: number } }] };
+  return state.problems[0].merge.minStep;
 }
 
 async function checkOptimum(line: string, { objective, gap, converged }: TrainDone) {
@@ -165,14 +171,11 @@ test('dual: under a strong penalty the intercepts of mlr do not hold the gap up'
   assert.ok(done.passes <= 10, `${done.passes} passes`);
 });
 
-test('dual: mlr shortens its steps under a weak penalty, and finds the optimum', async () => {
+test('dual: the replicas of mlr adapt their steps under a weak penalty, and find the optimum', async () => {
   const line = `mlr ${three} --lambda 0.001`;
   const { done, states } = await traceSolvers(`${line} --tolerance 1e-5 --method ascent`, [1, 1]);
   await checkOptimum(line, done);
-  const readStep = ({ bytes }: (typeof states)[number]) =>
-    (decodeSnapshot(bytes).state as { problems: [{ merge: { minStep: number } }] }).problems[0]
-      .merge.minStep;
-  assert.ok(states.map(readStep).some((step, i, steps) => step < steps[i - 1]!));
+  assert.ok(readStep(states[0]!) < readStep(states.at(-1)));
 });
 
 test('dual: folds give the calibration of one host', async () => {
@@ -191,7 +194,7 @@ const trend = writeRows('trend.svm', (score, row) => score + row / 500);
 
 for (const [model, file] of Object.entries({ svm: sorted, svr: trend })) {
   test(`dual: several hosts shuffle the sorted rows of ${model}, and resume in that order`, async () => {
-    const line = `${model} ${file} --lambda 0.005`;
+    const line = `${model} ${file} --lambda 0.005${model === 'svr' ? ' --loss squared --epsilon 0.01' : ''}`;
     const { done, states, programs } = await traceSolvers(line, [1, 1]);
     assert.equal(programs, ['dual-ascent']);
     await checkOptimum(line, done);
@@ -232,10 +235,18 @@ test('dual: sorted rows on disk need about as many passes as in memory', async (
   }
 });
 
+test('dual: replicas shorten their steps from the second lagging measurement on, down to a floor', () => {
+  const merge = { minStep: 0.25, damping: 1, momentum: 0, lags: 0, lastGap: 0 };
+  for (const expected of [1 / 4, 1 / 16, 1 / 64, 1 / 64]) {
+    shortenLocalSteps(merge);
+    assert.is(merge.minStep, expected);
+  }
+});
+
 test('dual: another solver takes over when the gap stalls', async () => {
   // Each partition has labels of its own, so the replicas disagree. The zigzag hides that from the test for sorted rows.
   const zigzag = writeRows('zigzag.svm', (_, row) => row + (row % 2) * 0.55 * rows);
-  const line = `svr ${zigzag} --lambda 0.005`;
+  const line = `svr ${zigzag} --lambda 0.005 --loss squared --epsilon 1`;
   const { done, programs } = await traceSolvers(`${line} --tolerance 1e-5`, [1, 1]);
   assert.equal(programs, ['dual-ascent', 'newton-cg']);
   await checkOptimum(line, done);

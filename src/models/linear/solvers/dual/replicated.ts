@@ -107,14 +107,14 @@ type RoundPlan = Round & Pick<Cursor, 'problem' | 'limit' | 'inset'> & { readonl
 function ascendReplica(ctx: Worker, plan: RoundPlan & { readonly partition: number }, out: number) {
   const { start, steps } = ctx.buffers;
   const { d, width, l2 } = ctx.shape;
-  const step = { limit: plan.limit, inset: plan.inset, inverse: 1 / l2, steps, out };
+  const step = { limit: plan.limit, inset: plan.inset, inverse: 1 / l2, stepSizes: steps, out };
   if (width === 1) return ascendRows(ctx, plan, { ...step, w: start, rate: 1, boost: 1 });
   // The first round of a pass still has the steps of the previous one.
   const hasUnitSteps = plan.round > 0 && plan.merge.minStep === 1;
   ctx.arena.copy(out, start.byteOffset, start.byteLength);
   const sums = ascendRows(ctx, plan, {
     ...step,
-    steps: hasUnitSteps ? 0 : steps,
+    stepSizes: hasUnitSteps ? 0 : steps,
     w: out,
     rate: 1 / l2,
     boost: steps[d]!,
@@ -130,9 +130,9 @@ const runRound = solver.workerTask('round', {}, (ctx, range, plan: RoundPlan) =>
     replicas.push(ascendReplica(ctx, { ...plan, partition }, out));
   });
   ctx.allReduce({ ...vector, terms, into: ctx.buffers.change.byteOffset, sparse: true });
-  const finish = () => ({ replicas, chunks: mergeChange(ctx, plan.merge) });
-  ctx.afterCollectives(finish);
-  return { replicas, chunks: [] } as ReturnType<typeof finish>;
+  const reply = (chunks: ReturnType<typeof mergeChange>) => ({ replicas, chunks });
+  ctx.afterCollectives(() => reply(mergeChange(ctx, plan.merge)));
+  return reply([]);
 });
 
 const sumImplied = solver.task(

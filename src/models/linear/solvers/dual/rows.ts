@@ -129,7 +129,7 @@ function* leaseBlocks(ctx: Worker, part: Part, { pass, round, rounds, isMixed }:
 
 /** See `dual_scalar_ascend`. */
 type Step = Readonly<Record<'limit' | 'inset' | 'inverse' | 'rate' | 'boost', number>> &
-  Readonly<Record<'w' | 'steps' | 'out', Float32Array | number>>;
+  Readonly<Record<'w' | 'stepSizes' | 'out', Float32Array | number>>;
 
 /** Takes a step for each row of a round. `visits` is their number; the other sums are those of the kernels. */
 export function ascendRows(ctx: Worker, round: Part & Round, step: Step) {
@@ -174,7 +174,7 @@ export function deriveDuals(ctx: Worker, part: Part, vectors: Pick<Step, 'w' | '
     inverse: 0,
     rate: 1 / ctx.shape.l2,
     boost: 1,
-    steps: 0,
+    stepSizes: 0,
   };
   ascendRows(ctx, { ...part, pass: 0, round: 0, rounds: 1 }, { ...step, ...vectors });
 }

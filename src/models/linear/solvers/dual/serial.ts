@@ -23,7 +23,7 @@ function runPass(
 ) {
   const { problem, limit, inset, passes: pass, imbalance, boost } = plan;
   const [w, inverse] = [viewWeights(ctx, problem), 1 / ctx.shape.l2];
-  const step = { limit, inset, inverse, rate: inverse, boost, w, steps: 0, out: w };
+  const step = { limit, inset, inverse, rate: inverse, boost, w, stepSizes: 0, out: w };
   const intercepts = viewIntercepts(ctx.shape, w);
   const before = [...intercepts];
   const parts = upTo(rounds).map((round) => {
