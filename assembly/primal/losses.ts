@@ -63,14 +63,15 @@ function sumFourTerms(at: usize, q: v128, q2: v128): v128 {
 // The next functions take two rows at a time. They replace the labels in U by the gradients, and write the values to V
 // and the curvatures to C.
 
-function differentiateLogistic(bytes: usize, Z: usize, U: usize, V: usize, C: usize): void {
+function differentiateLogistic(sigma: f64, bytes: usize, Z: usize, U: usize, V: usize, C: usize): void {
   const zero = f64x2.splat(0), one = v128.load64_splat(ARTANH), tiny = f64x2.splat(MIN_CURVATURE);
   for (let i: usize = 0; i < bytes; i += 16) v128.store(C + i, exp64x2(f64x2.neg(f64x2.pmin(f64x2.abs(v128.load(Z + i)), f64x2.splat(60)))));
   for (let i: usize = 0; i < bytes; i += 16) {
     const e = v128.load(C + i), sign = f64x2.sub(zero, v128.load(U + i)), against = f64x2.mul(sign, v128.load(Z + i));
     const sum = f64x2.add(one, e), p = f64x2.div(one, sum), small = f64x2.mul(e, p);
     v128.store(U + i, f64x2.mul(sign, v128.bitselect(small, p, f64x2.lt(against, zero))));
-    v128.store(C + i, madd64(small, p, tiny));
+    const majorant = f64x2.div(f64x2.mul(f64x2.splat(0.5 * sigma), p), f64x2.add(one, against));
+    v128.store(C + i, f64x2.pmax(madd64(small, p, tiny), v128.and(majorant, f64x2.gt(against, zero))));
     // ln(1 + e) = 2 artanh(e / (2 + e)). Adding 1e-25 keeps the powers normal.
     const s = f64x2.div(e, f64x2.add(one, sum)), q = madd64(s, s, tiny), q2 = f64x2.mul(q, q), q4 = f64x2.mul(q2, q2);
     let series = madd64(sumFourTerms(ARTANH + 96, q, q2), q4, sumFourTerms(ARTANH + 64, q, q2));
@@ -169,7 +170,7 @@ function weighRows(isSmooth: bool, wrong: i32, bytes: usize, W: usize, V: usize,
  * Evaluates a loss with one output. Writes c u to U (f64) and c h to H (f32), where c are the rows' `weights`.
  *
  *   parameter   ε, δ or the Tweedie power; for classes, the one with y = 1
- *   sigma       σ. HUBER: the curvature of the linear part, as a fraction of the majorizing parabola's
+ *   sigma       σ. HUBER, LOGISTIC: the least curvature of the linear part, as a fraction of the majorizing parabola's
  *   slack       widens the margin, or narrows the tube, of the smoothed loss
  *   duals       c u₀, f64; 0 for a loss that is not smoothed
  *   sums +=     smoothed loss, true loss, Σ of the rows' duality gaps, misclassified rows, Σ |c u|, Σ c h, Σ (c h)², and
@@ -197,7 +198,7 @@ export function loss_evaluate(
     store<f64>(U + bytes, 1);
   }
   const isSmooth = duals == 0;
-  if (loss == LOGISTIC) differentiateLogistic(bytes, S, U, V, C);
+  if (loss == LOGISTIC) differentiateLogistic(sigma, bytes, S, U, V, C);
   else if (loss == DEVIANCE) differentiateDeviance(parameter, bytes, S, U, V, C);
   else if (isSmooth) differentiateSquares(loss, parameter, sigma, bytes, S, U, V, C);
   else differentiateSmoothed(loss, parameter, sigma, slack, bytes, W, duals, S, U, V, C, sums);

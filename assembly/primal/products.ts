@@ -177,6 +177,13 @@ function addScalars(squared: bool, n: i32, columns: usize, values: usize, factor
   }
 }
 
+function addSquares(n: i32, columns: usize, values: usize, u: f64, g: usize): void {
+  for (const end = columns + (<usize>n << 2); columns < end; columns += 4, values += 4) {
+    const x = f64x2.extract_lane(low64(v128.load32_zero(values)), 0), cell = g + (<usize>load<u32>(columns) << 3);
+    store<f64>(cell, load<f64>(cell) + u * x * x);
+  }
+}
+
 /** G += Xᵀ U. If `squared`, the elements of X are squared first. */
 export function rows_multiply_transposed(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, width: i32, squared: i32, U: usize, G: usize, work: usize,
@@ -199,7 +206,8 @@ export function rows_multiply_transposed(
   for (; directory < end; directory += 16, u += rowBytes) {
     const n = openRow(storage, directory, d, scale, work);
     const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
-    if (squared) addScalars(true, n, columns, values, 1, rowBytes, u, G);
+    if (squared && width == 1) addSquares(n, columns, values, load<f64>(u), G);
+    else if (squared) addScalars(true, n, columns, values, 1, rowBytes, u, G);
     else if (width == 1) addRow(max(0, n), columns, values, d, 1, load<f64>(u), G);
     else addGradient<f64>(n, columns, values, u, G, rowBytes);
   }

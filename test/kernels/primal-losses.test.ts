@@ -161,7 +161,9 @@ for (const [name, loss] of Object.entries(losses)) {
       const curvatures = c.map((cost, i) => {
         const error = Math.abs(y[i]! - z[i]!);
         if (name === 'huber' && error > delta) return (cost * sigma * delta) / error;
-        return (above![i]! - below![i]!) / (2 * step);
+        const against = name === 'logistic' ? -y[i]! * z[i]! : 0;
+        const least = against > 0 ? (sigma * Math.abs(u[i]!)) / (2 + 2 * against) : 0;
+        return Math.max(least, (above![i]! - below![i]!) / (2 * step));
       });
       allClose(h, curvatures, curvatureError, `${label}: curvature`);
       checkCurvatureSums(sums, h, label);

@@ -109,10 +109,11 @@ function findNullSpace(ctx: Driver): readonly Float64Array[] {
 
 /** Rows of the sample: enough for each feature, and more while they cost less than a Hessian-vector product. */
 function countSampleRows(run: Run): number {
-  const { data, rows, columns } = run.ctx.shape;
-  const needsAll = getPenalty(run).l2 === 0 || data.storage === 'csr';
-  const sample = needsAll ? rows : Math.max(8 * columns, (8 * rows) / (columns + 16));
-  return sample < run.point.active ? sample : rows;
+  const { rows, columns, rowEntries } = run.ctx.shape;
+  if (getPenalty(run).l2 === 0) return Infinity;
+  // A sparse row tells about few of the features.
+  const sample = Math.max((8 * columns ** 2) / rowEntries, (8 * rows) / (rowEntries + 16));
+  return sample < run.point.active ? sample : Infinity;
 }
 
 function* factorFeatures(run: Run): Steps<(x: Float64Array) => void> {

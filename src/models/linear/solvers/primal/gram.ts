@@ -90,6 +90,23 @@ const sumBand = solver.task(
   },
 );
 
+/** `search` ← Σ h x over a sample, for one output. */
+const sumSample = vectors.rowTask(
+  'sample',
+  { sums: ['search'] },
+  (ctx, rows, { terms }, sample: Sample) => {
+    const { U, kept: directory } = getMemory(ctx);
+    scanSample(ctx, rows, sample, (chunk, count) => {
+      callKernel(
+        ctx,
+        'rows_multiply_transposed',
+        { count, directory, width: 1, squared: 0, U, G: terms[0]! },
+        chunk,
+      );
+    });
+  },
+);
+
 /** Multiply-adds, or their equivalent in time, of a Gram matrix over `order` features and `rows` rows. */
 export function estimateGramCost(
   { shape, partitions }: Driver,
@@ -102,11 +119,13 @@ export function estimateGramCost(
     data.storage === 'csr'
       ? 6 * Math.min(order, rowEntries) ** 2 + 12 * bands * rowEntries
       : order * (order / 2 + 8 * bands);
-  return rows * perRow + 30 * bands * shape.rows + 3 * partitions * order ** 2;
+  return (
+    Math.min(rows, shape.rows) * perRow + 30 * bands * shape.rows + 3 * partitions * order ** 2
+  );
 }
 
 /**
- * Writes the Hessian of the loss for one output over the listed `features` to G, from a sample of about `rows` rows.
+ * Writes the Hessian of the loss for one output over the listed `features` to G, from a sample of about `rows` rows, or all if Infinity.
  * `means` and `diagonal` must be up to date.
  */
 export function* computeFeatureGram(
@@ -115,20 +134,22 @@ export function* computeFeatureGram(
   { features, output, rows }: { features: readonly number[]; output: number; rows: number },
 ): Steps<void> {
   const { kernels, buffers, shape, data } = ctx;
-  const { means, diagonal, cells, width } = vectors.view(ctx);
-  const [order, stride, total] = [
+  const { means, diagonal, search, cells, width } = vectors.view(ctx);
+  const [order, stride, spacing] = [
     features.length,
     align(features.length, 4),
-    means[cells + output]!,
+    means[cells + output]! / rows,
   ];
+  // Sparse rows are centred afterwards, which takes the sample's own means.
+  const hasOwnMeans = data.storage === 'csr' && spacing > 0;
+  if (hasOwnMeans) yield* sumSample(ctx, { output, spacing });
+  const total = hasOwnMeans ? search[shape.columns]! : means[cells + output]!;
   buffers.features.set(features);
   buffers.slots.fill(-1);
   features.forEach((j, slot) => {
     if (data.storage === 'csr') buffers.slots[j] = slot;
-    buffers.centre[slot] = means[j * width + output]!;
+    buffers.centre[slot] = hasOwnMeans ? search[j]! / total || 0 : means[j * width + output]!;
   });
-  // Sparse rows are centred afterwards, which is exact only for all of them.
-  const spacing = rows < shape.rows && data.storage !== 'csr' ? total / rows : 0;
   for (let first = 0; first < order;) {
     const height = (Math.sqrt(first ** 2 + 4 * sliceCells) - first) / 2;
     const last = Math.min(order, first + 4 * Math.floor(height / 4));
@@ -154,7 +175,7 @@ export function* computeFeatureGram(
     if (data.storage === 'csr')
       kernels.f64_axpy(slot + 1, -total * centre[slot]!, centre.byteOffset, row);
     // A sample can miss a rare feature.
-    if (G[cell]! < exact / 4 || exact === 0) G[cell] = exact;
+    if (G[cell]! < exact * (shape.hasL1 ? 0.8 : 0.25) || exact === 0) G[cell] = exact;
   });
 }
 

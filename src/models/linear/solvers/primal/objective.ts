@@ -38,7 +38,9 @@ export const getPositiveClass = (run: Run): number =>
 
 export function describeLoss(run: Run) {
   const { kind, parameter = kind === 'squared' ? Number.MAX_VALUE : 0 } = run.ctx.options.loss;
-  const { sigma, slack } = run.state.progress;
+  const { slack } = run.state.progress;
+  // An L2 penalty bounds the steps by itself.
+  const sigma = kind === 'logistic' && !run.ctx.shape.hasL1 ? 0 : run.state.progress.sigma;
   return {
     code: lossCodes[kind],
     parameter: hasClassLabels(kind) ? getPositiveClass(run) : parameter,

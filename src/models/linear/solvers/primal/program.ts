@@ -99,9 +99,11 @@ function* takeStep(run: Run, certificate: Certificate): Steps<void> {
   const predicted = ctx.shape.hasL1
     ? yield* computeProximalDirection(run)
     : yield* computeNewtonDirection(run, certificate);
-  // Huber's linear part keeps some curvature while steps overshoot.
-  if (ctx.options.loss.kind === 'huber')
-    progress.sigma = Math.min(1, Math.max(1e-6, progress.sigma * (progress.step < 0.5 ? 4 : 0.25)));
+  // Where these losses are linear, they keep some curvature while steps overshoot.
+  if (['huber', 'logistic'].includes(ctx.options.loss.kind)) {
+    const hasOvershot = progress.step < (ctx.shape.hasL1 ? 1 : 0.5);
+    progress.sigma = Math.min(1, Math.max(1e-6, progress.sigma * (hasOvershot ? 4 : 0.4)));
+  }
   progress.step = yield* typeof predicted === 'number'
     ? backtrack(run, predicted)
     : searchLine(run);

@@ -21,7 +21,7 @@ import { getPenalty, type Run } from './state.ts';
 const minNewFeatures = 256;
 
 /** Within an orthant: the best accuracy worth reaching, the most corrections, and the usual products of a direction. */
-const orthant = { accuracy: 0.03, rounds: 3, products: 20 } as const;
+const orthant = { accuracy: 0.03, rounds: 20, products: 20 } as const;
 
 /** The features with a nonzero weight, and the next ones of the schedule. `product` has the centred gradient. */
 function selectWorkingSet(run: Run): readonly number[] {
@@ -51,12 +51,9 @@ function selectWorkingSet(run: Run): readonly number[] {
 const chooseAccuracy = ({ state, point }: Run): number =>
   Math.max(1e-3, Math.min(0.1, Math.sqrt(state.progress.decrease / point.value)));
 
-/** Sparse rows are not sampled. A sample of dense ones grows as the steps shrink. */
+/** The sample grows as the steps shrink. */
 const countSampleRows = (run: Run, features: number): number =>
-  Math.min(
-    run.ctx.shape.rows,
-    run.ctx.data.storage === 'csr' ? Infinity : (0.8 * (features + 100)) / chooseAccuracy(run),
-  );
+  (0.8 * (features + 100)) / chooseAccuracy(run);
 
 /** Solves in variables that are centred and have unit curvature. */
 function* solveWorkingSet(run: Run, features: readonly number[]): Steps<void> {
@@ -72,8 +69,8 @@ function* solveWorkingSet(run: Run, features: readonly number[]): Steps<void> {
   features.forEach((j, slot) => {
     const scale = (scales[slot] = 1 / Math.sqrt(gram[slot * (stride + 1)]! + penalty.l2 || 1));
     l1[slot] = penalty.l1 * scale;
-    // Rounded to f32, the matrix could be indefinite.
-    l2[slot] = penalty.l2 * scale ** 2 + 1e-6;
+    // Sampled and rounded to f32, the matrix could be singular.
+    l2[slot] = penalty.l2 * scale ** 2 + 2 * chooseAccuracy(run) ** 2;
     g[slot] = centred[j]! * scale;
     u[slot] = weights[j]! / scale;
   });
@@ -119,24 +116,31 @@ const restartResidual = vectors.update('restart', (ctx, { anchor, product, resid
   axpy(ctx, -1, product, residual);
 });
 
-/** Weights that would change their sign stop at 0, and the others are solved for again. */
-function* solveOrthant(run: Run): Steps<void> {
-  const { ctx } = run;
-  const accuracy = Math.max(orthant.accuracy, chooseAccuracy(run));
-  enterOrthant(ctx, getPenalty(run).l1);
-  for (let round = 0; ; round++) {
-    yield* runConjugateGradients(run, ({ ratio }) => ratio <= (round === 0 ? accuracy : 0.3));
-    if ((yield* clipDirection(ctx)).clipped === 0 || round === orthant.rounds) return;
-    yield* multiply(run);
-    restartResidual(ctx);
-  }
-}
-
 const predictChange = vectors.reduce('predict', (ctx, shard, l1: number) => {
   const { cells, weights, gradient, direction } = shard;
   const change = ctx.kernels.l1_change(cells, weights.byteOffset, direction.byteOffset);
   return { change: dot(ctx, gradient, direction) + l1 * change };
 });
+
+/** Weights that would change their sign stop at 0, and the others are solved for again. */
+function* solveOrthant(run: Run): Steps<void> {
+  const { ctx } = run;
+  const accuracy = Math.max(orthant.accuracy, chooseAccuracy(run));
+  const { l1 } = getPenalty(run);
+  enterOrthant(ctx, l1);
+  for (let round = 0; ; round++) {
+    yield* runConjugateGradients(
+      run,
+      ({ ratio, products }) =>
+        ratio <= (round === 0 ? accuracy : 0.5) || products >= 4 * orthant.products,
+    );
+    if ((yield* clipDirection(ctx)).clipped === 0 || round === orthant.rounds) return;
+    const curvature = yield* multiply(run);
+    // Enough if the quadratic model has its minimum along the direction near the full step.
+    if (-(yield* predictChange(ctx, l1)).change >= 0.9 * curvature) return;
+    restartResidual(ctx);
+  }
+}
 
 /** Returns the first-order change of the objective by the direction. */
 export function* computeProximalDirection(run: Run): Steps<number> {
