@@ -34,6 +34,7 @@ export * from './primal/fields';
 export * from './primal/gram';
 export * from './primal/losses';
 export * from './primal/products';
+export * from './primal/sweep';
 export * from './models/rbf';
 export * from './models/kmeans';
 export * from './models/kmeans-dense';

@@ -85,6 +85,8 @@ export const modelArguments = {
   rows_multiply_transposed: ['storage', 'count', 'directory', 'd', 'scale', 'width', 'squared', 'U', 'G', 'work'],
   hessian_multiply_f32: ['count', 'directory', 'd', 'scale', 'width', 'H', 'V', 'bias', 'G', 'biasSums', 'work'],
   rows_keep_nonzero: ['count', 'directory', 'width', 'U', 'kept'],
+  sweep_append: ['storage', 'count', 'directory', 'd', 'scale', 'row', 'H', 'slots', 'cursors', 'rows', 'values', 'work'],
+  sweep_update: ['count', 'order', 'slots', 'starts', 'rows', 'values', 'n', 'l1', 'l2', 'total', 'w', 'g', 'means', 'diagonal', 'step', 'scores'],
   rows_squares: ['count', 'd', 'rows', 'out'],
   rows_likeness: ['count', 'd', 'm', 'gamma', 'rows', 'landmarks', 'norms', 'rowBytes', 'z'],
   triangle_inverse: ['n', 'L', 'rowBytes', 'out', 'work'],

@@ -4,6 +4,7 @@ import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { countEntries } from '../../core/run.ts';
 import { chooseMethod, type Objective } from './choose.ts';
 import { countReplicas } from './dual/solve.ts';
+import { maxWorkingSet } from './primal/layout.ts';
 import { canShardVectors, countPrimalPartitions, shardedColumns } from './primal/solve.ts';
 import { countOutputs, isPiecewiseLinear } from './problem.ts';
 
@@ -24,13 +25,14 @@ export function chooseLinearPartitions(
   const { loss } = objective;
   const { outputs } = countOutputs(data, loss);
   const isDual = chooseMethod(data, objective, 1) === 'dual';
-  const alone = preferSingleHost(data, hosts, {
+  const isSerial = isDual ? countReplicas(data, loss) === 1 : objective.alpha > 0 && data.columns > maxWorkingSet;
+const alone = preferSingleHost(data, hosts, {
     steps: isPiecewiseLinear(loss) ? 500 : 50,
     computeNs: (countEntries(data) * (3 + outputs)) / (data.storage === 'csr' ? 2 : 8),
     roundTrips: 1,
     bytes: 8 * data.columns * outputs,
-    // Replicas need more passes than the serial ascent.
-    workFactor: isDual && countReplicas(data, loss) === 1 ? 3 : 1,
+    // The serial ascent and coordinate descent on columns need the fewest passes, but all rows on one host.
+    workFactor: isSerial ? 3 : 1,
   });
   // With the partitions of a single host, Newton's method gives the same bits.
   return alone ?? (isDual ? undefined : countPrimalPartitions(data));

@@ -53,8 +53,8 @@ export const sliceCells = 1 << 19;
 /** Dense matrices may take a few times the data's memory, within these numbers of values. */
 const matrixCells = { min: 1 << 20, max: 1 << 26, onDisk: 1 << 21 } as const;
 
-/** Most features in the working set of the L1 penalty. */
-const maxWorkingSet = 4096;
+/** Most features in a Gram matrix for the L1 penalty. */
+export const maxWorkingSet = 4096;
 
 /** The largest Gram matrices that fit: over features, and over rows. */
 function planMatrices(data: Samples, { loss, alpha, isSharded }: PrimalOptions, classes: number) {
@@ -73,7 +73,12 @@ function planMatrices(data: Samples, { loss, alpha, isSharded }: PrimalOptions, 
   };
 }
 
-export function computeShape({ data, options }: { data: Samples; options: PrimalOptions }) {
+/** A working set may double in an iteration, or grow by this many features. */
+export const minNewFeatures = 256;
+
+type Sizes = { data: Samples; options: PrimalOptions; partitions: number; hosts: { readonly length: number } };
+
+export function computeShape({ data, options, partitions, hosts }: Sizes) {
   const { rows, columns } = data;
   const { loss, alpha, isSharded, path } = options;
   const { classes, problems, outputs } = countOutputs(data, loss);
@@ -90,7 +95,8 @@ export function computeShape({ data, options }: { data: Samples; options: Primal
     rowEntries,
     isSharded,
     ...planMatrices(data, options, classes),
-    hasL1: alpha > 0,
+    partitions, hasL1: alpha > 0,
+canSweep: alpha > 0 && columns > minNewFeatures && hosts.length === 1 && !data.spill && !isSharded && countEntries(data) <= 2 * matrixCells.max,
     hasMultipliers: hasMargin(loss),
     /** A softmax rarely needs a line search, and its scores could outgrow the data. */
     keepsScores: loss.kind !== 'softmax',
@@ -119,7 +125,7 @@ function listBuffers(shape: Shape) {
     gram: f64(classes * order ** 2),
     band: f64(Math.min(order ** 2, sliceCells)),
     features: i32(maxFeatures),
-    slots: i32(maxFeatures > 0 && data.storage === 'csr' ? columns : 0),
+    slots: i32(shape.canSweep || (maxFeatures > 0 && data.storage === 'csr') ? columns : 0),
     centre: f64(maxRows > 0 ? columns : maxFeatures),
     activeIndex: i32(4 * maxRows),
     floors: f64(order),
@@ -130,16 +136,18 @@ function listBuffers(shape: Shape) {
   };
 }
 
+function listLocalBuffers({ data, rows, columns, outputs, partitions, isSharded, maxRows, canSweep }: Shape) {
+ const [entries, features] = canSweep ? [countEntries(data), columns + 1] : [0, 0];
+ return { model: f32((columns + 1) * outputs), slice: f32(isSharded ? sliceCells : 0), activeRows: f32(maxRows * align(columns, 4)),
+  sweepRows: i32(data.storage === 'f32' ? 0 : entries), sweepValues: f32(entries), sweepStarts: i32(features), sweepCursors: i32(partitions * features), sweepOrder: i32(features), sweepScores: f64(canSweep ? rows + 1 : 0) };
+}
+
 export const solver = new Solver({
   name: 'newton-cg',
   shape: computeShape,
   buffers: listBuffers,
-  local: ({ columns, outputs, isSharded, maxRows }) => ({
-    activeRows: f32(maxRows * align(columns, 4)),
-    model: f32((columns + 1) * outputs),
-    slice: f32(isSharded ? sliceCells : 0),
-  }),
-  pieces: [...shardPieces, 'multipliers'],
+  local: listLocalBuffers,
+pieces: [...shardPieces, 'multipliers'],
   chunkRows: ({ chunkRows }) => chunkRows,
   workBytes: ({ data, isSharded }) => (isSharded ? 16 : unpackBytes(data, 0)),
 });

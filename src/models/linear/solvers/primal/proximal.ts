@@ -1,8 +1,9 @@
 // The direction of a proximal Newton method (Yuan, Ho and Lin 2012): it minimizes the quadratic model of the loss plus
 // the exact L1 penalty. Whichever is estimated to be cheaper solves that problem:
 //
-//   coordinate descent    on the Gram matrix of a working set (shared/block.ts)
-//   conjugate gradients   within an orthant, on Hessian-vector products (Byrd, Chin, Nocedal and Oztoprak 2016)
+//   coordinate descent    on the Gram matrix of a working set (shared/block.ts), or on its columns (sweeps.ts)
+//   conjugate gradients   within an orthant, on Hessian-vector products (Byrd, Chin, Nocedal and Oztoprak 2016),
+//                         where the columns are on disk or on several hosts
 import { createPrng } from '../../../../base/prng.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { viewArray } from '../../../../engine/memory/arrays.ts';
@@ -12,16 +13,16 @@ import { axpy, clear, copy, dot } from '../../../core/solver/vectors.ts';
 import { solveBlock } from '../../shared/block.ts';
 import { multiply, runConjugateGradients } from './conjugate-gradients.ts';
 import { computeFeatureGram, estimateGramCost } from './gram.ts';
-import { vectors } from './layout.ts';
+import { minNewFeatures, vectors } from './layout.ts';
 import { estimateProductCost } from './newton.ts';
 import { centreGradient, invertIntercepts, updateDiagonal } from './preconditioner.ts';
 import { getPenalty, type Run } from './state.ts';
+import { sweepColumns } from './sweeps.ts';
 
-/** A working set may double, or grow by this many features. */
-const minNewFeatures = 256;
+/** Without a Gram matrix: the best accuracy worth reaching, and the usual cost of a direction in products. */
+const [iterativeAccuracy, usualProducts] = [0.03, 10];
 
-/** Within an orthant: the best accuracy worth reaching, the most corrections, and the usual products of a direction. */
-const orthant = { accuracy: 0.03, rounds: 20, products: 20 } as const;
+const orthantLimits = { rounds: 20, products: 80 } as const;
 
 /** The features with a nonzero weight, and the next ones of the schedule. `product` has the centred gradient. */
 function selectWorkingSet(run: Run): readonly number[] {
@@ -56,10 +57,10 @@ const countSampleRows = (run: Run, features: number): number =>
   (0.8 * (features + 100)) / chooseAccuracy(run);
 
 /** Solves in variables that are centred and have unit curvature. */
-function* solveWorkingSet(run: Run, features: readonly number[]): Steps<void> {
+function* solveOnGram(run: Run, features: readonly number[]): Steps<void> {
   const { ctx } = run;
   const { gram, subproblem } = ctx.buffers;
-  const { cells, weights, product: centred, gradient, direction, means } = vectors.view(ctx);
+  const { weights, product: centred, direction } = vectors.view(ctx);
   const [penalty, count, stride] = [getPenalty(run), features.length, align(features.length, 4)];
   yield* computeFeatureGram(ctx, gram, { features, output: 0, rows: countSampleRows(run, count) });
   const at = (index: number) => subproblem.byteOffset + index * stride * 8;
@@ -92,7 +93,25 @@ function* solveWorkingSet(run: Run, features: readonly number[]): Steps<void> {
   );
   clear(ctx, direction);
   features.forEach((j, slot) => (direction[j] = u[slot]! * scales[slot]! - weights[j]!));
+  }
+
+/** Returns false if coordinate descent would cost too much. */
+function* solveWorkingSet(run: Run): Steps<boolean> {
+  const { ctx } = run;
+  const { progress } = run.state;
+  const { cells, gradient, direction, means } = vectors.view(ctx);
+  yield* centreGradient(run);
+  const features = selectWorkingSet(run);
+  const { length } = features;
+  const cost = estimateGramCost(ctx, length, countSampleRows(run, length)) + 200 * length ** 2;
+  const products = Math.max(usualProducts, progress.lastProducts);
+  if (length <= ctx.shape.maxFeatures && cost <= products * estimateProductCost(run)) yield* solveOnGram(run, features);
+  else if (ctx.shape.canSweep) {
+    const visited = yield* sweepColumns(run, features, Math.max(iterativeAccuracy, chooseAccuracy(run)));
+    progress.lastProducts = visited / (ctx.shape.rows * ctx.shape.rowEntries);
+  } else return false;
   direction[cells] = -gradient[cells]! * invertIntercepts(run)[0]! - dot(ctx, means, direction);
+  return true;
 }
 
 /** `anchor`, which no factor needs here, gets the steepest descent. */
@@ -125,16 +144,16 @@ const predictChange = vectors.reduce('predict', (ctx, shard, l1: number) => {
 /** Weights that would change their sign stop at 0, and the others are solved for again. */
 function* solveOrthant(run: Run): Steps<void> {
   const { ctx } = run;
-  const accuracy = Math.max(orthant.accuracy, chooseAccuracy(run));
+  const accuracy = Math.max(iterativeAccuracy, chooseAccuracy(run));
   const { l1 } = getPenalty(run);
   enterOrthant(ctx, l1);
   for (let round = 0; ; round++) {
     yield* runConjugateGradients(
       run,
       ({ ratio, products }) =>
-        ratio <= (round === 0 ? accuracy : 0.5) || products >= 4 * orthant.products,
+        ratio <= (round === 0 ? accuracy : 0.5) || products >= orthantLimits.products,
     );
-    if ((yield* clipDirection(ctx)).clipped === 0 || round === orthant.rounds) return;
+    if ((yield* clipDirection(ctx)).clipped === 0 || round === orthantLimits.rounds) return;
     const curvature = yield* multiply(run);
     // Enough if the quadratic model has its minimum along the direction near the full step.
     if (-(yield* predictChange(ctx, l1)).change >= 0.9 * curvature) return;
@@ -148,20 +167,8 @@ export function* computeProximalDirection(run: Run): Steps<number> {
   const { progress, products } = state;
   const { l1 } = getPenalty(run);
   yield* updateDiagonal(run);
-  if (!ctx.shape.isSharded) {
-    yield* centreGradient(run);
-    const features = selectWorkingSet(run);
-    const { length } = features;
-    const cost = estimateGramCost(ctx, length, countSampleRows(run, length)) + 200 * length ** 2;
-    if (
-      length <= ctx.shape.maxFeatures &&
-      cost <= Math.max(orthant.products, 2 * progress.lastProducts) * estimateProductCost(run)
-    ) {
-      yield* solveWorkingSet(run, features);
-      return (yield* predictChange(ctx, l1)).change;
-    }
-  }
-  progress.damping = Math.max(1e-10, progress.damping * (progress.step < 1 ? 4 : 0.25));
+  if (!ctx.shape.isSharded && (yield* solveWorkingSet(run))) return (yield* predictChange(ctx, l1)).change;
+progress.damping = Math.max(1e-10, progress.damping * (progress.step < 1 ? 4 : 0.25));
   // Clipping can turn a direction uphill, but not one that is damped enough.
   for (;;) {
     yield* solveOrthant(run);

@@ -69,7 +69,7 @@ export function estimatePrimalBytes(
     defaultPartitionCount({ threads: [estimate.workers ?? threads] });
   const isSharded = shouldShard(data, { partitions, hosts, alpha });
   const options = { loss, alpha, path: 0, isSharded } as PrimalOptions;
-  const shape = computeShape({ data, options });
+  const shape = computeShape({ data, options, partitions, hosts: { length: hosts } });
   const { width, columns } = shape;
   const sums = isSharded
     ? estimateShardBytes(data, { vectors: vectorNames.length, width, partitions, hosts })
