@@ -4,6 +4,7 @@
 
 import { STORAGE_F32, openRow, rowColumns, rowValues } from '../data';
 import { addRow, dotRow } from '../linalg/row64';
+import { hsum64, low64, madd64 } from '../simd';
 
 /**
  * Appends `count` rows, numbered from `row` on, to the columns that have `slots` (i32, else −1). `cursors` has each
@@ -39,6 +40,16 @@ export function sweep_append(
   }
 }
 
+function dotDense(n: i32, x: usize, y: usize): f64 {
+  let a = f64x2.splat(0), b = a, rest: f64 = 0;
+  for (; n >= 4; n -= 4, x += 16, y += 32) {
+    a = madd64(low64(v128.load64_zero(x)), v128.load(y), a);
+    b = madd64(low64(v128.load64_zero(x, 8)), v128.load(y, 16), b);
+  }
+  for (; n > 0; n--, x += 4, y += 8) rest += <f64>load<f32>(x) * load<f64>(y);
+  return hsum64(f64x2.add(a, b)) + rest;
+}
+
 /**
  * Updates the `count` features in `order` (i32) one after the other. Returns the sum of their optimality violations.
  *
@@ -58,7 +69,8 @@ export function sweep_update(
     const pairs = length == n ? -1 : length, first = (length == n ? values : rows) + at;
     const mean = load<f64>(means + j), moved = load<f64>(step + j), weight = load<f64>(w + j) + moved;
     const curvature = load<f64>(diagonal + j) + l2;
-    const slope = load<f64>(g + j) + l2 * moved + dotRow(pairs, first, values + at, n, 1, scores) - total * mean * load<f64>(shift);
+    const product = length == n ? dotDense(n, first, scores) : dotRow(length, first, values + at, scores);
+    const slope = load<f64>(g + j) + l2 * moved + product - total * mean * load<f64>(shift);
     const target = curvature * weight - slope, size = abs(target) - l1;
     const next = size > 0 && curvature > 0 ? copysign(size, target) / curvature : 0, change = next - weight;
     if (change == 0) continue;

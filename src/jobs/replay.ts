@@ -135,13 +135,14 @@ export async function replayJob(job: ReplayJob, hooks: JobHooks): Promise<Replay
   await checkFiles(first);
   const runs = records.flatMap((record) => record.runs);
   const scheduled = runs.some((run) => run.kind === 'plain' && run.scheduled);
-  const isSingleHost = scheduled && records.length === 1;
+  const replayed = runs.filter(({ kind }) => kind === 'timed').length;
+  const isSingleHost = scheduled && replayed === 0 && records.length === 1;
   const done = await (isSingleHost ? rerunScheduled(first, hooks) : replayHosts(records, hooks));
   if (done.modelHash !== first.modelHash) {
     const hashes = `model hash ${done.modelHash}, recorded ${first.modelHash}`;
     throw divergedError('its end, every clock before was as recorded', hashes);
   }
-  const replayed = runs.filter(({ kind }) => kind === 'timed').length;
+
   return {
     model: done.model,
     hosts: records.length,

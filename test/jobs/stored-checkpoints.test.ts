@@ -17,6 +17,8 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { upTo } from '../../src/base/lists.ts';
+import { createPrng } from '../../src/base/prng.ts';
 import { readStates, writeState, type SavedState } from '../../src/jobs/checkpoint/files.ts';
 import { decodeSnapshot } from '../../src/jobs/checkpoint/snapshot-codec.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
@@ -156,7 +158,13 @@ test('stored checkpoints: shards in files migrate to other hosts, also after a s
 });
 
 test('checkpoints: a solve is one run of its job, and resumes in either of its programs', async () => {
-  const line = 'svm two.svm --lambda 1e-4 --calibration-folds 2 --passes 20';
+  // Large and wide enough for the ascent to start, and too correlated for it to finish.
+  const { below } = createPrng(1);
+  const formatRow = () =>
+    [below(2), ...upTo(100).map((k) => `${1 + 50 * k + below(k % 2 ? 50 : 2)}:1`)].join(' ');
+  const data = join(work, 'correlated.svm');
+  writeFileSync(data, upTo(2000).map(formatRow).join('\n'));
+  const line = `svm ${data} --lambda 1e-4 --calibration-folds 2 --passes 20`;
   const site = { line, threads: [1], program: '', objective: 0 };
   const { done, states } = await takeAllCheckpoints(line, site);
   const header = await captureHeader(site);

@@ -463,32 +463,62 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('sweep_append, sweep_update: sweeps end at the optimum of the centred quadratic model', (lab) => {
-  const [l1, l2] = [0.2, 0.5];
-  for (const { rows: source, count: n, d, x, label } of listRows(lab, [{ count: 7, d: 6 }, { count: 10, d: 19 }])) {
-    const [h, w, g] = [Float32Array.from(positive(n, 1)), noise(d, 2), noise(d, 3)];
-    const total = sumOver(n, (i) => h[i]!);
-    const means = tabulate(d, 1, (j) => sumOver(n, (i) => h[i]! * x(i, j)) / total);
-    const hessian: Cell = (j, k) => sumOver(n, (i) => h[i]! * (x(i, j) - means[j]!) * (x(i, k) - means[k]!));
-    // Feature 0 is not in the working set.
-    const slots = lab.input(Int32Array.from(upTo(d), (j) => j - 1));
-    const [rows, values, counts] = [lab.output(4 * n * d), lab.output(4 * n * d), lab.output(new Int32Array(d))];
-    const appended = { ...source, row: 0, H: lab.input(h), slots, rows };
-    call(lab, 'sweep_append', { ...appended, cursors: counts, values: 0 });
-    const starts = Int32Array.from(upTo(d), (k) => sumOver(k, (j) => lab.i32(counts, d)[j]!));
-    call(lab, 'sweep_append', { ...appended, cursors: lab.output(starts), values });
-    const step = lab.output(new Float64Array(d));
-    const operands = { count: d - 1, order: lab.input(Int32Array.from(upTo(d).slice(1))), slots, starts: lab.input(starts), rows, values, n, l1, l2, total, step,
-      w: lab.input(w), g: lab.input(g), means: lab.input(means), diagonal: lab.input(tabulate(d, 1, (j) => hessian(j, j))), scores: lab.output(new Float64Array(n + 1)) };
-    const violations = upTo(200).map(() => call(lab, 'sweep_update', operands));
-    assert.ok(violations[0]! > 0.1 && violations.at(-1)! < 1e-9, label);
-    const p = lab.f64(step, d);
-    assert.is(p[0], 0);
-    for (const j of upTo(d).slice(1)) {
-      const [slope, sign] = [g[j]! + l2 * p[j]! + sumOver(d, (k) => hessian(j, k) * p[k]!), Math.sign(w[j]! + p[j]!)];
-      close(slope, -l1 * sign, sign === 0 ? l1 : boundSum(n * d, U32), label);
+onEveryBuild(
+  'sweep_append, sweep_update: sweeps end at the optimum of the centred quadratic model',
+  (lab) => {
+    const [l1, l2] = [0.2, 0.5];
+    for (const { rows: source, count: n, d, x, label } of listRows(lab, [
+      { count: 7, d: 6 },
+      { count: 10, d: 19 },
+    ])) {
+      const [h, w, g] = [Float32Array.from(positive(n, 1)), noise(d, 2), noise(d, 3)];
+      const total = sumOver(n, (i) => h[i]!);
+      const means = tabulate(d, 1, (j) => sumOver(n, (i) => h[i]! * x(i, j)) / total);
+      const hessian: Cell = (j, k) =>
+        sumOver(n, (i) => h[i]! * (x(i, j) - means[j]!) * (x(i, k) - means[k]!));
+      // Feature 0 is not in the working set.
+      const slots = lab.input(Int32Array.from(upTo(d), (j) => j - 1));
+      const [rows, values, counts] = [
+        lab.output(4 * n * d),
+        lab.output(4 * n * d),
+        lab.output(new Int32Array(d)),
+      ];
+      const appended = { ...source, row: 0, H: lab.input(h), slots, rows };
+      call(lab, 'sweep_append', { ...appended, cursors: counts, values: 0 });
+      const starts = Int32Array.from(upTo(d), (k) => sumOver(k, (j) => lab.i32(counts, d)[j]!));
+      call(lab, 'sweep_append', { ...appended, cursors: lab.output(starts), values });
+      const step = lab.output(new Float64Array(d));
+      const operands = {
+        count: d - 1,
+        order: lab.input(Int32Array.from(upTo(d).slice(1))),
+        slots,
+        starts: lab.input(starts),
+        rows,
+        values,
+        n,
+        l1,
+        l2,
+        total,
+        step,
+        w: lab.input(w),
+        g: lab.input(g),
+        means: lab.input(means),
+        diagonal: lab.input(tabulate(d, 1, (j) => hessian(j, j))),
+        scores: lab.output(new Float64Array(n + 1)),
+      };
+      const violations = upTo(200).map(() => call(lab, 'sweep_update', operands));
+      assert.ok(violations[0]! > 0.1 && violations.at(-1)! < 1e-9, label);
+      const p = lab.f64(step, d);
+      assert.is(p[0], 0);
+      for (const j of upTo(d).slice(1)) {
+        const [slope, sign] = [
+          g[j]! + l2 * p[j]! + sumOver(d, (k) => hessian(j, k) * p[k]!),
+          Math.sign(w[j]! + p[j]!),
+        ];
+        close(slope, -l1 * sign, sign === 0 ? l1 : boundSum(n * d, U32), label);
+      }
     }
-  }
-});
+  },
+);
 
 test.run();

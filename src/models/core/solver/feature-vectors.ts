@@ -88,7 +88,10 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
       const { arena, shape, buffers } = ctx as Base['Driver'];
       const columns = shape.isSharded ? 0 : shape.columns;
       const place = { at: buffers.vectors.byteOffset, columns, ids: null };
-      this.#drivers.set(ctx, { shard: createShard({ arena, shape }, this.#names, place), queue: [] });
+      this.#drivers.set(ctx, {
+        shard: createShard({ arena, shape }, this.#names, place),
+        queue: [],
+      });
     }
     return this.#drivers.get(ctx)!;
   }
@@ -163,7 +166,9 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
     const results: Sums[] = [];
     const vector = { type: 'f64', length: sums.length * length, range } as const;
     const partials = sumPartitions(ctx, vector, (p, at) => {
-      const terms = sums.map((_, i) => viewArray(ctx.arena, 'f64', { at: at + i * byteLength, length }));
+      const terms = sums.map((_, i) =>
+        viewArray(ctx.arena, 'f64', { at: at + i * byteLength, length }),
+      );
       results.push(visit(p, { d, input, terms }));
     });
     ctx.allReduce({ ...vector, terms: partials, into: shard[sums[0]!].byteOffset });
@@ -188,7 +193,12 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
         return { ...result, '(intercepts)': terms.flatMap((x) => [...x.subarray(d * width)]) };
       });
       sums.forEach((name, i) => {
-        ctx.sparseReduceScatter({ pattern, precision, into: locate(name), vector: i === 0 ? 0 : 'values' });
+        ctx.sparseReduceScatter({
+          pattern,
+          precision,
+          into: locate(name),
+          vector: i === 0 ? 0 : 'values',
+        });
       });
       return results;
     };
@@ -201,15 +211,25 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
   rowTask<Argument = void, Result extends Sums | void = void>(
     name: string,
     access: RowAccess<Name, Argument>,
-    run: (ctx: S['Worker'], rows: S['Partition'], vectors: RowVectors, argument: Argument) => Result,
+    run: (
+      ctx: S['Worker'],
+      rows: S['Partition'],
+      vectors: RowVectors,
+      argument: Argument,
+    ) => Result,
   ): (ctx: S['Driver'], argument: Argument) => Steps<Result> {
     const { reads, sums = [], precision } = access;
-    const call = this.#solver.workerTask(name, {}, (ctx, range, [queue, argument]: [Queue, Argument]) => {
-      const visit = (p: number, vectors: RowVectors): Sums => run(ctx, ctx.partition(p), vectors, argument) ?? {};
-      if (!ctx.shape.isSharded) return this.#sumWhole(ctx, range, access, visit);
-      this.#apply(ctx, queue);
-      return this.#sumShards(ctx, precision?.(argument) ?? 'f64', access, visit);
-    });
+    const call = this.#solver.workerTask(
+      name,
+      {},
+      (ctx, range, [queue, argument]: [Queue, Argument]) => {
+        const visit = (p: number, vectors: RowVectors): Sums =>
+          run(ctx, ctx.partition(p), vectors, argument) ?? {};
+        if (!ctx.shape.isSharded) return this.#sumWhole(ctx, range, access, visit);
+        this.#apply(ctx, queue);
+        return this.#sumShards(ctx, precision?.(argument) ?? 'f64', access, visit);
+      },
+    );
     const viewWhole = this.#viewWhole.bind(this);
     return function* (driver, argument) {
       const [ctx, { shard, queue }] = [driver as Base['Driver'], viewWhole(driver)];

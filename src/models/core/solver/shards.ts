@@ -37,7 +37,10 @@ export type Shard<Name extends string> = Readonly<Record<Name, Float64Array>> & 
   readonly results: Float64Array;
 };
 
-type Worker = Pick<PushContext<unknown, unknown>, 'arena' | 'createSparsePattern' | 'kernels' | 'pieces'> & {
+type Worker = Pick<
+  PushContext<unknown, unknown>,
+  'arena' | 'createSparsePattern' | 'kernels' | 'pieces'
+> & {
   readonly shape: VectorShape;
   partition(index: number): Partition<unknown>;
 };
@@ -48,8 +51,12 @@ export function createShard<Name extends string>(
   { at, columns, ids }: Pick<Shard<never>, 'columns' | 'ids'> & { readonly at: number },
 ): Shard<Name> {
   const cells = columns * width;
-  const view = (length: number, from = arena.allocate(length * 8)) => viewArray(arena, 'f64', { at: from, length });
-  const vectors = names.map((name, i) => [name, view(ids ? cells : cells + width, at + i * (cells + width) * 8)]);
+  const view = (length: number, from = arena.allocate(length * 8)) =>
+    viewArray(arena, 'f64', { at: from, length });
+  const vectors = names.map((name, i) => [
+    name,
+    view(ids ? cells : cells + width, at + i * (cells + width) * 8),
+  ]);
   const named = Object.fromEntries(vectors) as Record<Name, Float64Array>;
   return { ...named, columns, width, cells, ids, operands: view(width), results: view(width + 2) };
 }
@@ -79,12 +86,20 @@ export function requestPattern(ctx: Worker, partitions: Range): SparsePattern {
 }
 
 /** `input` and `term` cover the `d` columns of a partition's rows, and the intercepts. */
-export function openShards<Name extends string>(ctx: Worker, pattern: SparsePattern, names: readonly Name[]) {
+export function openShards<Name extends string>(
+  ctx: Worker,
+  pattern: SparsePattern,
+  names: readonly Name[],
+) {
   const { arena, shape } = ctx;
   const parts = pattern.parts.map(({ partition, used: d, owned: columns, ...addresses }) => {
     const bytes = names.length * (columns + 1) * shape.width * 8;
     const ids = viewArray(arena, 'i32', { at: addresses.ownedIndices, length: columns });
-    const shard = createShard(ctx, names, { at: ctx.pieces('shards').make(partition, bytes), columns, ids });
+    const shard = createShard(ctx, names, {
+      at: ctx.pieces('shards').make(partition, bytes),
+      columns,
+      ids,
+    });
     const view = (at: number) => viewArray(arena, 'f64', { at, length: (d + 1) * shape.width });
     return { partition, shard, d, input: view(addresses.values), term: view(addresses.terms) };
   });
@@ -95,7 +110,12 @@ export type WorkerShards<Name extends string> = ReturnType<typeof openShards<Nam
 /** Approximate bytes of the shards on one of `hosts`. */
 export function estimateShardBytes(
   { columns, nonzeros }: Samples,
-  { vectors, width, partitions, hosts }: Readonly<Record<'vectors' | 'width' | 'partitions' | 'hosts', number>>,
+  {
+    vectors,
+    width,
+    partitions,
+    hosts,
+  }: Readonly<Record<'vectors' | 'width' | 'partitions' | 'hosts', number>>,
 ): number {
   const used = Math.min(nonzeros, Math.ceil(partitions / hosts) * columns);
   return Math.ceil(columns / hosts) * (vectors * width * 8 + 4) + nonzeros * 4 + used * width * 24;

@@ -33,6 +33,7 @@ export function estimateNewtonPasses(data: Samples, loss: Loss): number {
 }
 
 const ascentLosses: readonly LossKind[] = [
+  'logistic',
   'softmax',
   'hinge',
   'squared-hinge',
@@ -51,13 +52,21 @@ function estimateAscentPasses(data: Samples, loss: Loss): number {
   const rowsPerWeight = data.rows / Math.max(1, data.columns * classes);
   // Dense rows share all columns, and Newton's method multiplies several of them at once.
   const passes = data.storage === 'f32' ? 20 + 20 * rowsPerWeight : 10 + Math.sqrt(rowsPerWeight);
-  return passes + startEntries / (countEntries(data) * outputs);
+  // Replicas do not pay for the logistic loss, so with more data Newton's threads catch up.
+  const idle = loss.kind === 'logistic' ? countEntries(data) / 2e5 : 0;
+  return passes + idle + startEntries / (countEntries(data) * outputs);
 }
 
 /** Every host holds the ascent's whole vectors: about 700 MB for this many weights. */
 const maxReplicatedWeights = 1 << 24;
 
-export function chooseMethod(data: Samples, { loss, alpha }: Objective, hosts: number): Method {
+export function chooseMethod(
+  data: Samples,
+  { loss, alpha }: Objective,
+  hosts: number,
+  partitions = 1,
+): Method {
+  if (loss.kind === 'logistic' && Math.max(hosts, partitions) > 1) return 'primal';
   // Only Newton's method divides its vectors among the hosts.
   if (alpha > 0)
     return loss.kind === 'squared' && !shouldShard(data, { partitions: hosts, hosts, alpha })

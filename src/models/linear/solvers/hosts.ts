@@ -25,8 +25,12 @@ export function chooseLinearPartitions(
   const { loss } = objective;
   const { outputs } = countOutputs(data, loss);
   const isDual = chooseMethod(data, objective, 1) === 'dual';
-  const isSerial = isDual ? countReplicas(data, loss) === 1 : objective.alpha > 0 && data.columns > maxWorkingSet;
-const alone = preferSingleHost(data, hosts, {
+  // The logistic ascent has no distributed form, and logistic promises the bits of one host.
+  if (isDual && loss.kind === 'logistic') return 1;
+  const isSerial = isDual
+    ? countReplicas(data, loss) === 1
+    : objective.alpha > 0 && data.columns > maxWorkingSet;
+  const alone = preferSingleHost(data, hosts, {
     steps: isPiecewiseLinear(loss) ? 500 : 50,
     computeNs: (countEntries(data) * (3 + outputs)) / (data.storage === 'csr' ? 2 : 8),
     roundTrips: 1,

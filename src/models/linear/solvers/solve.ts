@@ -23,7 +23,7 @@ export type LinearProblem = Omit<PrimalProblem, keyof typeof defaults> &
     readonly method?: 'primal' | 'dual' | undefined;
   };
 
-/** `values`: the results for each λ, from Newton's method. */
+/** `values`: the results for each λ. */
 export type LinearSolution = Solution & { readonly values: readonly Found[] };
 
 export const splitWeights = (at: number, { columns }: Samples, outputs = 1): InitialWeights => ({
@@ -62,7 +62,8 @@ export async function solveLinear(
   const isMigrated = problem.from !== given.from;
   const first = isMigrated
     ? 'primal'
-    : (method ?? chooseMethod(data, problem, job.keeping?.hosts ?? job.world.size));
+    : (method ??
+      chooseMethod(data, problem, job.keeping?.hosts ?? job.world.size, request.partitions));
   if (resumed !== 'dual-ascent' && (first !== 'dual' || resumed === 'newton-cg'))
     return solvePrimal(session, request, problem);
   const budget = method === 'dual' ? Infinity : estimateNewtonPasses(data, loss);
@@ -71,9 +72,11 @@ export async function solveLinear(
     solved: _,
     ...ascent
   } = await solveDual(session, request, { ...problem, lambda, budget });
-  const { at, passes } = ascent;
+  const { at, passes, objective, gap } = ascent;
   if (ascent.converged || passes >= problem.passes || (await hasEndedEarly(session))) {
-    return { ...ascent, values: [] };
+    const weights = session.host.arena.f32.subarray(at / 4, at / 4 + data.columns);
+    const nonzeros = weights.reduce((count, weight) => count + Number(weight !== 0), 0);
+    return { ...ascent, values: [{ lambda, objective, gap: gap * objective, nonzeros }] };
   }
   const from = splitWeights(at, data, countOutputs(data, loss).outputs);
   return solvePrimal(session, request, { ...problem, from, bounds, passesDone: passes });

@@ -76,7 +76,12 @@ function planMatrices(data: Samples, { loss, alpha, isSharded }: PrimalOptions, 
 /** A working set may double in an iteration, or grow by this many features. */
 export const minNewFeatures = 256;
 
-type Sizes = { data: Samples; options: PrimalOptions; partitions: number; hosts: { readonly length: number } };
+type Sizes = {
+  data: Samples;
+  options: PrimalOptions;
+  partitions: number;
+  hosts: { readonly length: number };
+};
 
 export function computeShape({ data, options, partitions, hosts }: Sizes) {
   const { rows, columns } = data;
@@ -95,8 +100,15 @@ export function computeShape({ data, options, partitions, hosts }: Sizes) {
     rowEntries,
     isSharded,
     ...planMatrices(data, options, classes),
-    partitions, hasL1: alpha > 0,
-canSweep: alpha > 0 && columns > minNewFeatures && hosts.length === 1 && !data.spill && !isSharded && countEntries(data) <= 2 * matrixCells.max,
+    partitions,
+    hasL1: alpha > 0,
+    canSweep:
+      alpha > 0 &&
+      columns > minNewFeatures &&
+      hosts.length === 1 &&
+      !data.spill &&
+      !isSharded &&
+      countEntries(data) <= 2 * matrixCells.max,
     hasMultipliers: hasMargin(loss),
     /** A softmax rarely needs a line search, and its scores could outgrow the data. */
     keepsScores: loss.kind !== 'softmax',
@@ -136,10 +148,28 @@ function listBuffers(shape: Shape) {
   };
 }
 
-function listLocalBuffers({ data, rows, columns, outputs, partitions, isSharded, maxRows, canSweep }: Shape) {
- const [entries, features] = canSweep ? [countEntries(data), columns + 1] : [0, 0];
- return { model: f32((columns + 1) * outputs), slice: f32(isSharded ? sliceCells : 0), activeRows: f32(maxRows * align(columns, 4)),
-  sweepRows: i32(data.storage === 'f32' ? 0 : entries), sweepValues: f32(entries), sweepStarts: i32(features), sweepCursors: i32(partitions * features), sweepOrder: i32(features), sweepScores: f64(canSweep ? rows + 1 : 0) };
+function listLocalBuffers({
+  data,
+  rows,
+  columns,
+  outputs,
+  partitions,
+  isSharded,
+  maxRows,
+  canSweep,
+}: Shape) {
+  const [entries, features] = canSweep ? [countEntries(data), columns + 1] : [0, 0];
+  return {
+    model: f32((columns + 1) * outputs),
+    slice: f32(isSharded ? sliceCells : 0),
+    activeRows: f32(maxRows * align(columns, 4)),
+    sweepRows: i32(data.storage === 'f32' ? 0 : entries),
+    sweepValues: f32(entries),
+    sweepStarts: i32(features),
+    sweepCursors: i32(partitions * features),
+    sweepOrder: i32(features),
+    sweepScores: f64(canSweep ? rows + 1 : 0),
+  };
 }
 
 export const solver = new Solver({
@@ -147,7 +177,7 @@ export const solver = new Solver({
   shape: computeShape,
   buffers: listBuffers,
   local: listLocalBuffers,
-pieces: [...shardPieces, 'multipliers'],
+  pieces: [...shardPieces, 'multipliers'],
   chunkRows: ({ chunkRows }) => chunkRows,
   workBytes: ({ data, isSharded }) => (isSharded ? 16 : unpackBytes(data, 0)),
 });

@@ -108,8 +108,10 @@ function* takeStep(run: Run, certificate: Certificate): Steps<void> {
     ? backtrack(run, predicted)
     : searchLine(run);
   progress.decrease = Math.max(0, point.value - run.point.value);
+  // On nearly equal columns, the gap of an L1 penalty can stay open long after the objective has settled.
+  const negligible = Math.max(roundingError, ctx.shape.hasL1 ? 1e-5 * ctx.options.tolerance : 0);
   const isIdle =
-    progress.decrease <= roundingError * point.objective &&
+    progress.decrease <= negligible * point.objective &&
     !(certificate.gap < 0.9 * progress.bestGap);
   progress.idle = isIdle ? progress.idle + 1 : 0;
   progress.bestGap = Math.min(progress.bestGap, certificate.gap);

@@ -93,7 +93,7 @@ function* solveOnGram(run: Run, features: readonly number[]): Steps<void> {
   );
   clear(ctx, direction);
   features.forEach((j, slot) => (direction[j] = u[slot]! * scales[slot]! - weights[j]!));
-  }
+}
 
 /** Returns false if coordinate descent would cost too much. */
 function* solveWorkingSet(run: Run): Steps<boolean> {
@@ -105,9 +105,14 @@ function* solveWorkingSet(run: Run): Steps<boolean> {
   const { length } = features;
   const cost = estimateGramCost(ctx, length, countSampleRows(run, length)) + 200 * length ** 2;
   const products = Math.max(usualProducts, progress.lastProducts);
-  if (length <= ctx.shape.maxFeatures && cost <= products * estimateProductCost(run)) yield* solveOnGram(run, features);
+  if (length <= ctx.shape.maxFeatures && cost <= products * estimateProductCost(run))
+    yield* solveOnGram(run, features);
   else if (ctx.shape.canSweep) {
-    const visited = yield* sweepColumns(run, features, Math.max(iterativeAccuracy, chooseAccuracy(run)));
+    const visited = yield* sweepColumns(
+      run,
+      features,
+      Math.max(iterativeAccuracy, chooseAccuracy(run)),
+    );
     progress.lastProducts = visited / (ctx.shape.rows * ctx.shape.rowEntries);
   } else return false;
   direction[cells] = -gradient[cells]! * invertIntercepts(run)[0]! - dot(ctx, means, direction);
@@ -167,8 +172,9 @@ export function* computeProximalDirection(run: Run): Steps<number> {
   const { progress, products } = state;
   const { l1 } = getPenalty(run);
   yield* updateDiagonal(run);
-  if (!ctx.shape.isSharded && (yield* solveWorkingSet(run))) return (yield* predictChange(ctx, l1)).change;
-progress.damping = Math.max(1e-10, progress.damping * (progress.step < 1 ? 4 : 0.25));
+  if (!ctx.shape.isSharded && (yield* solveWorkingSet(run)))
+    return (yield* predictChange(ctx, l1)).change;
+  progress.damping = Math.max(1e-10, progress.damping * (progress.step < 1 ? 4 : 0.25));
   // Clipping can turn a direction uphill, but not one that is damped enough.
   for (;;) {
     yield* solveOrthant(run);

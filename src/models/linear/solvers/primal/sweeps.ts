@@ -12,14 +12,21 @@ const maxSweeps = 200;
 /** Entries per kernel call: about a millisecond of work. */
 const chunkEntries = 1 << 20;
 
-const appendRows = solver.task('transpose', { reads: ['slots'] }, (ctx, partition, [order, writes]: [number, boolean]) => {
-  const { slots, sweepCursors, sweepRows: rows, sweepValues } = ctx.buffers;
-  const [cursors, values] = [sweepCursors.subarray(partition.index * order), writes ? sweepValues : null];
-  partition.scan((chunk) => {
-    const H = locateRow(ctx, partition, chunk.row).curvature;
-    callKernel(ctx, 'sweep_append', { H, slots, cursors, rows, values }, chunk);
-  });
-});
+const appendRows = solver.task(
+  'transpose',
+  { reads: ['slots'] },
+  (ctx, partition, [order, writes]: [number, boolean]) => {
+    const { slots, sweepCursors, sweepRows: rows, sweepValues } = ctx.buffers;
+    const [cursors, values] = [
+      sweepCursors.subarray(partition.index * order),
+      writes ? sweepValues : null,
+    ];
+    partition.scan((chunk) => {
+      const H = locateRow(ctx, partition, chunk.row).curvature;
+      callKernel(ctx, 'sweep_append', { H, slots, cursors, rows, values }, chunk);
+    });
+  },
+);
 
 /** A counting sort. Returns the number of entries. */
 function* transpose(ctx: Driver, features: readonly number[]): Steps<number> {
@@ -42,9 +49,20 @@ function* transpose(ctx: Driver, features: readonly number[]): Steps<number> {
 }
 
 /** Writes the features' steps to `direction`, given the centred gradient in `product`. Returns the entries visited. */
-export function* sweepColumns(run: Run, features: readonly number[], accuracy: number): Steps<number> {
+export function* sweepColumns(
+  run: Run,
+  features: readonly number[],
+  accuracy: number,
+): Steps<number> {
   const { ctx } = run;
-  const { slots, sweepStarts: starts, sweepRows: rows, sweepValues: values, sweepOrder, sweepScores } = ctx.buffers;
+  const {
+    slots,
+    sweepStarts: starts,
+    sweepRows: rows,
+    sweepValues: values,
+    sweepOrder,
+    sweepScores,
+  } = ctx.buffers;
   const { weights: w, product: g, means, diagonal, direction, cells } = vectors.view(ctx);
   const entries = yield* transpose(ctx, features);
   const [step, scores] = [clear(ctx, direction), clear(ctx, sweepScores)];
@@ -64,7 +82,12 @@ export function* sweepColumns(run: Run, features: readonly number[], accuracy: n
     let violations = 0;
     for (let i = 0; i < due.length; i += chunk) {
       ctx.poll();
-      violations += callKernel(ctx, 'sweep_update', { count: Math.min(chunk, due.length - i), order: sweepOrder.subarray(i) }, operands);
+      violations += callKernel(
+        ctx,
+        'sweep_update',
+        { count: Math.min(chunk, due.length - i), order: sweepOrder.subarray(i) },
+        operands,
+      );
     }
     visited += (entries * due.length) / features.length;
     first ||= violations;
