@@ -1,7 +1,6 @@
 // Decides whether a multi-host job reads its data again, with the number of partitions that the model prefers. That
 // number depends on the data size, which is known only after the first read. With one partition, rank 0 trains alone.
 import { collective } from '../base/collective.ts';
-import { hostPartitionRange, type World } from '../base/world.ts';
 import type { Corpus, Samples } from '../engine/dataset/dataset.ts';
 import type { TrainJob } from './job.ts';
 import type { ResumeInfo } from './checkpoint/checkpoint.ts';
@@ -46,12 +45,6 @@ function matchesCheckpoint({ states: [state] }: ResumeInfo, count: number): bool
   return state === undefined || (count === 1 ? state.kept.hosts : state.kept.partitions) === count;
 }
 
-const occupiesAllHosts = (world: World, partitions: number): boolean =>
-  world.threads.every((_, rank) => {
-    const { first, last } = hostPartitionRange(world, partitions, rank);
-    return first < last;
-  });
-
 /** The number of partitions to read the data again with; undefined to keep it as read. All hosts must call this. */
 export async function choosePartitionCount(
   training: Training,
@@ -59,11 +52,19 @@ export async function choosePartitionCount(
 ): Promise<number | undefined> {
   const { job, model, world, hooks } = training;
   if (world.size === 1 || job.partitions !== undefined) return undefined;
-  const count = model.cutBy?.(loaded.data as never, job.options, world.size);
-  if (count === undefined || (resumed && !matchesCheckpoint(resumed, count))) return undefined;
-  const isUsable =
-    count === 1 ? await fitsFirstHost(training, loaded) : occupiesAllHosts(world, count);
-  if (!isUsable) return undefined;
+  const askModel = (hosts: number) => {
+    const count = model.cutBy?.(loaded.data as never, job.options, hosts);
+    const isUsable =
+      count !== undefined && (resumed === undefined || matchesCheckpoint(resumed, count));
+    return isUsable ? count : undefined;
+  };
+  let count = askModel(world.size);
+  if (count === 1 && !(await fitsFirstHost(training, loaded))) {
+    // All hosts train after all. The partitions of one host give its bits.
+    count = askModel(1);
+    if (count === 1) return undefined;
+  }
+  if (count === undefined) return undefined;
   const differs = count === 1 || count !== world.partitions;
   const files = { given: job.input.opening?.given, remote: hooks.remote, allowsFolders: true };
   const paths = [...job.data, ...job.test, ...listValidationFiles(job.options)];

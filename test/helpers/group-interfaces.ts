@@ -216,7 +216,10 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   'src/data/probe/footer.ts': ['src/jobs/preview.ts', 'src/models/anywhere/page/predictions.ts'],
   'src/data/probe/id-span.ts': ['src/apps/api/ratings.ts'],
   'src/data/shuffle/permutation.ts': ['src/models/nets/holdout.ts'],
-  'src/data/shuffle/samples.ts': ['src/models/core/shuffling.ts'],
+  'src/data/shuffle/samples.ts': [
+    'src/models/linear/solvers/dual/solve.ts',
+    'src/models/core/shuffling.ts',
+  ],
   'src/data/table/missing-markers.ts': ['src/models/core/label-values.ts'],
   'src/data/table/derived-features.ts': ['src/models/explain/fields.ts'],
   'src/data/table/rewritten-names.ts': [

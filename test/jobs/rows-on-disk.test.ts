@@ -89,7 +89,7 @@ for (const [model, data, options] of [
 }
 
 for (const [model, data, label, options] of [
-  ['mlr', few, 'class,city', {}],
+  ['mlr', mixed('more.csv', 12), 'class,city', {}],
   ['random-forest', few, 'class,city', { trees: 6 }],
   ['boosting', towns, 'class,age', {}],
 ] as const) {

@@ -1,6 +1,7 @@
 // A worker's memory: the scores and curvatures of its rows, and scratch for one chunk of them.
 import { align } from '../../../../engine/memory/address.ts';
 import { viewArray } from '../../../../engine/memory/arrays.ts';
+import { defineState } from '../../../core/solver/solver.ts';
 import type { Rows, Shape, Worker } from './layout.ts';
 import { lossSumNames } from './state.ts';
 
@@ -35,12 +36,7 @@ function createMemory({ arena, shape }: Worker) {
   };
 }
 
-const memories = new WeakMap<Worker, ReturnType<typeof createMemory>>();
-
-export function getMemory(ctx: Worker) {
-  if (!memories.has(ctx)) memories.set(ctx, createMemory(ctx));
-  return memories.get(ctx)!;
-}
+export const getMemory = defineState(createMemory);
 
 export function allocateRows(ctx: Worker, { index, first, last }: Rows): void {
   const { width, hasMultipliers } = ctx.shape;
