@@ -30,9 +30,9 @@ const amounts = writeTable(join(folder, 'amounts.csv'), ['1.5', '3']);
 const { uniform, below } = createTestPrng(6);
 
 /** A table with gaps and a column of categories: with many of them its rows are sparse. */
-function mixed(name: string, cities: number): string {
+function mixed(name: string, cities: number, count = 4 * rows): string {
   const path = join(folder, name);
-  const lines = Array.from({ length: 4 * rows }, (_, i) => {
+  const lines = Array.from({ length: count }, (_, i) => {
     const [city, age] = [below(cities), below(9) === 0 ? '' : below(60)];
     return `town${city},${age},${uniform().toFixed(4)},${(city + i) % 2 === 0 ? 'no' : 'yes'}\n`;
   });
@@ -89,7 +89,7 @@ for (const [model, data, options] of [
 }
 
 for (const [model, data, label, options] of [
-  ['mlr', mixed('more.csv', 12), 'class,city', {}],
+  ['mlr', mixed('more.csv', 12, 6 * rows), 'class,city', {}],
   ['random-forest', few, 'class,city', { trees: 6 }],
   ['boosting', towns, 'class,age', {}],
 ] as const) {

@@ -77,7 +77,7 @@ for (const [name, [loss, classes, computeTerms]] of Object.entries(losses)) {
     for (const storage of ['csr', 'f32', 'u8'] as const) {
       const { rows, zeros, operands } = prepare(lab, storage, classes);
       const { K, width, w, duals, batch } = operands;
-      const family = name === 'softmax' || name === 'crammer' ? name : 'scalar';
+
       const step = {
         loss,
         limit: name === 'softmax' ? 0 : 0.5,
@@ -105,12 +105,8 @@ for (const [name, [loss, classes, computeTerms]] of Object.entries(losses)) {
           gap += c * (value - dual + sumBy(upTo(K), (k) => beta[k]! * z[k]!));
         });
         const sums = zeros(2 * (9 + K));
-        callKernel(
-          lab,
-          K > 1 ? 'dual_multiclass_measure' : 'dual_scalar_measure',
-          { ...step, sums },
-          operands,
-        );
+        if (K > 1) callKernel(lab, 'dual_multiclass_measure', { ...step, sums }, operands);
+        else callKernel(lab, 'dual_scalar_measure', { ...step, sums }, operands);
         allClose(weights, implied, bound, 'weights');
         allClose(lab.f64(sums, 2), [gap, primal], count * gamma(d, U32), 'gap and loss');
         allClose(lab.f64(sums + 72, K), implied.subarray(d * width, d * width + K), U32, 'Σ β');
@@ -119,7 +115,10 @@ for (const [name, [loss, classes, computeTerms]] of Object.entries(losses)) {
       for (let pass = 0; pass < passes; pass++) {
         const selected = callKernel(lab, 'dual_select', allGroups, operands);
         lab.kernels.dual_shuffle(operands.storage, selected, pass, batch);
-        callKernel(lab, `dual_${family}_ascend`, { ...step, count: selected }, operands);
+        const visit = { ...step, count: selected };
+        if (name === 'softmax') callKernel(lab, 'dual_softmax_ascend', visit, operands);
+        else if (name === 'crammer') callKernel(lab, 'dual_crammer_ascend', visit, operands);
+        else callKernel(lab, 'dual_scalar_ascend', visit, operands);
         if (pass % 20 === 0) measure();
       }
       close(measure(), 0, bound, `final gap of ${storage}`);

@@ -168,9 +168,6 @@ test('warm start: models that do not fit are refused with advice', async () => {
   await trainOn('cnn', { data: classes, options: { image: '4x3' }, passes: 1, out: warmStart });
   const turned = await refused('cnn', { ...net, options: { image: '3x4' } });
   assert.match(turned, /^ERR_CONFIG .*the model has --image 4x3x1, but this run has 3x4x1\n/);
-  await trainOn('mlr', { data: classes, out: warmStart });
-  const ascent = await refused('mlr', { data: 'x.csv', options: { method: 'ascent' }, warmStart });
-  assert.match(ascent, /^ERR_CONFIG .*use --method descent/);
   const others = put('others.csv', 40, () => row((sum) => (sum > 0 ? 'yes' : 'maybe')));
   await trainOn('logistic', { data: classes, out: warmStart });
   const label = await refused('logistic', { data: others, warmStart });

@@ -126,12 +126,10 @@ test('logistic: held-out rows of several hosts are measured together', async () 
   assert.is(alone['accuracy'], alone['trainAccuracy']);
 });
 
-test('mlr batch: several hosts do not ascend', async () => {
-  const data = put('few', wideText(40));
-  const failed = await fitSamples(mlr, [1, 1], { data, options: { method: 'ascent' } }).catch(
-    (e: Error) => e,
-  );
-  assert.match((failed as Error).message, /--method ascent needs all rows on one host/);
+test('mlr batch: dual ascent on two hosts reaches the objective of one', async () => {
+  const job = { data: put('few', wideText(40)), options: { method: 'ascent', tolerance: 1e-5 } };
+  const [one, two] = [await fitSamples(mlr, [1], job), await fitSamples(mlr, [1, 1], job)];
+  assert.ok(Math.abs(two.objective / one.objective - 1) < 1e-4);
 });
 
 /** Ratings of planted biases, some users with many, ids in no order. */

@@ -58,7 +58,6 @@ import { warnOfCopiesInFolds } from '../../core/duplicate-rows.ts';
 import { planFolds } from '../../core/inner-splits.ts';
 import { chooseMethod } from '../solvers/choose.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
-import { solveByNewton } from './newton.ts';
 
 const defaultTolerance = 1e-6;
 /** Maximum number of block solves per λ. */
@@ -187,7 +186,7 @@ async function solveJointly(
   const resumesNewton =
     keeping?.next !== undefined && keeping.next.program !== workingSetProgram.name;
   if (resumesNewton || usesNewton(data, options, keeping?.hosts ?? world.size))
-    return solveByNewton(session, request, options);
+    return (await import('./newton.ts')).solveByNewton(session, request, options);
   if (audit) session.warn(nothingToAudit);
   const partitions = choosePartitionCount(session.world, request);
   const runResult = await run(session, workingSetProgram, {

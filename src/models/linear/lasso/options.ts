@@ -20,7 +20,7 @@ const defaultFolds = 5;
 export const maxAutoCvCells = 1e7;
 
 export const lassoOptions = {
-  lambda: number('regularization strength: larger values select fewer features; 0: no penalty', {
+  lambda: number('regularization strength: larger values select fewer features; 0: none', {
     min: 0,
     max: maxAllowedLambda,
     defaultText: 'by --lambda-ratio',

@@ -6,7 +6,7 @@ import { viewLabels } from '../../../data/exact-labels.ts';
 import type { Session } from '../../core/model.ts';
 
 /** The distance of a label from the median counts as ordinary up to this many scales. */
-const ORDINARY_SCALES = 30;
+export const ORDINARY_SCALES = 30;
 /** A smaller fraction would ask for a gap that float64 sums cannot resolve. */
 const MIN_FRACTION = 2 ** -30;
 

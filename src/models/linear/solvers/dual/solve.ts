@@ -20,7 +20,7 @@ import {
   type DualOptions,
 } from './layout.ts';
 import { dualProgram } from './program.ts';
-import { chooseRowOrder } from './row-order.ts';
+
 import { residentBlocks } from './rows.ts';
 
 /**
@@ -95,7 +95,10 @@ export async function solveDual(
     solverBytes: estimateDualBytes(sizes, problem.loss),
     mayMix: request.partitions === undefined,
   };
-  const order = partitions > 1 ? await chooseRowOrder(session, data, needs) : 'kept';
+  const order =
+    partitions > 1
+      ? await (await import('./row-order.ts')).chooseRowOrder(session, data, needs)
+      : 'kept';
   const options: DualOptions = { ...problem, isMixed: order === 'mixed' };
   const stepNs = countEntries(data) * (3 + outputs);
   const mark = arena.mark();

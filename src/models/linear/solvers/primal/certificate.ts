@@ -7,6 +7,7 @@
 // intercept from its optimum. Without any penalty there is no dual, and the last step's decrease stands for the gap.
 import { maxBy } from '../../../../base/lists.ts';
 import { addSums, type Steps } from '../../../core/solver/solver.ts';
+import { ORDINARY_SCALES } from '../../shared/outlier-tolerance.ts';
 import { vectors } from './layout.ts';
 import { hasClassLabels } from './objective.ts';
 import { centreGradient } from './preconditioner.ts';
@@ -30,7 +31,9 @@ export function estimateScoreUnit({ ctx }: Run, value: number): number {
   const { kind, parameter = 0 } = ctx.options.loss;
   if (hasClassLabels(kind) || kind === 'deviance') return 1;
   const mean = value / ctx.shape.rows;
-  return parameter + (kind === 'epsilon-insensitive' ? mean : Math.sqrt(2 * mean));
+  if (kind !== 'epsilon-insensitive') return parameter + Math.sqrt(2 * mean);
+  // One outlier can make up nearly all of the mean absolute error.
+  return parameter + Math.min(mean, ORDINARY_SCALES * (ctx.data.labelScale ?? Infinity));
 }
 
 type Gradient = {

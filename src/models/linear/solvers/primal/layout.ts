@@ -110,8 +110,8 @@ export function computeShape({ data, options, partitions, hosts }: Sizes) {
       !isSharded &&
       countEntries(data) <= 2 * matrixCells.max,
     hasMultipliers: hasMargin(loss),
-    /** A softmax rarely needs a line search, and its scores could outgrow the data. */
-    keepsScores: loss.kind !== 'softmax',
+    /** A softmax rarely needs a line search, and its scores could outgrow the data. Out of core, only the latest are kept. */
+    scoreCopies: loss.kind === 'softmax' ? 0 : data.spill ? 1 : 2,
     solutions: Math.max(problems, path),
     /** A chunk stays in the cache between its two products. */
     chunkRows: align(Math.ceil(2 ** 16 / (rowEntries + 4 * width + 16)), 4),

@@ -71,7 +71,7 @@ export function* searchLine(run: Run): Steps<number> {
     const penalty = point.value - point.smoothed + l2 * step * (cross + (step * squares) / 2);
     return { step, value: rows.value + penalty, slope: rows.slope + l2 * (cross + step * squares) };
   }
-  const { keepsScores } = ctx.shape;
+  const keepsScores = ctx.shape.scoreCopies > 0;
   let trial = yield* moveTo(run, 1);
   if (isFlat(trial, flatness.full)) return 1;
   let [low, high, wasShort]: [Trial, (Trial | undefined)?, (boolean | undefined)?] = [start];

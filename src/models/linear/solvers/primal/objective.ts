@@ -5,7 +5,7 @@ import type { RowVectors } from '../../../core/solver/feature-vectors.ts';
 import type { Chunk } from '../../../core/solver/partition.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import type { LossKind } from '../problem.ts';
-import { solver, vectors, type Rows, type Worker } from './layout.ts';
+import { solver, vectors, type Driver, type Rows, type Worker } from './layout.ts';
 import { countNarrowBytes, getMemory, locateRow } from './row-state.ts';
 import {
   getPenalty,
@@ -85,10 +85,8 @@ function evaluateRows(
     kernels.rows_multiply(storage, count, directory, d, scale, width, input.byteOffset, Z, work);
     evaluateScores(ctx, chunk, loss, { Z, H: curvature, multipliers });
     if (terms.length === 0) return;
-    if (shape.keepsScores) {
-      arena.copy(previous, scores, count * width * 8);
-      arena.copy(scores, Z, count * width * 8);
-    }
+    if (shape.scoreCopies > 1) arena.copy(previous, scores, count * width * 8);
+    if (shape.scoreCopies > 0) arena.copy(scores, Z, count * width * 8);
     const [n, G] = [
       kernels.rows_keep_nonzero(count, directory, width, U, kept),
       terms[0]!.byteOffset,
@@ -196,28 +194,44 @@ export const sumMoments = vectors.rowTask(
   },
 );
 
-/** Loss and slope at the fraction `step` of the way between the last two evaluations, from the scores alone. */
-export const probeScores = solver.task(
-  'probe',
-  {},
-  (ctx, rows, [loss, step]: [LossArguments, number]) => {
-    const { arena, kernels, shape } = ctx;
-    const { Z, U, H, change, sums } = getMemory(ctx);
-    let slope = 0;
-    sums.fill(0);
-    rows.scan((chunk) => {
-      const cells = chunk.count * shape.width;
-      const { scores, previous, multipliers } = locateRow(ctx, rows, chunk.row);
-      arena.copy(change, scores, cells * 8);
-      kernels.f64_axpy(cells, -1, previous, change);
-      arena.copy(Z, previous, cells * 8);
-      kernels.f64_axpy(cells, step, change, Z);
-      evaluateScores(ctx, chunk, loss, { Z, H, multipliers });
-      slope += kernels.f64_dot(cells, U, change);
-    });
-    return { value: sums[0]!, slope };
-  },
+type Probe = [loss: LossArguments, step: number];
+
+/** The earlier scores are recomputed from the weights `start` if they were not kept. */
+function probeRows(ctx: Worker, rows: Rows, [loss, step]: Probe, start?: RowVectors) {
+  const [{ arena, kernels }, { width }] = [ctx, ctx.shape];
+  const { Z, U, H, change, sums } = getMemory(ctx);
+  let slope = 0;
+  sums.fill(0);
+  rows.scan((chunk) => {
+    const { storage, count, directory, scale, work } = chunk;
+    const cells = count * width;
+    const { scores, previous, multipliers } = locateRow(ctx, rows, chunk.row);
+    if (start === undefined) arena.copy(Z, previous, cells * 8);
+    else {
+      const V = start.input.byteOffset;
+      kernels.rows_multiply(storage, count, directory, start.d, scale, width, V, Z, work);
+    }
+    arena.copy(change, scores, cells * 8);
+    kernels.f64_axpy(cells, -1, Z, change);
+    kernels.f64_axpy(cells, step, change, Z);
+    evaluateScores(ctx, chunk, loss, { Z, H, multipliers });
+    slope += kernels.f64_dot(cells, U, change);
+  });
+  return { value: sums[0]!, slope };
+}
+
+const probeKept = solver.task('probe', {}, (ctx, rows, probe: Probe) =>
+  probeRows(ctx, rows, probe),
 );
+const probeRecomputed = vectors.rowTask(
+  'probe-rows',
+  { reads: 'previous' },
+  (ctx, rows, start, probe: Probe) => probeRows(ctx, rows, probe, start),
+);
+
+/** Loss and slope at the fraction `step` of the way between the last two evaluations. */
+export const probeScores = (ctx: Driver, probe: Probe): Steps<{ value: number; slope: number }> =>
+  (ctx.shape.scoreCopies > 1 ? probeKept : probeRecomputed)(ctx, probe);
 
 /** The multipliers become the rows' gradients at the last evaluation. */
 export const storeMultipliers = solver.task('multipliers', {}, (ctx, rows, loss: LossArguments) => {

@@ -15,8 +15,8 @@ export const countPanelBytes = ({ data, maxFeatures, maxRows }: Shape): number =
 export const countNarrowBytes = ({ data, columns, width }: Shape): number =>
   data.storage === 'f32' && width > 1 ? columns * align(width, 4) * 4 : 0;
 
-export const countRowBytes = ({ width, keepsScores, hasMultipliers }: Shape): number =>
-  width * (4 + (keepsScores ? 16 : 0) + (hasMultipliers ? 8 : 0));
+export const countRowBytes = ({ width, scoreCopies, hasMultipliers }: Shape): number =>
+  width * (4 + 8 * scoreCopies + (hasMultipliers ? 8 : 0));
 
 function createMemory({ arena, shape }: Worker) {
   const cells = (shape.chunkRows + 4) * shape.width;
@@ -48,13 +48,13 @@ export function allocateRows(ctx: Worker, { index, first, last }: Rows): void {
 
 /** Addresses of a row's values. `previous`: its scores at the evaluation before the last. */
 export function locateRow(ctx: Worker, { index, first, last }: Rows, row: number) {
-  const { width, keepsScores, hasMultipliers } = ctx.shape;
+  const { width, scoreCopies, hasMultipliers } = ctx.shape;
   const [at, cell] = [getMemory(ctx).partitions[index]!, (row - first) * width];
-  const scoreBytes = keepsScores ? (last - first) * width * 8 : 0;
+  const scoreBytes = (last - first) * width * 8;
   return {
     scores: at + cell * 8,
     previous: at + scoreBytes + cell * 8,
-    curvature: at + 2 * scoreBytes + cell * 4,
+    curvature: at + scoreCopies * scoreBytes + cell * 4,
     multipliers: hasMultipliers ? ctx.pieces('multipliers').at(index) + cell * 8 : 0,
   };
 }
