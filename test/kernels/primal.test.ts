@@ -507,7 +507,7 @@ onEveryBuild(
         scores: lab.output(new Float64Array(n + 1)),
       };
       const violations = upTo(200).map(() => call(lab, 'sweep_update', operands));
-      assert.ok(violations[0]! > 0.1 && violations.at(-1)! < 1e-9, label);
+      assert.ok(violations[0]! > 0.1 && violations[199]! < 1e-9, label);
       const p = lab.f64(step, d);
       assert.is(p[0], 0);
       for (const j of upTo(d).slice(1)) {
