@@ -63,7 +63,7 @@ export function dot(bytes: usize, x: usize, y: usize): f32 {
   return hsum(f32x4.add(low, high));
 }
 
-/** a·b + c for two f64 lanes, with the same bits in every build. */
+/** a·b + c for two f64 lanes, bit-identical in every build. */
 // @ts-ignore: decorator
 @inline
 export function madd64(a: v128, b: v128, c: v128): v128 {

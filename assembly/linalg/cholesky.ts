@@ -14,7 +14,7 @@ function subtractProducts(row: usize, other: usize, j: usize, sum: v128): f64 {
 
 /**
  * Computes L up to byte `end` in the four rows starting at `a`. Four rows at once hide the latency of the additions,
- * and give the same bits as one row at a time.
+ * and are bit-identical to one row at a time.
  */
 function choleskyFour(bytes: usize, end: usize, other: usize, a: usize): void {
   const b = a + bytes, c = b + bytes, d = c + bytes;

@@ -88,7 +88,7 @@ const lines = [
 
 for (const line of some(lines, 3)) {
   const name = line.replace(`${folder}/`, '');
-  test(`dual: ${name} has a valid gap, and resumes to the same bits on other hosts`, async () => {
+  test(`dual: ${name} has a valid gap, and resumes bit-identically on other hosts`, async () => {
     const { done, states, programs } = await traceSolvers(line, [1, 1]);
     assert.equal(programs, ['dual-ascent']);
     await checkOptimum(line, done);
@@ -108,7 +108,7 @@ const serialLines = [
 ];
 
 for (const line of some(serialLines, 4)) {
-  test(`dual: one replica of ${line.replace(`${folder}/`, '')} resumes to the same bits on any host`, async () => {
+  test(`dual: one replica of ${line.replace(`${folder}/`, '')} resumes bit-identically on any host`, async () => {
     const serial = `${line} --partitions 1`;
     const { done, states, programs } = await traceSolvers(serial, [1, 1]);
     assert.equal(programs, ['dual-ascent']);
@@ -252,7 +252,7 @@ test('dual: another solver takes over when the gap stalls', async () => {
   await checkOptimum(line, done);
 });
 
-test('dual: one host trains a large sorted file on several threads, to the same bits', async () => {
+test('dual: one host trains a large sorted file on several threads, bit-identically', async () => {
   const limits = { ...replicaLimits };
   Object.assign(replicaLimits, { operations: 1, rows: rows / 4, entriesPerVector: 1 });
   try {

@@ -44,7 +44,7 @@ const withTrainer = (
     );
   });
 
-test('one-hot fields: the same optimum in far fewer clocks, with the same bits on three hosts', () =>
+test('one-hot fields: the same optimum in far fewer clocks, bit-identical on three hosts', () =>
   withTrainer(false, (trainFields) =>
     withTrainer(true, async (trainScattered) => {
       const options = '--tolerance 1e-7 --partitions 7';

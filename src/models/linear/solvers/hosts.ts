@@ -38,6 +38,6 @@ export function chooseLinearPartitions(
     // The serial ascent and coordinate descent on columns need the fewest passes, but all rows on one host.
     workFactor: isSerial ? 3 : 1,
   });
-  // With the partitions of a single host, Newton's method gives the same bits.
+  // With the partitions of a single host, Newton's method gives bit-identical results.
   return alone ?? (isDual ? undefined : countPrimalPartitions(data));
 }

@@ -1,6 +1,6 @@
 // Solves a linear problem (problem.ts) by the method that choose.ts picks. If that is the dual ascent and it gives up,
 // Newton's method continues from its weights.
-import type { Found } from './primal/layout.ts';
+import type { PathResult } from './primal/layout.ts';
 import type { InitialWeights } from '../../core/warm-start-checks.ts';
 import { type Objective, chooseMethod, estimateNewtonPasses } from './choose.ts';
 import { type PrimalProblem, estimatePrimalBytes, solvePrimal } from './primal/solve.ts';
@@ -24,7 +24,7 @@ export type LinearProblem = Omit<PrimalProblem, keyof typeof defaults> &
   };
 
 /** `values`: the results for each λ. */
-export type LinearSolution = Solution & { readonly values: readonly Found[] };
+export type LinearSolution = Solution & { readonly values: readonly PathResult[] };
 
 export const splitWeights = (at: number, { columns }: Samples, outputs = 1): InitialWeights => ({
   weights: at,

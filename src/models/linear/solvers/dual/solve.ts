@@ -90,7 +90,7 @@ export async function solveDual(
   const { data, seed, audit, partitions = choosePartitions(session, data, problem.loss) } = request;
   const { problems, outputs } = describeLoss(data, problem.loss);
   const sizes = { data, threads, workers: sumBy(world.threads), hosts: world.size };
-  // Explicit partitions give the same bits on one host as on several.
+  // Explicit partitions give bit-identical results on any number of hosts.
   const needs = {
     solverBytes: estimateDualBytes(sizes, problem.loss),
     mayMix: request.partitions === undefined,

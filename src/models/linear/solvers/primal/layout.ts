@@ -15,7 +15,7 @@ import { defineResultTable } from '../../shared/results.ts';
 import { countOutputs, hasMargin, type Problem } from '../problem.ts';
 
 /** The result for one λ, or for one one-vs-rest class. Its gap is absolute. */
-export type Found = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonzeros'>;
+export type PathResult = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonzeros'>;
 
 export type PrimalOptions = Omit<Problem, 'lambda'> &
   LambdaOptions & {
@@ -28,7 +28,10 @@ export type PrimalOptions = Omit<Problem, 'lambda'> &
     /** Lower bounds of the problems' optima, from an earlier method. */
     readonly bounds?: readonly number[];
     /** The beginning of a path that an earlier solver has finished. */
-    readonly finished?: { readonly lambdas: readonly number[]; readonly found: readonly Found[] };
+    readonly finished?: {
+      readonly lambdas: readonly number[];
+      readonly found: readonly PathResult[];
+    };
     readonly isSharded: boolean;
   };
 

@@ -17,7 +17,7 @@ import {
   results,
   solutionRecords,
   vectorNames,
-  type Found,
+  type PathResult,
   type PrimalOptions,
 } from './layout.ts';
 import { primalProgram } from './program.ts';
@@ -108,7 +108,7 @@ export async function solvePrimal(
   session: Session,
   request: SolverRequest,
   problem: PrimalProblem,
-): Promise<Solution & { readonly values: readonly Found[] }> {
+): Promise<Solution & { readonly values: readonly PathResult[] }> {
   const { arena } = session.host;
   const { data, seed, audit } = request;
   const { tolerance, scale, path } = problem;

@@ -1,11 +1,11 @@
 // The state of the primal solver. All its objectives and gaps are sums over the n rows, not means.
 import type { Range } from '../../../../base/ranges.ts';
-import type { Driver, Found } from './layout.ts';
+import type { Driver, PathResult } from './layout.ts';
 
 /** What a checkpoint holds besides the saved vectors and the multipliers. */
 export type State = {
   lambdas: readonly number[];
-  found: readonly Found[];
+  found: readonly PathResult[];
   exhausted: number;
   /** Newton iterations and Hessian-vector products so far. */
   passes: number;
