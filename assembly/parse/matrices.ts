@@ -2,9 +2,10 @@
 
 /**
  * Copies packed rows of floats with `size` bytes each (4 or 8) to rows of f32, which are padded with zeros to a multiple
- * of 4. Reads up to 3 values past the end. Returns 1 if all results are finite, else 0.
+ * of 4. Reads up to 3 values past the end. Returns 1 if all results are finite, or NaN with `allowsNaN`; else 0.
  */
-export function rows_import(rows: i32, columns: i32, size: i32, from: usize, to: usize): i32 {
+export function rows_import(rows: i32, columns: i32, size: i32, from: usize, to: usize, allowsNaN: i32): i32 {
+  const allowed = i32x4.splat(-allowsNaN);
   let invalid = i32x4.splat(0);
   for (let i = 0; i < rows; i++, from += <usize>columns * size) {
     for (let j = 0; j < columns; j += 4, to += 16) {
@@ -15,7 +16,7 @@ export function rows_import(rows: i32, columns: i32, size: i32, from: usize, to:
       }
       if (columns - j < 4) x = v128.and(x, i32x4.lt_s(i32x4(0, 1, 2, 3), i32x4.splat(columns - j)));
       v128.store(to, x);
-      invalid = v128.or(invalid, f32x4.sub(x, x));
+      invalid = v128.or(invalid, v128.andnot(f32x4.sub(x, x), v128.and(allowed, f32x4.ne(x, x))));
     }
   }
   return v128.any_true(invalid) ? 0 : 1;

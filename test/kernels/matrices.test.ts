@@ -12,7 +12,7 @@ onEveryBuild('rows_import: rounds and pads rows, and finds a value that is not f
       const run = (input: typeof values) => {
         lab.reset();
         const [size, to] = [Floats.BYTES_PER_ELEMENT, lab.output(3 * stride * 4)];
-        const isFinite = lab.kernels.rows_import(3, columns, size, lab.input(input, size), to);
+        const isFinite = lab.kernels.rows_import(3, columns, size, lab.input(input, size), to, 0);
         lab.check(`${columns} columns`);
         return { isFinite, rows: [...lab.f32(to, 3 * stride)] };
       };

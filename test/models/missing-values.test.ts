@@ -2,7 +2,7 @@
 // rows.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Boosting, close, Logistic, Mlr, RandomForest } from '../../src/index.ts';
+import { Boosting, close, crossValidate, Logistic, Mlr, RandomForest } from '../../src/index.ts';
 
 test.after(close);
 
@@ -47,5 +47,57 @@ for (const value of [1, 0, 4.5, 'x', 'club member']) {
     });
   }
 }
+
+/** The first column is far from zero, and missing in most rows. The label depends on both facts. */
+const matrix = Array.from({ length: 240 }, (_, i) => [i % 3 === 2 ? 1.7e9 + (i % 20) : NaN, i % 7]);
+const labels = matrix.map(([x]) => (Number.isNaN(x) ? 'none' : x! < 1.7e9 + 10 ? 'early' : 'late'));
+const small = matrix.map(([x, z]) => [x! - 1.7e9, z!]);
+const forms = {
+  rows: [matrix, matrix],
+  flat: [{ data: Float32Array.from(small.flat()), shape: [240, 2] }, small],
+  sparse: [
+    {
+      columns: 2,
+      rowStart: Int32Array.from({ length: 241 }, (_, i) => 2 * i),
+      index: Int32Array.from({ length: 480 }, (_, i) => i % 2),
+      value: Float32Array.from(small.flat()),
+    },
+    small,
+  ],
+} as const;
+
+for (const [name, Model] of Object.entries(trees)) {
+  test(`${name}: NaN in a matrix is a missing value`, async () => {
+    const estimator = new Model({ threads: 1, trees: 20 });
+    for (const [form, [X, rows]] of Object.entries(forms)) {
+      const model = await estimator.fit(X, labels);
+      assert.equal(await model.predict(X), labels, form);
+      assert.equal(
+        rows.map((row) => model.predictOne(row)),
+        labels,
+        form,
+      );
+      const folds = await crossValidate(estimator, X, labels, { folds: 2 });
+      assert.ok(
+        folds.every(({ accuracy }) => accuracy > 0.9),
+        form,
+      );
+    }
+  });
+}
+
+test('a validation matrix may contain NaN', async () => {
+  const estimator = new Boosting({ threads: 1, trees: 5 });
+  const model = await estimator.fit(small, labels, { validation: { X: small, y: labels } });
+  assert.ok(model.history.validation.length > 0);
+});
+
+test('trees refuse infinity, and other models NaN', async () => {
+  const [X] = forms.flat;
+  const infinite = { ...X, data: X.data.with(9, Infinity) };
+  const refusal = (fit: Promise<unknown>) => fit.then(() => 'accepted', String);
+  assert.match(await refusal(new Boosting().fit(infinite, labels)), 'X[4][1] must be a finite');
+  assert.match(await refusal(new Mlr().fit(X, labels)), 'X[0][0] must be a finite');
+});
 
 test.run();

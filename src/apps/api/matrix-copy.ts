@@ -22,6 +22,8 @@ export type CopyPlan = {
   /** The rows to copy, ascending; undefined for all. The others are only checked. */
   readonly kept: Int32Array | undefined;
   readonly offsets: readonly ColumnOffset[];
+  /** True if the model takes NaN as a missing value. */
+  readonly allowsNaN: boolean;
   /** The address for the rows, if X comes from `stageMatrix`. */
   readonly reserved?: number | undefined;
 };
@@ -30,8 +32,9 @@ export type CopyPlan = {
 const FLOAT32_OVERFLOW = 2 ** 128 - 2 ** 103;
 
 /** Checked one by one, since a typed array would turn null into 0. */
-const fitsFloat32 = (value: unknown): value is number =>
-  typeof value === 'number' && Math.abs(value) < FLOAT32_OVERFLOW;
+const fitsFloat32 = (value: unknown, allowsNaN: boolean): value is number =>
+  typeof value === 'number' &&
+  (Math.abs(value) < FLOAT32_OVERFLOW || (allowsNaN && Number.isNaN(value)));
 
 const isIndices = (values: unknown) =>
   values instanceof Int32Array || values instanceof Uint32Array;
@@ -66,7 +69,7 @@ export function stageMatrix(arena: Arena, { data, shape: [rows, columns] }: Flat
 
 function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan) {
   const { arena, kernels } = host;
-  const { kept, offsets, reserved } = plan;
+  const { kept, offsets, reserved, allowsNaN } = plan;
   const [rows, columns] = [countMatrixRows(X), countMatrixColumns(X)];
   const stride = align(columns, 4);
   // A row that is left out is overwritten by the next one, so the last needs room too.
@@ -81,7 +84,8 @@ function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan)
       if (reserved === undefined)
         values = copyFloats(arena, values, (scratch ||= arena.allocate(values.byteLength + 32)));
       const { BYTES_PER_ELEMENT: size, byteOffset: from } = values;
-      if (kernels.rows_import(last - first, columns, size, from, x + first * stride * 4)) return;
+      const to = x + first * stride * 4;
+      if (kernels.rows_import(last - first, columns, size, from, to, Number(allowsNaN))) return;
       // The loop below reports the invalid value.
     }
     const { f32 } = arena;
@@ -94,7 +98,7 @@ function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan)
       const to = x / 4 + copied * stride;
       for (let j = 0; j < columns; j++) {
         const value = values[from + j];
-        if (!fitsFloat32(value)) throw invalidNumberError(row, j, value);
+        if (!fitsFloat32(value, allowsNaN)) throw invalidNumberError(row, j, value);
         f32[to + j] = value;
       }
       for (let j = columns; j < stride; j++) f32[to + j] = 0;
@@ -106,7 +110,11 @@ function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan)
   return { storage: 'f32' as const, stride, nonzeros: 0, block: { x } };
 }
 
-function checkSparseRow({ columns, rowStart, index, value }: SparseMatrix, row: number): void {
+function checkSparseRow(
+  { columns, rowStart, index, value }: SparseMatrix,
+  row: number,
+  allowsNaN: boolean,
+): void {
   const first = rowStart[row] ?? 0;
   const last = rowStart[row + 1] ?? 0;
   if (!(last >= first)) throw configError(`rowStart[${row + 1}] must be at least ${first}`, last);
@@ -116,13 +124,14 @@ function checkSparseRow({ columns, rowStart, index, value }: SparseMatrix, row: 
     if (!(Number.isInteger(column) && column >= min && column < columns)) {
       throw configError(`index[${at}] must be a column from ${min} to ${columns - 1}`, column);
     }
+    if (allowsNaN && Number.isNaN(value[at])) continue;
     if (!(Math.abs(value[at] ?? NaN) < FLOAT32_OVERFLOW)) {
       throw configError(`value[${at}] must be a finite number`, value[at]);
     }
   }
 }
 
-/** Copies rows of typed arrays at once. False if they are invalid, or of other types. */
+/** Copies rows of typed arrays at once. False if they are invalid, contain NaN, or have other types. */
 function copySparseRows(
   { arena, kernels }: KernelContext,
   { columns, rowStart, index, value }: SparseMatrix,
@@ -141,7 +150,7 @@ function copySparseRows(
 }
 
 /** A column with an offset gets an entry in every row, because an absent entry is 0. */
-function* copySparse(host: KernelContext, X: SparseMatrix, { kept, offsets }: CopyPlan) {
+function* copySparse(host: KernelContext, X: SparseMatrix, { kept, offsets, allowsNaN }: CopyPlan) {
   const { arena } = host;
   const isVerbatim = kept === undefined && offsets.length === 0;
   const rows = countMatrixRows(X);
@@ -162,7 +171,7 @@ function* copySparse(host: KernelContext, X: SparseMatrix, { kept, offsets }: Co
     }
     const { i32, f32 } = arena;
     for (let row = first; row < last; row++) {
-      checkSparseRow(X, row);
+      checkSparseRow(X, row, allowsNaN);
       if (kept !== undefined && kept[copied] !== row) continue;
       const end = X.rowStart[row + 1]!;
       for (let at = X.rowStart[row]!, next = 0; at < end || next < offsets.length; nonzeros++) {

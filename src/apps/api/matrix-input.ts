@@ -93,6 +93,7 @@ function* copyLabelledMatrix(
     kept,
     offsets,
     reserved,
+    allowsNaN: options.coded === true,
     targets,
     classes: names,
   });

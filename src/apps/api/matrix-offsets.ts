@@ -12,12 +12,20 @@ import { listOffsets } from '../../data/offsets/saved.ts';
 import { type ColumnOffset } from '../../engine/dataset/dataset.ts';
 import { createCellReader, countMatrixRows, type Numbers } from './matrix.ts';
 
+/** A missing value in a sample is replaced by that of another row: up to `count` are tried, `stride` rows apart. */
+const probes = { count: 256, stride: 7919 };
+
 /** The range of a column, or of its values that are not outliers, if it needs an offset. */
 function* findFarRange(
   rows: number,
   readValue: (row: number) => number,
 ): Steps<Interval | undefined> {
-  const central = sampleColumn(rows, readValue);
+  const central = sampleColumn(rows, (row) => {
+    let value = readValue(row);
+    for (let i = 1; Number.isNaN(value) && i < Math.min(rows, probes.count); i++)
+      value = readValue((row + i * probes.stride) % rows);
+    return value;
+  });
   if (central === undefined) return undefined;
   let [least, largest] = [Infinity, -Infinity];
   yield* forEachRange(rows, 4, (first, last) => {

@@ -319,7 +319,7 @@ export class Predictor<P> {
     return withCachedInput(
       call,
       input,
-      { ...inputOptions, ...spilling, labels, like },
+      { ...inputOptions, ...spilling, labels, like, coded: this.#model.coded === true },
       (session, { data }) => body(session, copyModelToHost(session.host, this.fitted), data),
     );
   }

@@ -104,6 +104,7 @@ export async function loadValidationSet(
   const loadOptions = {
     labels,
     group,
+    coded,
     ...(weights !== undefined && isTable && { rowColumns: { weights } }),
   };
   if (validation !== undefined) {
@@ -121,6 +122,6 @@ export async function loadValidationSet(
   }
   if (options['validation'] === undefined) return undefined;
   const { readValidationOnHost } = await import('../../jobs/validation.ts');
-  const fileOptions = { ...loadOptions, ...(coded && { coded }), ...(table && { table }) };
+  const fileOptions = { ...loadOptions, ...(table && { table }) };
   return readValidationOnHost(session, fileOptions, { options, data });
 }

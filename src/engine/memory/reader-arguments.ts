@@ -27,7 +27,7 @@ export const readerArguments = {
   column_from_values: ['n', 'areDates', 'x'],
   column_from_codes: ['n', 'hasValues', 'codes', 'slotCount', 'slots', 'cells'],
   column_trim: ['n', 'entries'],
-  rows_import: ['rows', 'columns', 'size', 'from', 'to'],
+  rows_import: ['rows', 'columns', 'size', 'from', 'to', 'allowsNaN'],
   csr_check: ['rows', 'columns', 'rowStart', 'index', 'value'],
   text_lines: ['text', 'end'],
   table_split: ['text', 'end', 'state', 'delimiter', 'comment', 'fields', 'needs', 'rowsMax', 'columns', 'lines', 'slots', 'room'],

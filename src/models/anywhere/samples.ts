@@ -37,7 +37,10 @@ type IntervalFunction = (
 ) => readonly [low: number, high: number];
 type IntervalFactory = (facts: never, tensors: Tensors) => IntervalFunction | undefined;
 
-function createReader(facts: Metadata): (row: RowInput) => Float32Array | number[] {
+function createReader(
+  facts: Metadata,
+  allowsNaN: boolean,
+): (row: RowInput) => Float32Array | number[] {
   const { schema, features } = facts;
   const offsets = listOffsets(facts);
   const isNamed = schema?.features.every(({ name }) => name !== '') === true;
@@ -51,7 +54,9 @@ function createReader(facts: Metadata): (row: RowInput) => Float32Array | number
       throw configError(rule, row);
     }
     const numbers = Array.from(row);
-    const invalid = numbers.findIndex((x) => !Number.isFinite(x));
+    const invalid = numbers.findIndex(
+      (x) => !Number.isFinite(x) && !(allowsNaN && Number.isNaN(x)),
+    );
     if (invalid >= 0) throw configError(`row[${invalid}] must be a finite number`, row[invalid]);
     for (const { column, offset } of offsets)
       numbers[column] = Math.fround(numbers[column]! - offset);
@@ -59,8 +64,8 @@ function createReader(facts: Metadata): (row: RowInput) => Float32Array | number
   };
 }
 
-function createEncoder(facts: Metadata): (row: RowInput) => ArrayLike<number> {
-  const [read, column] = [createReader(facts), findWeightColumn(facts)];
+function createEncoder(facts: Metadata, allowsNaN = false): (row: RowInput) => ArrayLike<number> {
+  const [read, column] = [createReader(facts, allowsNaN), findWeightColumn(facts)];
   return column === undefined ? read : (row) => read(row).fill(0, column, column + 1);
 }
 
@@ -76,12 +81,12 @@ export const vectorModelOpener =
 
 /** Models whose output is a score for each class, or, if there are no classes, the predicted number. */
 export const scoreModelOpener =
-  (open: ScorerFactory, createInterval?: IntervalFactory) =>
+  (open: ScorerFactory, createInterval?: IntervalFactory, { allowsNaN = false } = {}) =>
   (saved: SavedModel): RowModel => {
     const facts = saved.facts as unknown as Metadata;
     const tensors = createTensorLookup(saved.tensors);
     const score = open(facts as never, tensors);
-    const encode = createEncoder(facts);
+    const encode = createEncoder(facts, allowsNaN);
     const { classes: names, operatingPoint: point } = facts;
     const classes = readClassLabels(facts) as readonly Prediction[];
     if (classes.length === 0) {

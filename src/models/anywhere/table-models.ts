@@ -11,6 +11,7 @@ const trees = scoreModelOpener(
   (facts: Parameters<typeof createTreeScorer>[0], tensors) =>
     createTreeScorer(facts, readTreeValues(facts, tensors)),
   createIntervalPredictor,
+  { allowsNaN: true },
 );
 
 export const tableModels: ModelOpeners = {
