@@ -8,8 +8,9 @@ export { jsonSchemaOf, unusualCells, type JsonSchema } from './apps/api/row-sche
 export type { Ranged } from './models/anywhere/row-model.ts';
 export { load } from './apps/api/load.ts';
 export type { FitTargets, TargetLists } from './apps/api/fit-targets.ts';
-export type { ExplainOptions } from './apps/api/explain-request.ts';
+export type { ExplainOptions, ShapOptions } from './apps/api/explain-request.ts';
 export type { ClassReport, NumberReport } from './models/metrics/report.ts';
+export type { ShapValues } from './models/explain/shap-values.ts';
 export type { Explanation } from './models/explain/explanation.ts';
 export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/matrix.ts';
 export type { ArrowTable, Columns, Data, Table } from './apps/api/rows.ts';

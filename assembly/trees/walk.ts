@@ -20,6 +20,8 @@ export const ZERO_MISSING: i32 = 32;
 import { STORAGE_F32, unpackDense } from '../data';
 
 /** Returns 1 if a value goes right at a node of a converted model. */
+// @ts-ignore: decorator
+@inline
 function goesRight(x: f32, node: usize, flags: i32, words: usize): i32 {
   if (!(flags & CATEGORY)) {
     // ZERO_MISSING: 0 counts as missing. Converted models treat any |x| ≤ 1e-35 as 0.
@@ -29,6 +31,22 @@ function goesRight(x: f32, node: usize, flags: i32, words: usize): i32 {
   if (!(x > -1 && x < 32 * <f32>load<i32>(set))) return 1;
   const category = <i32>x;
   return ~(load<i32>(set + (<usize>(category >> 5) << 2), 4) >> (category & 31)) & 1;
+}
+
+/** Returns 1 if a value goes right at a split, else 0. */
+// @ts-ignore: decorator
+@inline
+export function chooseChild(x: f32, node: usize, words: usize): i32 {
+  const flags = load<i32>(node, 12);
+  let right = i32(!(x <= load<f32>(node, 4))) & ~(i32(x != x) & flags);
+  if (flags > MISSING_LEFT && x == x) {
+    if (flags & (SIZED | ZERO_MISSING)) right = goesRight(x, node, flags, words);
+    else if (flags & CATEGORY) {
+      const category = <u32>x, set = words + (<usize>load<i32>(node, 4) << 2);
+      right = ~(load<u32>(set + ((category >> 5) << 2)) >> (category & 31)) & 1;
+    }
+  }
+  return right;
 }
 
 /**
@@ -41,15 +59,8 @@ function findLeaf(tree: usize, row: usize, marks: usize, scale: f32, words: usiz
   let node = tree, column = load<i32>(node);
   while (column >= 0) {
     const isZero = marks != 0 && !((load<u32>(marks + (<usize>(column >> 5) << 2)) >> (column & 31)) & 1);
-    const x: f32 = isZero ? 0 : scale * load<f32>(row + (<usize>column << 2)), flags = load<i32>(node, 12);
-    let right = i32(!(x <= load<f32>(node, 4)));
-    if (x != x) right = ~flags & MISSING_LEFT;
-    else if (flags & (SIZED | ZERO_MISSING)) right = goesRight(x, node, flags, words);
-    else if (flags & CATEGORY) {
-      const category = <u32>x, set = words + (<usize>load<i32>(node, 4) << 2);
-      right = ~(load<u32>(set + ((category >> 5) << 2)) >> (category & 31)) & 1;
-    }
-    node = tree + (<usize>(load<i32>(node, 8) + right) << 4);
+    const x: f32 = isZero ? 0 : scale * load<f32>(row + (<usize>column << 2));
+    node = tree + (<usize>(load<i32>(node, 8) + chooseChild(x, node, words)) << 4);
     column = load<i32>(node);
   }
   return node;

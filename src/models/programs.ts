@@ -43,6 +43,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'topics-read': async () => (await import('./topics/shared/inference.ts')).inferenceProgram,
   'trees-bins': async () => (await import('./trees/bins.ts')).treesBins,
   'trees-score': async () => (await import('./trees/score.ts')).treesScore,
+  'trees-shap': async () => (await import('./trees/explain/shap.ts')).treesShap,
 };
 
 export async function findProgram(name: string): Promise<AnyProgram | undefined> {

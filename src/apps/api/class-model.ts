@@ -6,10 +6,11 @@ import { readClassLabels } from '../../models/anywhere/labels.ts';
 import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
 import type { ClassReport } from '../../models/metrics/report.ts';
 import type { ClassPredictions, Predictions } from '../../models/core/predictions.ts';
+import type { ShapValues } from '../../models/explain/shap-values.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
 import { explainUncalibrated } from '../../models/linear/svm/calibrated.ts';
 import type { FitOptions } from './estimator.ts';
-import type { ExplainOptions } from './explain-request.ts';
+import type { ExplainOptions, ShapOptions } from './explain-request.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import { emptyHistory, type TrainingHistory } from './history.ts';
@@ -183,6 +184,11 @@ export class ClassModel<L extends ClassLabel = Label> {
     options: ExplainOptions & { readonly y?: LabelList } = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);
+  }
+
+  /** Computes the SHAP values of every row. @throws ERR_CONFIG unless this is a tree or linear model */
+  shapValues<R extends AnyRow>(X: Data<R>, options: ShapOptions = {}): Promise<ShapValues> {
+    return this.#predictor.shapValues(X, options);
   }
 
   /** The minimum probability at which the positive class is predicted. Undefined unless `threshold` or `costs` set it. */

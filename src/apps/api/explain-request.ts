@@ -18,6 +18,12 @@ export type ExplainOptions = {
   readonly rows?: string;
 };
 
+/** Options of a classifier's `shapValues`. */
+export type ShapOptions = {
+  /** The class whose score is explained; by default the positive class, else the last class. */
+  readonly label?: string | number | boolean;
+};
+
 export const explainOptionKeys: OptionKeys<ExplainOptions> = {
   row: true,
   label: true,

@@ -4,6 +4,7 @@ import { configError } from '../../base/errors.ts';
 import type { NumberReport } from '../../models/metrics/report.ts';
 import type { Predictions } from '../../models/core/predictions.ts';
 import type { PathPoint } from '../../models/core/options.ts';
+import type { ShapValues } from '../../models/explain/shap-values.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
 import { copyNumbers, type FitOptions } from './estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
@@ -162,6 +163,11 @@ export class NumberModel {
     options: Omit<ExplainOptions, 'label'> & { readonly y?: NumberList } = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);
+  }
+
+  /** Computes the SHAP values of every row. @throws ERR_CONFIG unless this is a tree or linear model */
+  shapValues<R extends AnyRow>(X: Data<R>): Promise<ShapValues> {
+    return this.#predictor.shapValues(X);
   }
 
   /**

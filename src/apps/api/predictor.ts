@@ -4,6 +4,8 @@ import { importSpillRules } from '../../jobs/input.ts';
 import { allModels } from '../../models/anywhere/all-models.ts';
 import { isNumberArray, type Row } from '../../models/anywhere/cells.ts';
 import { openModel, type Ranged, type RowModel } from '../../models/anywhere/row-model.ts';
+import { createEncoder, hasNamedFeatures } from '../../models/anywhere/samples.ts';
+import { storeDenseRow } from '../../models/explain/sample.ts';
 import { assert } from '../../base/assert.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { configError, SystemError } from '../../base/errors.ts';
@@ -12,10 +14,16 @@ import { predictsDates, type Schema } from '../../engine/dataset/schema.ts';
 import { evaluateModel, predictRows, type Evaluation } from '../../models/core/evaluate.ts';
 import type { Model, Session, TrainedModel } from '../../models/core/model.ts';
 import { restoreUnits, type Predictions } from '../../models/core/predictions.ts';
-import { explainModel } from '../../models/explain/explain.ts';
+import { computeShapValues, explainModel } from '../../models/explain/explain.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
+import type { ShapValues } from '../../models/explain/shap-values.ts';
 import { predictionOptions, type FitOptions } from './estimator.ts';
-import { createExplainRequest, explainOptionKeys, type ExplainOptions } from './explain-request.ts';
+import {
+  createExplainRequest,
+  explainOptionKeys,
+  type ExplainOptions,
+  type ShapOptions,
+} from './explain-request.ts';
 import {
   readFloatTensor,
   registerFitted,
@@ -68,9 +76,10 @@ function dropDateLabel(fitted: Fitted): Fitted {
 
 export class Predictor<P> {
   readonly fitted: Fitted;
-  /** The single-row model and its `strict` check. Both are created on first use. */
+  /** The single-row model, its `strict` check and its encoder. All are created on first use. */
   #rowModel: RowModel | undefined;
   #check: ReturnType<typeof createRowCheck>;
+  #encode: ReturnType<typeof createEncoder> | undefined;
   readonly #spec: PredictorSpec<P>;
   readonly #options: FitOptions;
   readonly #model: Model<Samples>;
@@ -265,6 +274,23 @@ export class Predictor<P> {
     // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
     const compared = options.row === undefined && options.rows === undefined;
     return this.#withInput({ X, y }, { compared, keepsLabels: true, group: this.#group }, explain);
+  }
+
+  async shapValues(X: InputData['X'], given: ShapOptions = {}): Promise<ShapValues> {
+    const options = resolveOptions('shapValues', given, { label: true });
+    const { label } = createExplainRequest(this.fitted, options, true);
+    const explain = (session: Session, trained: TrainedModel, data: Samples) =>
+      computeShapValues({ session, model: this.#model, trained }, { data, label });
+    const { fitted } = this;
+    const { schema, scale } = extractPreprocessing('samples', fitted);
+    const isOneRecord =
+      Array.isArray(X) && X.length === 1 && !isMatrix(X) && hasNamedFeatures(schema);
+    if (!isOneRecord) return this.#withInput({ X }, {}, explain);
+    // Loading a table would take longer than explaining its only row.
+    const row = (this.#encode ??= createEncoder(fitted.facts as never))(X[0] as Row);
+    return withModelOnHost({ fitted, options: this.#options }, (session, trained) =>
+      explain(session, trained, { ...storeDenseRow(session.host, row), scale }),
+    );
   }
 
   save(directory: string): Promise<void> {

@@ -209,6 +209,7 @@ export const kernelArguments = {
   trees_cuts: ['count', 'values', 'zeros', 'most', 'ignoresGaps', 'cuts', 'work'],
   trees_transpose: ['count', 'd', 'n', 'first', 'width', 'bins', 'to'],
   trees_weights: ['count', 'directory', 'classes', 'rows', 'weights'],
+  shap_score: ['count', 'tree', 'words', 'numbers', 'columns', 'tile', 'scores'],
   trees_inputs: ['count', 'nodes', 'd', 'columns'],
   forest_begin: ['job', 'counts', 'bag', 'ends', 'draws', 'classSeed'],
   forest_grow: ['job', 'budget'],

@@ -3,7 +3,7 @@ import { configError, SystemError } from '../../base/errors.ts';
 import { formatDay } from '../../base/format-day.ts';
 import { softmax } from '../../base/softmax.ts';
 import { findWeightColumn } from '../../data/preprocessing.ts';
-import { predictsDates } from '../../engine/dataset/schema.ts';
+import { predictsDates, type Schema } from '../../engine/dataset/schema.ts';
 import { createTensorLookup, type Tensors } from '../store/tensors.ts';
 import { applyThreshold } from '../metrics/operating-point.ts';
 import { calibrateScores, explainUncalibrated } from '../linear/svm/calibrated.ts';
@@ -37,14 +37,16 @@ type IntervalFunction = (
 ) => readonly [low: number, high: number];
 type IntervalFactory = (facts: never, tensors: Tensors) => IntervalFunction | undefined;
 
+export const hasNamedFeatures = (schema: Schema | undefined): schema is Schema =>
+  schema?.features.every(({ name }) => name !== '') === true;
+
 function createReader(
   facts: Metadata,
   allowsNaN: boolean,
 ): (row: RowInput) => Float32Array | number[] {
   const { schema, features } = facts;
   const offsets = listOffsets(facts);
-  const isNamed = schema?.features.every(({ name }) => name !== '') === true;
-  const read = isNamed && createRowEncoder(schema, features);
+  const read = hasNamedFeatures(schema) && createRowEncoder(schema, features);
   return (row) => {
     // The check is needed at run time, since a request may contain anything.
     const isObject = typeof row === 'object' && row !== null;
@@ -64,7 +66,10 @@ function createReader(
   };
 }
 
-function createEncoder(facts: Metadata, allowsNaN = false): (row: RowInput) => ArrayLike<number> {
+export function createEncoder(
+  facts: Metadata,
+  allowsNaN = false,
+): (row: RowInput) => ArrayLike<number> {
   const [read, column] = [createReader(facts, allowsNaN), findWeightColumn(facts)];
   return column === undefined ? read : (row) => read(row).fill(0, column, column + 1);
 }

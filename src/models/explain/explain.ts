@@ -34,6 +34,7 @@ import {
   type PermutationImportance,
 } from './permutation-importance.ts';
 import { writeContributions } from './contributions.ts';
+import { iterateShapValues, listShapFeatures, type ShapValues } from './shap-values.ts';
 import { countOffsetDigits } from '../core/label-offset.ts';
 
 type Request = ExplainRequest<Samples>;
@@ -250,6 +251,29 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
     columns,
     ...(row && { row: await explainRow(explainer, row) }),
     ...(file !== undefined && { rows: file }),
+  };
+}
+
+/** The SHAP values of all rows. @throws ERR_CONFIG unless the model is a tree or linear model */
+export async function computeShapValues(
+  { session, model, trained }: ExplainTarget,
+  { data, label }: { readonly data: Samples; readonly label: string | undefined },
+): Promise<ShapValues> {
+  const one = chooseExplainedClass(trained, label, undefined);
+  const explainer = await model.explain?.(session, trained, { one, data });
+  if (explainer === undefined) {
+    const rule = 'shapValues supports only tree and linear models';
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${rule}: for other models, call explain with the row option`,
+    );
+  }
+  const parts = [];
+  for await (const part of iterateShapValues(session, explainer, data)) parts.push(part);
+  return {
+    features: listShapFeatures(explainer),
+    baseValue: parts[0]!.baseValue,
+    values: parts.flatMap(({ values }) => values),
   };
 }
 

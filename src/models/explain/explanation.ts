@@ -1,5 +1,6 @@
 // The types of a model's explanation, shared by the terminal, JSON and the page. `Explainer` is the part that a model
 // computes from its own parameters.
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Cluster, Factor } from '../core/listings.ts';
 import type { Field } from './fields.ts';
 
@@ -150,6 +151,8 @@ export type Explainer = {
   curveOf?(field: RankedField): readonly CurvePoint[];
   /** Contributions for one row, given as a dense array of its encoded values. */
   sharesOf(row: Float32Array): Contributions | Promise<Contributions>;
+  /** The contributions of many rows, relative to `mean`: row-major, with the fields in the order of their columns. */
+  explainRows?(data: Samples): Promise<Float64Array>;
   /** True if contributions are estimated, by many predictions for each row. */
   readonly isSampled?: true;
 };

@@ -77,6 +77,10 @@ export function listFields(
     });
 }
 
+/** The indices of `fields`, in the order of the data's columns. */
+export const orderByColumn = (fields: readonly Field[]): readonly number[] =>
+  [...fields.keys()].sort((a, b) => fields[a]!.columns[0]! - fields[b]!.columns[0]!);
+
 export const formatShort = (x: number, moreDigits = 0) =>
   String(Number(x.toPrecision(4 + moreDigits)));
 

@@ -42,6 +42,20 @@ export function allocateDenseRows(
   };
 }
 
+/** A data set of one encoded row. */
+export function storeDenseRow(host: Session['host'], row: ArrayLike<number>): Samples {
+  const like = {
+    kind: 'samples',
+    columns: row.length,
+    classes: [],
+    base: 0,
+    columnNames: [],
+  } as const;
+  const data = allocateDenseRows(host, like, 1);
+  viewDenseRow(host.arena, data, 0).set(row);
+  return data;
+}
+
 /** Copies at most `maxRows` evenly spaced rows. */
 export function sampleDenseRows({ host }: Session, data: Samples, maxRows: number): Samples {
   const { arena, kernels } = host;

@@ -31,7 +31,7 @@ import {
 } from './compile.ts';
 import { type TreesMetadata } from './stored.ts';
 import { createRowExtender, extendShape, type RowEncodings } from './target-encoding/rows.ts';
-import { findTensor } from '../core/axes.ts';
+import { locateEncodings } from './target-encoding/tensor.ts';
 import { linkCode } from '../core/link-functions.ts';
 
 type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
@@ -192,9 +192,8 @@ export async function scoreRows(
 ): Promise<RunResult> {
   const { link, offset, trees, outputs, classes } = trained.facts as TreesMetadata;
   const at = (name: string) => tensorAddress(trained, name);
-  const tensor = findTensor(trained, 'encodings');
   const options: ScoreOptions = {
-    encodings: tensor && { at: tensor.at, length: tensor.shape[0]!, trainingBins },
+    encodings: locateEncodings(trained, trainingBins),
     link,
     offset,
     trees,

@@ -1,4 +1,4 @@
-// Explanations against their definitions: Shapley values by all subsets of columns, partial dependence by rows.
+// Explanations against their definitions: partial dependence by rows.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,107 +10,19 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import type { Explanation } from '../../../src/models/explain/explanation.ts';
 import { renderExplanationPage } from '../../../src/models/explain/page/html.ts';
-import { partialDependence, computeGainShares } from '../../../src/models/trees/explain/columns.ts';
-import { computeShapValues } from '../../../src/models/trees/explain/shap.ts';
-import type { WeightedTree } from '../../../src/models/trees/explain/trees.ts';
+import { partialDependence } from '../../../src/models/trees/explain/columns.ts';
+import { drawTree, expectTree } from '../../oracle/shapley.ts';
 import { trainOn } from '../../helpers/models.ts';
 
-const columns = 4;
-
-type PlainNode = {
-  column: number;
-  threshold: number;
-  child: number;
-  weight: number;
-  value: number;
-};
-
-/** A tree of random splits; columns come again below each other. */
-function drawTree(seed: number, depth: number): WeightedTree {
-  const prng = createPrng(seed);
-  const nodes: PlainNode[] = [{ column: -1, threshold: 0, child: 0, weight: 64, value: 0 }];
-  const grow = (at: number, level: number) => {
-    const node = nodes[at]!;
-    node.value = prng.uniform() * 10;
-    if (level === depth || (level > 1 && prng.below(4) === 0)) return;
-    const share = (1 + prng.below(7)) / 8;
-    Object.assign(node, {
-      column: prng.below(columns),
-      threshold: prng.uniform(),
-      child: nodes.length,
-    });
-    for (const part of [share, 1 - share]) {
-      nodes.push({ column: -1, threshold: 0, child: 0, weight: node.weight * part, value: 0 });
-    }
-    grow(node.child, level + 1);
-    grow(node.child + 1, level + 1);
-  };
-  grow(0, 0);
-  return {
-    nodes: nodes.length,
-    column: (node) => nodes[node]!.column,
-    child: (node) => nodes[node]!.child,
-    goesLeft: (node, x) => x <= nodes[node]!.threshold,
-    threshold: (node) => nodes[node]!.threshold,
-    gain: (node) => node + 1,
-    weight: (node) => nodes[node]!.weight,
-    value: (node) => nodes[node]!.value,
-  };
-}
-
-/** The mean of a tree where some columns of a row are known. */
-function known(tree: WeightedTree, row: readonly number[], set: number, node = 0): number {
-  const column = tree.column(node);
-  if (column < 0) return tree.value(node);
-  const child = tree.child(node);
-  if ((set >> column) & 1) {
-    return known(tree, row, set, tree.goesLeft(node, row[column]!) ? child : child + 1);
-  }
-  const share = tree.weight(child) / tree.weight(node);
-  return share * known(tree, row, set, child) + (1 - share) * known(tree, row, set, child + 1);
-}
-
-const factorial = (n: number): number => (n < 2 ? 1 : n * factorial(n - 1));
-const size = (set: number): number => (set === 0 ? 0 : (set & 1) + size(set >> 1));
-
 const trees = Array.from({ length: 12 }, (_, i) => drawTree(i + 1, 2 + (i % 5)));
-
-test('explain: contributions are Shapley values, and add up to the prediction', () => {
-  const prng = createPrng(77);
-  for (let n = 0; n < 8; n++) {
-    const row = Array.from({ length: columns }, () => prng.uniform());
-    const { mean, columns: found } = computeShapValues({ trees, offset: 3 }, row);
-    const of = (set: number) => trees.reduce((sum, tree) => sum + known(tree, row, set), 3);
-    for (let column = 0; column < columns; column++) {
-      let wanted = 0;
-      for (let set = 0; set < 2 ** columns; set++) {
-        if ((set >> column) & 1) continue;
-        const weight =
-          (factorial(size(set)) * factorial(columns - size(set) - 1)) / factorial(columns);
-        wanted += weight * (of(set | (1 << column)) - of(set));
-      }
-      const own = found.get(column) ?? 0;
-      assert.ok(Math.abs(own - wanted) < 1e-9, `row ${n}, column ${column}: ${own}, ${wanted}`);
-    }
-    const sum = [...found.values()].reduce((a, b) => a + b, mean);
-    assert.ok(Math.abs(sum - of(2 ** columns - 1)) < 1e-9, `${sum}`);
-    assert.ok(Math.abs(mean - of(0)) < 1e-9);
-  }
-});
 
 test('explain: a column that is known alone gives its partial dependence', () => {
   const values = [0.05, 0.3, 0.55, 0.9];
   const found = partialDependence({ trees, offset: 1 }, 2, values);
   values.forEach((x, i) => {
-    const wanted = trees.reduce((sum, tree) => sum + known(tree, [0, 0, x, 0], 4), 1);
+    const wanted = trees.reduce((sum, tree) => sum + expectTree(tree, [0, 0, x, 0], 4), 1);
     assert.ok(Math.abs(found[i]! - wanted) < 1e-9, `${found[i]}, ${wanted}`);
   });
-});
-
-test('explain: gains are shares', () => {
-  const gains = computeGainShares(trees, columns);
-  assert.ok(Math.abs(gains.reduce((a, b) => a + b, 0) - 1) < 1e-12);
-  assert.ok(gains.every((gain) => gain > 0));
 });
 
 test('explain: the page shows names and cells as texts, and asks for nothing', () => {
@@ -231,6 +143,7 @@ test('explain: in a program, of rows, of numbers, and without any', async () => 
   assert.is(whole.row!.prediction, String(rows[0]!.large));
   const { metric, columns } = await model.explain();
   assert.is(metric, undefined);
+  assert.ok(Math.abs(columns.reduce((sum, { gain }) => sum + gain, 0) - 1) < 1e-12);
   const [alone, byRows] = [columns, whole.columns].map(([first]) => first!.curve);
   assert.is(byRows!.length, alone!.length);
   for (const [i, { at, score }] of alone!.entries()) {

@@ -1,18 +1,6 @@
-// Column effects in a tree model: share of the total gain, and partial dependence. The latter is the mean score for
-// each value of a column, averaged over the other columns of the training data (Friedman 2001, section 8.2).
-import { childShare, type ScoreTrees, type WeightedTree } from './trees.ts';
-
-/** Share of each column in the gains of all splits. */
-export function computeGainShares(trees: readonly WeightedTree[], columns: number): Float64Array {
-  const gains = new Float64Array(columns);
-  for (const tree of trees) {
-    for (let node = 0; node < tree.nodes; node++) {
-      if (tree.column(node) >= 0) gains[tree.column(node)]! += tree.gain(node);
-    }
-  }
-  const total = gains.reduce((sum, gain) => sum + gain, 0);
-  return gains.map((gain) => (total > 0 ? gain / total : 0));
-}
+// Partial dependence in a tree model: the mean score for each value of a column, averaged over the other columns of
+// the training data (Friedman 2001, section 8.2).
+import type { ScoreTrees, WeightedTree } from './trees.ts';
 
 /** At most `maxCount` evenly spaced items, with the first and the last. */
 export function thin<T>(items: readonly T[], maxCount: number): readonly T[] {
@@ -69,7 +57,7 @@ export function partialDependence(
       const right = indices.filter((i) => !tree.goesLeft(node, values[i]!));
       return visit(tree, child + 1, weight, right);
     }
-    const share = childShare(tree, child, node);
+    const share = tree.leftShare(node);
     visit(tree, child, weight * share, indices);
     visit(tree, child + 1, weight * (1 - share), indices);
   };

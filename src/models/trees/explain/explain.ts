@@ -3,19 +3,19 @@ import type { Session, TrainedModel } from '../../core/model.ts';
 import type { Explainer, CurvePoint, ScoreUnit, RankedField } from '../../explain/explanation.ts';
 import {
   listFields,
+  orderByColumn,
   formatValue,
   type ColumnMetadata,
   type Field,
   type FeatureStats,
 } from '../../explain/fields.ts';
 import type { TreesMetadata } from '../stored.ts';
-import { logOddsSecant, computeLogOdds } from '../../explain/odds.ts';
-import { getInverseLink } from '../one-row.ts';
 import type { Encoding } from '../encodings.ts';
-import { viewEncodings } from '../target-encoding/tensor.ts';
-import { thin, partialDependence, computeGainShares, listThresholds } from './columns.ts';
-import { computeShapValues, treeMean } from './shap.ts';
-import { readScoreTrees, type ScoreTrees, type WeightedTree } from './trees.ts';
+import { locateEncodings, viewEncodings } from '../target-encoding/tensor.ts';
+import { thin, partialDependence, listThresholds } from './columns.ts';
+import { createScoreTransform, type ScoreTransform } from './score-transform.ts';
+import { computeRowShap, computeShap, mapColumns } from './shap.ts';
+import { readScoreTrees, summarizeTrees, type ScoreTrees, type TreeSummary } from './trees.ts';
 
 type Metadata = TreesMetadata & ColumnMetadata;
 
@@ -35,41 +35,8 @@ function valuesBetween(limits: readonly number[], column: number, seen?: Feature
   return [Math.min(seen.least[column]!, first), ...middles, max > last ? max : above];
 }
 
-/** Conversion of the trees' sums to the explained score. */
-type ScoreTransform = {
-  apply(scores: readonly number[]): number;
-  /** One slope per sum, such that Σ_k slope_k · (to_k − from_k) equals the change of the score. */
-  factors(from: readonly number[], to: readonly number[]): readonly number[];
-};
-
-const step = 1e-4;
-
-function createScoreTransform({ link, classes }: Metadata, classIndex: number): ScoreTransform {
-  // Predictions with a logarithmic scale are explained as logarithms.
-  const inverseLink = link === 'exp' ? (s: number) => s : getInverseLink(link);
-  const isOdds = classes.length > 0 && link !== 'votes';
-  /** Per-class scores. With two classes, the first class has the score 0. */
-  const classScores = (scores: readonly number[]) =>
-    isOdds && scores.length === 1 ? [0, ...scores] : scores.map(inverseLink);
-  const slope = (a: number, b: number) => {
-    const [from, to] = Math.abs(b - a) < step ? [a - step, a + step] : [a, b];
-    return (inverseLink(to) - inverseLink(from)) / (to - from);
-  };
-  return {
-    apply: (scores) =>
-      isOdds ? computeLogOdds(classScores(scores), classIndex) : inverseLink(scores[0]!),
-    factors(from, to) {
-      const linkFactors = isOdds
-        ? logOddsSecant(classScores(from), classScores(to), classIndex).slice(-from.length)
-        : [1];
-      return linkFactors.map((factor, k) => factor * slope(from[k]!, to[k]!));
-    },
-  };
-}
-
 type ExplainContext = {
   readonly scores: readonly ScoreTrees[];
-  readonly trees: readonly WeightedTree[];
   readonly transform: ScoreTransform;
   readonly encodings: readonly Encoding[];
 };
@@ -80,7 +47,7 @@ const listRepresentatives = ({ bins }: Encoding): number[] => [
 ];
 
 function computeCurve(
-  { scores, trees, transform, encodings }: ExplainContext,
+  { scores, transform, encodings }: ExplainContext,
   // For trees, a field always maps to a single column: there is no one-hot encoding.
   { feature, columns: [column = 0] }: Field,
   seen: FeatureStats | undefined,
@@ -101,18 +68,26 @@ function computeCurve(
     const curve = computeScores([0, 1]);
     return ['no', 'yes'].map((at, i) => ({ at, score: curve[i]! }));
   }
+  const trees = scores.flatMap((score) => score.trees);
   const limits = listThresholds(trees, column, curveMax - 1);
   const values = valuesBetween(limits, column, seen);
   const curve = computeScores(values);
   return values.map((x, i) => ({ at: formatValue(feature, x), score: curve[i]!, x }));
 }
 
-function splitColumns(trees: readonly WeightedTree[]): ReadonlySet<number> {
-  const used = new Set<number>();
-  for (const tree of trees) {
-    for (let node = 0; node < tree.nodes; node++) used.add(tree.column(node));
-  }
-  return used;
+/** The fields that some split reads, by descending share of the gain. */
+function rankFields(facts: Metadata, { inputs }: TreeSummary): readonly RankedField[] {
+  const total = inputs.reduce((sum, { gain }) => sum + gain, 0);
+  const shares = new Map<number, number>();
+  for (const { feature, gain } of inputs)
+    shares.set(feature, (shares.get(feature) ?? 0) + (total > 0 ? gain / total : 0));
+  return listFields(facts, true)
+    .filter(({ columns }) => columns.some((column) => shares.has(column)))
+    .map((field): RankedField => {
+      const gain = field.columns.reduce((sum, column) => sum + (shares.get(column) ?? 0), 0);
+      return { gain, ...field };
+    })
+    .sort((a, b) => b.gain - a.gain);
 }
 
 function scoreUnit({ link, classes }: Metadata): ScoreUnit {
@@ -121,46 +96,46 @@ function scoreUnit({ link, classes }: Metadata): ScoreUnit {
 }
 
 export function explainTrees(
-  { host }: Session,
+  session: Session,
   trained: TrainedModel,
-  { one }: { readonly one: number },
+  { one: classIndex }: { readonly one: number },
 ): Explainer {
+  const { host } = session;
   const facts = trained.facts as unknown as Metadata;
-  const scores = readScoreTrees(host.arena, trained, one);
-  const trees = scores.flatMap((score) => score.trees);
-  const transform = createScoreTransform(facts, one);
-  const context = { scores, trees, transform, encodings: viewEncodings(host.arena, trained) };
-  const gains = computeGainShares(trees, facts.features);
-  const used = splitColumns(trees);
-  const fields = listFields(facts, true)
-    .filter(({ columns }) => columns.some((column) => used.has(column)))
-    .map((field): RankedField => {
-      return { ...field, gain: field.columns.reduce((sum, column) => sum + gains[column]!, 0) };
-    });
-  fields.sort((a, b) => b.gain - a.gain);
-  const isClass = facts.classes.length > 0;
-  const means = scores.map((score) =>
-    score.trees.reduce((sum, tree) => sum + treeMean(tree), score.offset),
-  );
+  const { link, classes } = facts;
+  const summary = summarizeTrees(host, trained, classIndex);
+  const score = { link, classes, classIndex };
+  const transform = createScoreTransform(score);
+  const fields = rankFields(facts, summary);
+  const order = orderByColumn(fields);
+  const { trees, means, offset } = summary;
+  const outputs = order.map((i) => fields[i]!);
+  const shap = {
+    trees,
+    means,
+    offset,
+    score,
+    encodings: locateEncodings(trained),
+    ...mapColumns(host, summary, outputs),
+  };
+  const mean = transform.apply(means);
+  let scores: readonly ScoreTrees[] | undefined;
   return {
-    what: isClass ? (facts.link === 'votes' ? 'share of the trees for' : 'log odds of') : '',
+    what: classes.length > 0 ? (link === 'votes' ? 'share of the trees for' : 'log odds of') : '',
     unit: scoreUnit(facts),
-    mean: transform.apply(means),
+    mean,
     gainMeasure: 'split gain',
     fields,
-    curveOf: (field) => computeCurve(context, field, facts.seen),
-    sharesOf(row) {
-      const perScore = scores.map((score) => computeShapValues(score, row).columns);
-      const to = means.map((mean, k) =>
-        [...perScore[k]!.values()].reduce((sum, x) => sum + x, mean),
-      );
-      const factors = transform.factors(means, to);
-      const columnContribution = (column: number) =>
-        factors.reduce((sum, factor, k) => sum + factor * (perScore[k]!.get(column) ?? 0), 0);
-      const adds = fields.map((field) =>
-        field.columns.reduce((sum, column) => sum + columnContribution(column), 0),
-      );
-      return { mean: transform.apply(means), adds };
+    curveOf(field) {
+      scores ??= readScoreTrees(host.arena, trained, summary);
+      const encodings = viewEncodings(host.arena, trained);
+      return computeCurve({ scores, transform, encodings }, field, facts.seen);
     },
+    sharesOf(row) {
+      const adds = fields.map(() => 0);
+      computeRowShap(host, shap, row).forEach((value, i) => (adds[order[i]!] = value));
+      return { mean, adds };
+    },
+    explainRows: (data) => computeShap(session, shap, data),
   };
 }

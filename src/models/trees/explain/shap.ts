@@ -1,151 +1,159 @@
-// Contributions of columns to one prediction: Shapley values (Lundberg, Erion and Lee 2018). Unknown columns of a row
-// are averaged over the tree's training rows, using the node weights. The contributions and the mean add up to the
-// prediction.
-//
-// On the path to a leaf, the splits by a column k pass the share z_k of the training rows if the column is unknown;
-// if it is known, they pass this row (o_k = 1) or not (o_k = 0). If every column is known with probability q, the
-// leaf contributes value · Π_k f_k with f_k = q o_k + (1 − q) z_k, and
-//
-//   φ_j = ∫ value · (o_j − z_j) · Π_{k ≠ j} f_k dq,   q from 0 to 1
-//
-// The integrand is a polynomial in q, so a few points give it exactly, and all leaves below a split are added up
-// together: the time grows with the number of nodes, not with the squares of their depths (as in Yu et al. 2022).
-import { childShare, type ScoreTrees, type WeightedTree } from './trees.ts';
+// SHAP values of trees: feeds tiles of rows to the kernels of assembly/trees/shap.ts. Rows do not affect each other,
+// so a row's values are bit-identical in any batch and on any thread.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { KernelContext } from '../../../engine/dataset/rows/row-index.ts';
+import { buildRowIndex, storageCode } from '../../core/parallel/rows.ts';
+import type { Setup } from '../../../engine/program/program.ts';
+import type { Session } from '../../core/model.ts';
+import { runLocal, viewBufferF64 } from '../../core/run.ts';
+import { allocateArray, callKernel, f64, i32 } from '../../core/solver/buffers.ts';
+import { defineState, Solver } from '../../core/solver/solver.ts';
+import type { Field } from '../../explain/fields.ts';
+import { storeDenseRow } from '../../explain/sample.ts';
+import { createRowExtender, extendShape, type RowEncodings } from '../target-encoding/rows.ts';
+import { getQuadratureRule } from './quadrature.ts';
+import { createScoreTransform, type ExplainedScore } from './score-transform.ts';
+import type { TreeSummary } from './trees.ts';
 
-/** Points and weights of Gauss-Legendre quadrature: n points integrate degree 2n − 1 from 0 to 1 exactly. */
-type QuadratureRule = { readonly points: Float64Array; readonly weights: Float64Array };
+/** These sizes must match assembly/trees/shap.ts. */
+const tileRows = 32;
+const frameBytes = (3 + tileRows) * 112;
 
-/** The root of the n-th Legendre polynomial near x, and its slope there. */
-function findLegendreRoot(n: number, near: number): readonly [x: number, slope: number] {
-  let [x, slope] = [near, 1];
-  for (let i = 0; i < 20; i++) {
-    let [before, current] = [1, x];
-    for (let k = 2; k <= n; k++) {
-      [before, current] = [current, ((2 * k - 1) * x * current - (k - 1) * before) / k];
-    }
-    slope = (n * (x * current - before)) / (x * x - 1);
-    const step = current / slope;
-    x -= step;
-    if (Math.abs(step) < 1e-15) break;
-  }
-  return [x, slope];
+type ShapOptions = Pick<TreeSummary, 'trees' | 'means' | 'offset'> &
+  ReturnType<typeof mapColumns> & {
+    readonly score: ExplainedScore;
+    readonly encodings: RowEncodings | undefined;
+  };
+
+/** Writes the kernels' table `columns`. A row gets one SHAP value for each of `fields`. */
+export function mapColumns(
+  host: KernelContext,
+  { columns, inputs }: TreeSummary,
+  fields: readonly Field[],
+) {
+  const table = allocateArray(host, i32(3 * columns)).fill(-1);
+  fields.forEach((field, output) => {
+    for (const column of field.columns) table[3 * column + 2] = output;
+  });
+  inputs.forEach(({ column, feature }, input) => {
+    table[3 * column] = input;
+    if (table[3 * feature + 1]! < 0) table[3 * feature + 1] = input;
+    table[3 * column + 1] = table[3 * feature + 1]!;
+    table[3 * column + 2] = table[3 * feature + 2]!;
+  });
+  return { columns: table.byteOffset, inputs: inputs.length, width: fields.length };
 }
 
-function gaussLegendre(n: number): QuadratureRule {
-  const roots = Array.from({ length: n }, (_, i) =>
-    findLegendreRoot(n, Math.cos((Math.PI * (i + 0.75)) / (n + 0.5))),
-  );
-  return {
-    points: Float64Array.from(roots, ([x]) => (1 + x) / 2),
-    weights: Float64Array.from(roots, ([x, slope]) => 1 / ((1 - x * x) * slope * slope)),
+/** Returns a function that writes the SHAP values of up to `tileRows` rows of `data` to the address `values`. */
+function createTileExplainer(
+  ctx: KernelContext & { poll?(): void },
+  options: ShapOptions,
+  data: Samples,
+) {
+  const { arena, kernels } = ctx;
+  const { trees, means, encodings, columns, inputs, width } = options;
+  const transform = createScoreTransform(options.score);
+  const { storage, scale, columns: d } = extendShape(arena, data, encodings);
+  const extend = createRowExtender(arena, data, { encodings, maxRows: tileRows });
+  const tile = arena.allocate(4 * tileRows * inputs);
+  const gathering = { storage: storageCode[storage], d, scale, inputs, columns, tile };
+  const lastSplits = allocateArray(ctx, i32(inputs)).fill(0).byteOffset;
+  const maxHeight = trees.reduce((max, { height }) => Math.max(max, height), 0);
+  const work = arena.allocate(64 + (maxHeight + 1) * frameBytes);
+  const rule = allocateArray(ctx, f64(8));
+  const factors = allocateArray(ctx, f64(means.length * tileRows));
+  const locateFactors = (tree: number) => factors.byteOffset + 8 * tileRows * (tree % means.length);
+
+  /** Sums each row's scores, and replaces them by their factors in the explained score. */
+  function computeFactors(count: number): void {
+    factors.fill(options.offset);
+    trees.forEach(({ tree, words, numbers }, t) =>
+      kernels.shap_score(count, tree, words, numbers, columns, tile, locateFactors(t)),
+    );
+    for (let row = 0; row < count; row++) {
+      const scores = means.map((_, k) => factors[k * tileRows + row]!);
+      transform.factors(means, scores).forEach((x, k) => (factors[k * tileRows + row] = x));
+    }
+  }
+
+  return ({
+    count,
+    directory,
+    values,
+  }: Readonly<Record<'count' | 'directory' | 'values', number>>) => {
+    const extended = extend({ first: 0, last: count, directory });
+    callKernel(ctx, 'shap_gather', { count, directory: extended }, gathering);
+    computeFactors(count);
+    arena.wipe(values, 8 * count * width);
+    trees.forEach(({ tree, words, numbers, height }, t) => {
+      for (const terms of getQuadratureRule(Math.min(height, inputs))) {
+        ctx.poll?.();
+        rule.set(terms);
+        kernels.shap_add(
+          count,
+          width,
+          tree,
+          words,
+          numbers,
+          columns,
+          tile,
+          rule.byteOffset,
+          locateFactors(t),
+          lastSplits,
+          values,
+          work,
+        );
+      }
+    });
   };
 }
 
-/** A path's splits on column k. `one` (o_k): 1 if this row passes. `zero` (z_k): share of training rows that pass. */
-type Gate = { readonly one: number; readonly zero: number };
-const openGate: Gate = { one: 1, zero: 1 };
+const solver = new Solver({
+  name: 'trees-shap',
+  shape: ({ options: { width } }: Setup<ShapOptions>) => ({ width }),
+  buffers: () => ({}),
+  perRow: ({ width }) => ({ values: f64(width) }),
+  chunkRows: () => tileRows,
+  workBytes: () => 0,
+});
 
-type Walk = QuadratureRule & {
-  readonly tree: WeightedTree;
-  readonly row: ArrayLike<number>;
-  readonly gates: Map<number, Gate>;
-  /** Indexed by depth, then by quadrature point. `products`: product of all f_k. `sums`: sum over the leaves below. */
-  readonly products: Float64Array[];
-  readonly sums: Float64Array[];
-  add(column: number, x: number): void;
-};
+const getTileExplainer = defineState((ctx: typeof solver.Worker) =>
+  createTileExplainer(ctx, ctx.options, ctx.data),
+);
+const explainRows = solver.task('explain', {}, (ctx, { scan }) => scan(getTileExplainer(ctx)));
 
-function visit(walk: Walk, node: number, depth: number): Float64Array {
-  const { tree, row, points, weights, gates, products, sums } = walk;
-  const product = products[depth]!;
-  const below = (sums[depth] ??= new Float64Array(points.length));
-  const column = tree.column(node);
-  if (column < 0) {
-    const value = tree.value(node);
-    for (let i = 0; i < points.length; i++) below[i] = value * product[i]!;
-    return below;
-  }
-  below.fill(0);
-  const before = gates.get(column) ?? openGate;
-  const left = tree.child(node);
-  const chosen = tree.goesLeft(node, row[column]!) ? left : left + 1;
-  const next = (products[depth + 1] ??= new Float64Array(points.length));
-  for (const child of [left, left + 1]) {
-    const one = child === chosen ? before.one : 0;
-    const zero = before.zero * childShare(tree, child, node);
-    // Skip this subtree: its leaves have weight 0, whether the column is known or not.
-    if (one === 0 && zero === 0) continue;
-    const passShare = (gate: Gate, q: number) => q * gate.one + (1 - q) * gate.zero;
-    const now = { one, zero };
-    for (let i = 0; i < points.length; i++) {
-      next[i] = (product[i]! * passShare(now, points[i]!)) / passShare(before, points[i]!);
-    }
-    gates.set(column, now);
-    const childSums = visit(walk, child, depth + 1);
-    let contribution = 0;
-    for (let i = 0; i < points.length; i++) {
-      const q = points[i]!;
-      // An earlier split on the same column has already counted these leaves, so subtract its term.
-      const counted = (before.one - before.zero) / passShare(before, q);
-      contribution += weights[i]! * childSums[i]! * ((one - zero) / passShare(now, q) - counted);
-      below[i]! += childSums[i]!;
-    }
-    walk.add(column, contribution);
-  }
-  gates.set(column, before);
-  return below;
+export const treesShap = solver.program([], function* (ctx) {
+  yield* explainRows(ctx);
+});
+
+/** Single-thread cost in ns of a row at a node. */
+const nodeNs = 4;
+
+/** The SHAP values of all rows, computed on the workers. The result is a view of the arena. */
+export async function computeShap(
+  session: Session,
+  options: ShapOptions,
+  data: Samples,
+): Promise<Float64Array> {
+  const stepNs = nodeNs * data.rows * options.trees.reduce((sum, { count }) => sum + count, 0);
+  const partitions = session.host.threads;
+  const run = await runLocal(session, treesShap, { data, options, stepNs, partitions });
+  return viewBufferF64(session, run, 'values').subarray(0, data.rows * options.width);
 }
 
-/** The mean of a tree over the rows that it was grown on. */
-export function treeMean(tree: WeightedTree, node = 0): number {
-  if (tree.column(node) < 0) return tree.value(node);
-  const child = tree.child(node);
-  const share = childShare(tree, child, node);
-  return share * treeMean(tree, child) + (1 - share) * treeMean(tree, child + 1);
-}
-
-/** Largest number of columns on a path to a leaf. */
-function maxPathColumns(tree: WeightedTree): number {
-  const depths = new Int32Array(tree.nodes);
-  const columns = new Set<number>();
-  let maxDepth = 0;
-  // Children have larger numbers than their parent.
-  for (let node = 0; node < tree.nodes; node++) {
-    const column = tree.column(node);
-    if (column < 0) continue;
-    columns.add(column);
-    const child = tree.child(node);
-    const depth = depths[node]! + 1;
-    depths[child] = depth;
-    depths[child + 1] = depth;
-    maxDepth = Math.max(maxDepth, depth);
-  }
-  return Math.min(maxDepth, columns.size);
-}
-
-type Prepared = { readonly mean: number; readonly rule: QuadratureRule };
-const prepared = new WeakMap<WeightedTree, Prepared>();
-
-/** Prepares the parts that do not depend on the row. */
-function prepare(tree: WeightedTree): Prepared {
-  const cached = prepared.get(tree);
-  if (cached !== undefined) return cached;
-  const points = Math.max(1, Math.ceil(maxPathColumns(tree) / 2));
-  const entry = { mean: treeMean(tree), rule: gaussLegendre(points) };
-  prepared.set(tree, entry);
-  return entry;
-}
-
-/** Each column's contribution to the difference from the mean. */
-export function computeShapValues({ trees, offset }: ScoreTrees, row: ArrayLike<number>) {
-  const columns = new Map<number, number>();
-  const add = (column: number, x: number) => columns.set(column, (columns.get(column) ?? 0) + x);
-  let mean = offset;
-  for (const tree of trees) {
-    const { mean: treeMean, rule } = prepare(tree);
-    mean += treeMean;
-    const products = [new Float64Array(rule.points.length).fill(1)];
-    visit({ ...rule, tree, row, gates: new Map(), products, sums: [], add }, 0, 0);
-  }
-  return { mean, columns };
+/** The SHAP values of one dense row, computed on the calling thread. */
+export function computeRowShap(
+  host: Session['host'],
+  options: ShapOptions,
+  row: Float32Array,
+): Float64Array {
+  const { arena } = host;
+  const mark = arena.mark();
+  const data = storeDenseRow(host, row);
+  const directory = buildRowIndex(host, data, { first: 0, last: 1 }).at;
+  const values = allocateArray(host, f64(options.width));
+  createTileExplainer(host, options, data)({ count: 1, directory, values: values.byteOffset });
+  const copy = values.slice();
+  arena.release(mark);
+  return copy;
 }

@@ -1,5 +1,7 @@
 // The trees of a saved model for explanations: each leaf's contribution to one score, and the weight of the training
 // rows in each node.
+import type { KernelContext } from '../../../engine/dataset/rows/row-index.ts';
+import { allocateArray, f64 } from '../../core/solver/buffers.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { tensorAddress } from '../../core/warm-start-checks.ts';
 import type { TrainedModel } from '../../core/model.ts';
@@ -9,9 +11,7 @@ import type { TreesMetadata } from '../stored.ts';
 
 export type WeightedTree = ReturnType<typeof createWeightedTree>;
 
-/** Share of a node's training rows that go to a child; 0.5 if the node's weight is unknown or 0. */
-export const childShare = (tree: WeightedTree, child: number, node: number): number =>
-  tree.weight(node) > 0 ? tree.weight(child) / tree.weight(node) : 0.5;
+export type TreeSummary = ReturnType<typeof summarizeTrees>;
 
 /** The trees behind one score. Regression and two-class models have a single score; others have one per class. */
 export type ScoreTrees = {
@@ -20,20 +20,61 @@ export type ScoreTrees = {
   readonly offset: number;
 };
 
-/** Weights of the nodes. LightGBM may omit a split's weight; it is then computed as the sum over its children. */
-function nodeWeights({ nodes, column, child }: TreeView, notes: Float32Array): Float64Array {
-  const weights = Float64Array.from({ length: nodes }, (_, node) => notes[2 * node + 1]!);
-  // Children have larger numbers than their parent.
-  for (let node = nodes - 1; node >= 0; node--) {
-    if (column(node) < 0 || weights[node] !== 0) continue;
-    weights[node] = weights[child(node)]! + weights[child(node) + 1]!;
+/**
+ * Runs `shap_prepare` on all trees. If they vote, `classIndex` is the class to explain. `means` has the mean of each
+ * score. `inputs` are the columns that splits read; the `feature` of an encoding is the column that it encodes.
+ */
+export function summarizeTrees(host: KernelContext, trained: TrainedModel, classIndex: number) {
+  const { arena, kernels } = host;
+  const {
+    trees: length,
+    features,
+    outputs,
+    link,
+    classes,
+    ...facts
+  } = trained.facts as TreesMetadata;
+  const at = (name: string) => tensorAddress(trained, name);
+  const starts = arena.i32.subarray(at('starts') / 4);
+  const counts = Array.from({ length }, (_, t) => starts[2 * t + 2]! - starts[2 * t]!);
+  const encodings = viewEncodings(arena, trained);
+  const columns = features + encodings.length;
+  const allNumbers = arena.allocate(8 * starts[2 * length]!);
+  const splits = allocateArray(host, f64(2 * columns)).fill(0);
+  const subtrees = allocateArray(host, f64(3 * counts.reduce((a, b) => Math.max(a, b), 0)));
+  const offset = classes.length === 0 ? facts.offset : 0;
+  const means = new Array<number>(classes.length === 0 || link === 'votes' ? 1 : outputs).fill(
+    offset,
+  );
+  const scale = link === 'votes' ? 1 / length : 1;
+  const trees = counts.map((count, t) => {
+    const first = starts[2 * t]!;
+    const [tree, words] = [at('nodes') + 16 * first, at('words') + 4 * starts[2 * t + 1]!];
+    const [notes, numbers] = [at('notes') + 8 * first, allNumbers + 8 * first];
+    kernels.shap_prepare(
+      count,
+      classIndex,
+      scale,
+      tree,
+      words,
+      notes,
+      numbers,
+      splits.byteOffset,
+      subtrees.byteOffset,
+    );
+    means[t % means.length]! += subtrees[0]!;
+    return { count, tree, words, numbers, height: subtrees[1]! };
+  });
+  const inputs = [];
+  for (let column = 0; column < columns; column++) {
+    if (splits[2 * column + 1] === 0) continue;
+    const feature = column < features ? column : encodings[column - features]!.column;
+    inputs.push({ column, feature, gain: splits[2 * column]! });
   }
-  return weights;
+  return { trees, means, offset, columns, inputs };
 }
 
-/** `leafValues`: what each leaf adds to the score. */
-function createWeightedTree(tree: TreeView, notes: Float32Array, leafValues: Float64Array) {
-  const weights = nodeWeights(tree, notes);
+function createWeightedTree(tree: TreeView, numbers: Float64Array) {
   const { nodes, column, child, goesLeft } = tree;
   return {
     nodes,
@@ -42,40 +83,24 @@ function createWeightedTree(tree: TreeView, notes: Float32Array, leafValues: Flo
     goesLeft,
     /** The largest value that goes left; undefined if the split is by a set of categories. */
     threshold: (node: number) => (tree.has(node, 'category') ? undefined : tree.value(node)),
-    gain: (node: number) => notes[2 * node]!,
-    /** Weight of the training rows in the node. */
-    weight: (node: number) => weights[node]!,
-    value: (node: number) => leafValues[node]!,
+    /** Share of a split's training rows that go left. */
+    leftShare: (node: number) => numbers[node]!,
+    /** What a leaf adds to the score. */
+    value: (node: number) => numbers[node]!,
   };
 }
 
-/** Groups a model's trees by the score that they add to. If the trees vote, `classIndex` is the class to explain. */
+/** Groups a model's trees by the score that they add to. */
 export function readScoreTrees(
   arena: Arena,
   trained: TrainedModel,
-  classIndex: number,
+  { trees, means, offset }: TreeSummary,
 ): readonly ScoreTrees[] {
-  const { trees, features, outputs, link, offset, classes } = trained.facts as TreesMetadata;
   const from = (name: string) => arena.i32.subarray(tensorAddress(trained, name) / 4);
-  const share = link === 'votes' ? 1 / trees : 1;
-  let notes = tensorAddress(trained, 'notes') / 4;
   const values = { nodes: from('nodes'), starts: from('starts'), words: from('words') };
   const encodings = viewEncodings(arena, trained);
-  const all = listDecodedTrees({ ...values, encodings }, { trees, features }).map((tree) => {
-    const leafValue = (node: number) => {
-      const votes = tree.votes(node);
-      return votes ? (votes.find(([to]) => to === classIndex)?.[1] ?? 0) : tree.value(node);
-    };
-    const leafValues = Float64Array.from(
-      { length: tree.nodes },
-      (_, node) => share * leafValue(node),
-    );
-    const treeStats = arena.f32.subarray(notes, (notes += 2 * tree.nodes));
-    return createWeightedTree(tree, treeStats, leafValues);
-  });
-  if (classes.length === 0) return [{ trees: all, offset }];
-  const scores = link === 'votes' ? 1 : outputs;
-  return Array.from({ length: scores }, (_, k) => {
-    return { trees: all.filter((_tree, t) => t % scores === k), offset: 0 };
-  });
+  const all = listDecodedTrees({ ...values, encodings }, trained.facts as TreesMetadata).map(
+    (tree, t) => createWeightedTree(tree, arena.f64.subarray(trees[t]!.numbers / 8)),
+  );
+  return means.map((_, k) => ({ trees: all.filter((_tree, t) => t % means.length === k), offset }));
 }

@@ -4,6 +4,7 @@ import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import { findTensor } from '../../core/axes.ts';
 import type { Tensor, TrainedModel } from '../../core/model.ts';
 import { packEncodings, readEncodings, type Encoding } from '../encodings.ts';
+import type { RowEncodings, TrainingBins } from './rows.ts';
 
 export function viewEncodings(arena: Arena, trained: TrainedModel): readonly Encoding[] {
   const { at = 0, shape: [length = 0] = [] } = findTensor(trained, 'encodings') ?? {};
@@ -22,4 +23,13 @@ export function attachEncodings(
     ...tensors.filter(({ name }) => name !== 'encodings'),
     { name: 'encodings', shape: [words.length], at: allocateIntegers(arena, words), type: 'I32' },
   ];
+}
+
+/** Where workers find a model's encodings; undefined if it has none. */
+export function locateEncodings(
+  trained: TrainedModel,
+  trainingBins?: TrainingBins,
+): RowEncodings | undefined {
+  const tensor = findTensor(trained, 'encodings');
+  return tensor && { at: tensor.at, length: tensor.shape[0]!, trainingBins };
 }

@@ -1,0 +1,75 @@
+// The SHAP values of every row of a data set, for tree and linear models.
+import { setImmediate } from 'node:timers/promises';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { iterateParts } from '../../engine/dataset/rows/parts.ts';
+import type { Session } from '../core/model.ts';
+import { buildRowIndex, storageCode, unpackBytes } from '../core/parallel/rows.ts';
+import { allocateArray, f32, viewRecord } from '../core/solver/buffers.ts';
+import type { Explainer } from './explanation.ts';
+import { orderByColumn } from './fields.ts';
+
+/** The SHAP values of some rows. A row's values and the base value add up to its raw score. */
+export type ShapValues = {
+  /** Feature names, in the order of the data; for a matrix, column numbers. Trees omit the features that they never split on. */
+  readonly features: readonly string[];
+  /** The raw score when no feature is known. */
+  readonly baseValue: number;
+  /** For each row, one value per entry of `features`. */
+  readonly values: readonly Float64Array[];
+};
+
+/** The most SHAP values that are computed at a time. */
+const partValues = 2 ** 20;
+/** Rows that the calling thread explains between two turns of the event loop. */
+const rowsPerTurn = 16;
+
+export const listShapFeatures = ({ fields }: Explainer): readonly string[] =>
+  orderByColumn(fields).map((i) => fields[i]!.name);
+
+async function explainEachRow(
+  { host, signal }: Session,
+  { fields, sharesOf }: Explainer,
+  data: Samples,
+) {
+  const order = orderByColumn(fields);
+  const { at } = buildRowIndex(host, data, { first: 0, last: data.rows });
+  const row = allocateArray(host, f32(data.columns));
+  const work = host.arena.allocate(unpackBytes(data, 0));
+  const flat = new Float64Array(data.rows * order.length);
+  let baseValue = NaN;
+  for (let i = 0; i < data.rows; i++) {
+    if (i % rowsPerTurn === rowsPerTurn - 1) await setImmediate();
+    signal.throwIfAborted();
+    host.kernels.row_dense(
+      storageCode[data.storage],
+      at + 16 * i,
+      data.columns,
+      data.scale,
+      row.byteOffset,
+      work,
+    );
+    const { mean, adds } = await sharesOf(row);
+    order.forEach((field, j) => (flat[i * order.length + j] = adds[field]!));
+    baseValue = mean;
+  }
+  return { baseValue, flat };
+}
+
+/** Yields the SHAP values of consecutive parts of the data. A single row is not worth waking the workers. */
+export async function* iterateShapValues(
+  session: Session,
+  explainer: Explainer,
+  data: Samples,
+): AsyncGenerator<Omit<ShapValues, 'features'>> {
+  const width = explainer.fields.length;
+  for (const [, part] of iterateParts(session.host, data, Math.ceil(partValues / (width + 16)))) {
+    const { baseValue, flat } =
+      explainer.explainRows && part.rows > 1
+        ? { baseValue: explainer.mean, flat: (await explainer.explainRows(part)).slice() }
+        : await explainEachRow(session, explainer, part);
+    yield {
+      baseValue,
+      values: Array.from({ length: part.rows }, (_, i) => viewRecord(flat, i, width)),
+    };
+  }
+}
