@@ -101,6 +101,7 @@ export * from './topics/words';
 export { topics_longest, topics_periods, topics_typical } from './topics/documents';
 export { trees_values, trees_sample, trees_cuts, trees_bins, trees_transpose, trees_weights } from './trees/bins';
 export { trees_score } from './trees/walk';
+export { trees_score_sparse } from './trees/walk-sparse';
 export { shap_add, shap_gather, shap_prepare, shap_score } from './trees/shap';
 export { trees_compile, trees_inputs } from './trees/compile';
 export { trees_quantize } from './trees/quantized';

@@ -150,6 +150,33 @@ export function exp64x2(x: v128): v128 {
   return f64x2.mul(p, i64x2.add(i64x2.shl(shifted, 52), one));
 }
 
+/** The constants of log64x2. Never written. */
+const LOG64: usize = memory.data<f64>([
+  1.0 / 19, 1.0 / 17, 1.0 / 15, 1.0 / 13, 1.0 / 11, 1.0 / 9, 1.0 / 7, 1.0 / 5, 1.0 / 3, 1, 0.7071067811865477, 0.6931471805599453,
+]);
+
+/** ln x for two f64 lanes, bit-identical to log64. */
+// @ts-ignore: decorator
+@inline
+export function log64x2(x: v128): v128 {
+  // Subtracting the bits of the smallest m makes the exponent change there instead of at 1.
+  const shifted = i64x2.sub(x, v128.load64_splat(LOG64, 80)), one = v128.load64_splat(LOG64, 72);
+  const m = i64x2.sub(x, i64x2.shl(i64x2.shr_u(shifted, 52), 52));
+  const exponent = f64x2.convert_low_i32x4_s(i32x4.shr_s(v128.shuffle<i32>(shifted, shifted, 1, 3, 1, 3), 20));
+  const s = f64x2.div(f64x2.sub(m, one), f64x2.add(m, one)), q = f64x2.mul(s, s);
+  let sum = v128.load64_splat(LOG64);
+  sum = f64x2.add(f64x2.mul(sum, q), v128.load64_splat(LOG64, 8));
+  sum = f64x2.add(f64x2.mul(sum, q), v128.load64_splat(LOG64, 16));
+  sum = f64x2.add(f64x2.mul(sum, q), v128.load64_splat(LOG64, 24));
+  sum = f64x2.add(f64x2.mul(sum, q), v128.load64_splat(LOG64, 32));
+  sum = f64x2.add(f64x2.mul(sum, q), v128.load64_splat(LOG64, 40));
+  sum = f64x2.add(f64x2.mul(sum, q), v128.load64_splat(LOG64, 48));
+  sum = f64x2.add(f64x2.mul(sum, q), v128.load64_splat(LOG64, 56));
+  sum = f64x2.add(f64x2.mul(sum, q), v128.load64_splat(LOG64, 64));
+  sum = f64x2.add(f64x2.mul(sum, q), one);
+  return f64x2.add(f64x2.mul(f64x2.add(s, s), sum), f64x2.mul(exponent, v128.load64_splat(LOG64, 88)));
+}
+
 /** ln(1 + e) for 0 ≤ e ≤ 1. For small e it is 2·artanh(e / (2 + e)), which keeps the relative accuracy. */
 // @ts-ignore: decorator
 @inline

@@ -3223,6 +3223,106 @@ export function trees_cuts_6(count: i32, values: usize, zeros: i32, most: i32, c
   }
   return <i32>((cut - cuts) >>> 2) + 1;
 }
+@inline
+export function markBytes$1(d: i32): usize {
+  return <usize>((d + 31) >> 5) << 2;
+}
+export function unpackSparseRows$1(count: i32, directory: usize, d: i32, addresses: usize, to: usize, marks: usize): void {
+  const rowBytes = <usize>d << 2, marksStride = markBytes$1(d);
+  memory.fill(marks, 0, <usize>count * marksStride);
+  for (const end = addresses + (<usize>count << 2); addresses < end; addresses += 4, directory += 16, to += rowBytes, marks += marksStride) {
+    const columns = load<usize>(directory), values = load<usize>(directory, 4), last = <usize>load<i32>(directory, 8) << 2;
+    store<usize>(addresses, to);
+    for (let at: usize = 0; at < last; at += 4) {
+      const column = load<u32>(columns + at), word = marks + (<usize>(column >> 5) << 2);
+      store<u32>(word, load<u32>(word) | (<u32>1 << (column & 31)));
+      store<f32>(to + (<usize>column << 2), load<f32>(values + at));
+    }
+  }
+}
+export function unpackDenseRows$1(storage: i32, count: i32, directory: usize, d: i32, addresses: usize, to: usize, pairs: usize): void {
+  const rowBytes = <usize>d << 2;
+  for (const end = addresses + (<usize>count << 2); addresses < end; addresses += 4, directory += 16) {
+    if (storage == STORAGE_F32$1) {
+      store<usize>(addresses, load<usize>(directory));
+      continue;
+    }
+    const values = pairs + (<usize>(d + 16) << 2);
+    const n = <usize>unpackDense$4(storage, d, load<usize>(directory), 1, pairs, values) << 2;
+    memory.fill(to, 0, rowBytes);
+    for (let j: usize = 0; j < n; j += 4) store<f32>(to + (<usize>load<u32>(pairs + j) << 2), load<f32>(values + j));
+    store<usize>(addresses, to);
+    to += rowBytes;
+  }
+}
+export const MISSING_LEFT$1: i32 = 1;
+export const SIZED$1: i32 = 16;
+export const ZERO_MISSING$1: i32 = 32;
+export const CATEGORY$1: i32 = 2;
+export function goesRight$1(x: f32, node: usize, flags: i32, words: usize): i32 {
+  if (!(flags & CATEGORY$1)) {
+    return abs<f32>(x) <= 1e-35 ? ~flags & MISSING_LEFT$1 : i32(!(x <= load<f32>(node, 4)));
+  }
+  const set = words + (<usize>load<i32>(node, 4) << 2);
+  if (!(x > -1 && x < 32 * <f32>load<i32>(set))) return 1;
+  const category = <i32>x;
+  return ~(load<i32>(set + (<usize>(category >> 5) << 2), 4) >> (category & 31)) & 1;
+}
+@inline
+export function findLeaf$1(tree: usize, row: usize, marks: usize, scale: f32, words: usize): usize {
+  let node = tree, column = load<i32>(node);
+  while (column >= 0) {
+    const isZero = marks != 0 && !((load<u32>(marks + (<usize>(column >> 5) << 2)) >> (column & 31)) & 1);
+    const x: f32 = isZero ? 0 : scale * load<f32>(row + (<usize>column << 2)), flags = load<i32>(node, 12);
+    let right = i32(!(x <= load<f32>(node, 4)));
+    if (x != x) right = ~flags & MISSING_LEFT$1;
+    else if (flags & (SIZED$1 | ZERO_MISSING$1)) right = goesRight$1(x, node, flags, words);
+    else if (flags & CATEGORY$1) {
+      const category = <u32>x, set = words + (<usize>load<i32>(node, 4) << 2);
+      right = ~(load<u32>(set + ((category >> 5) << 2)) >> (category & 31)) & 1;
+    }
+    node = tree + (<usize>(load<i32>(node, 8) + right) << 4);
+    column = load<i32>(node);
+  }
+  return node;
+}
+export const MIXTURE$1: i32 = 8;
+export const CLASS$1: i32 = 4;
+@inline
+export function addLeaf$1(leaf: usize, words: usize, treeScore: usize, scores: usize): void {
+  const flags = load<i32>(leaf, 12), offset = <usize>load<i32>(leaf, 4) << 2;
+  if (flags & MIXTURE$1) {
+    const list = words + offset, end = list + (<usize>load<i32>(list) << 3);
+    for (let at = list; at < end; at += 8) {
+      const cell = scores + (<usize>load<i32>(at, 4) << 2);
+      store<f32>(cell, load<f32>(cell) + load<f32>(at, 8));
+    }
+    return;
+  }
+  const cell = flags & CLASS$1 ? scores + offset : treeScore;
+  store<f32>(cell, load<f32>(cell) + (flags & CLASS$1 ? 1 : load<f32>(leaf, 4)));
+}
+export function trees_score_15(
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, trees: i32, starts: usize, nodes: usize,
+  words: usize, bags: usize, bagBytes: i32, row: i32, scores: usize, work: usize,
+): void {
+  const addresses = work, rows = addresses + ((<usize>count << 2) + 15 & ~15), stride = <usize>(K + 1) << 2;
+  const rowsEnd = rows + <usize>count * (<usize>d << 2), isSparse = storage > STORAGE_F32$1, marksStride = markBytes$1(d);
+  if (isSparse) unpackSparseRows$1(count, directory, d, addresses, rows, rowsEnd);
+  else unpackDenseRows$1(storage, count, directory, d, addresses, rows, rowsEnd);
+  for (let t = 0; t < trees; t++) {
+    const start = starts + (<usize>t << 3), tree = nodes + (<usize>load<i32>(start) << 4), score = <usize>(t % K) << 2;
+    const bag = bags + <usize>t * <usize>bagBytes, lists = words + (<usize>load<i32>(start, 4) << 2);
+    for (let i = 0; i < count; i++) {
+      if (bags && (load<u8>(bag + ((row + i) >> 3)) >> ((row + i) & 7)) & 1) continue;
+      const to = scores + <usize>i * stride, voters = to + (<usize>K << 2);
+      const x = load<usize>(addresses + (<usize>i << 2));
+      const leaf = isSparse ? findLeaf$1(tree, x, rowsEnd + <usize>i * marksStride, scale, lists) : findLeaf$1(tree, x, 0, scale, lists);
+      addLeaf$1(leaf, lists, to + score, to);
+      store<f32>(voters, load<f32>(voters) + 1);
+    }
+  }
+}
 export function searchCumulative$1(n: i32, ends: usize, target: f64): i32 {
   let first = 0, last = n - 1;
   while (first < last) {

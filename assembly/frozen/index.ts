@@ -202,4 +202,5 @@ export { kmeans_pack_9 } from './eda83ea8';
 export { kmeans_assign_dense_19 } from './eda83ea8';
 export { parse_named_ratings_19 } from './eda83ea8';
 export { trees_cuts_6 } from './eda83ea8';
+export { trees_score_15 } from './eda83ea8';
 export { forest_begin_5 } from './eda83ea8';

@@ -109,7 +109,7 @@ function countDistinct(count: i32, keys: usize, zeros: i32, to: usize): i32 {
       zeros = 0;
     } else {
       if (x != x) break;
-      const first = i;
+      const first = i++;
       while (i < count && fromSortKey(load<u32>(keys + (<usize>i << 2))) == x) i++;
       store<f32>(at, x);
       store<i32>(at, i - first, 4);
@@ -182,14 +182,15 @@ function weightTails(n: i32, total: i32, maxBins: i32, ignoresGaps: i32, pairs: 
   let sum: f64 = 0, before = 0;
   for (let i = 0; i < n; i++, pairs += 8) {
     const count = load<i32>(pairs, 4), after = total - before - count;
-    let factor = meanBinRows / (minRows + GROWTH * <f64>min(before, after));
+    const binRows = minRows + GROWTH * <f64>min(before, after);
+    let factor = binRows < meanBinRows ? meanBinRows / binRows : 1;
     if (ignoresGaps) factor = total > TAIL_ROWS ? factor : 1;
     else if (factor > 1) {
       const gap = abs(<f64>load<f32>(before < after ? pairs + 8 : pairs - 8) - <f64>load<f32>(pairs));
       const limit = gap / span * <f64>total / <f64>count;
       if (limit < factor) factor = limit;
     }
-    store<f32>(pairs, <f32>(<f64>count * max<f64>(1, factor)), 4);
+    store<f32>(pairs, factor > 1 ? <f32>(<f64>count * factor) : <f32>count, 4);
     sum += <f64>load<f32>(pairs, 4);
     before += count;
   }
@@ -204,7 +205,7 @@ function weightTails(n: i32, total: i32, maxBins: i32, ignoresGaps: i32, pairs: 
  */
 export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, ignoresGaps: i32, cuts: usize, work: usize): i32 {
   const pairs = work + 8192 + (<usize>count << 2), n = countValues(count, values, zeros, work, pairs);
-  for (let i: usize = 0; i < 1024; i += 4) store<f32>(cuts + i, f32.POSITIVE_INFINITY);
+  for (let i: usize = 0; i < 1024; i += 16) v128.store(cuts + i, f32x4.splat(f32.POSITIVE_INFINITY));
   let total = 0;
   for (let i = 0; i < n; i++) total += load<i32>(pairs + (<usize>i << 3), 4);
   if (n == 0) return 1;
@@ -225,26 +226,19 @@ export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, ign
   return <i32>((cut - cuts) >>> 2) + 1;
 }
 
-/** The bin of a number, by a branchless binary search in 8 steps. */
+/** The bin of a number, by a branchless binary search. */
 // @ts-ignore: decorator
 @inline
-function searchBin(x: f32, cuts: usize): i32 {
+function searchBin(x: f32, bins: i32, cuts: usize): i32 {
   let at = cuts;
-  at += select<usize>(512, 0, load<f32>(at, 508) < x);
-  at += select<usize>(256, 0, load<f32>(at, 252) < x);
-  at += select<usize>(128, 0, load<f32>(at, 124) < x);
-  at += select<usize>(64, 0, load<f32>(at, 60) < x);
-  at += select<usize>(32, 0, load<f32>(at, 28) < x);
-  at += select<usize>(16, 0, load<f32>(at, 12) < x);
-  at += select<usize>(8, 0, load<f32>(at, 4) < x);
-  at += select<usize>(4, 0, load<f32>(at) < x);
-  return select<i32>(<i32>((at - cuts) >>> 2), MISSING, x == x);
+  for (let step = <usize>2 << <usize>(32 - clz(bins - 1)); step >= 4; step >>= 1) at += step & -usize(load<f32>(at + step - 4) < x);
+  return x == x ? <i32>((at - cuts) >>> 2) : MISSING;
 }
 
 // @ts-ignore: decorator
 @inline
 export function findBin(x: f32, kind: i32, cuts: usize): i32 {
-  if (kind > 0) return searchBin(x, cuts);
+  if (kind > 0) return searchBin(x, kind, cuts);
   return x >= 0 && x < <f32>-kind ? <i32>x : MISSING;
 }
 

@@ -17,12 +17,8 @@ import { CATEGORY, CLASS, MISSING_LEFT, MIXTURE } from './walk';
 
 /** Binary search: the first of n rows whose cumulative weight, in `ends` (f64), exceeds `target`. */
 function searchCumulative(n: i32, ends: usize, target: f64): i32 {
-  let first = 0, last = n - 1;
-  while (first < last) {
-    const middle = (first + last) >> 1;
-    if (load<f64>(ends + (<usize>middle << 3)) > target) last = middle;
-    else first = middle + 1;
-  }
+  let first = 0;
+  for (; n > 1; n -= n >> 1) first += n >> 1 & -i32(load<f64>(ends + (<usize>(first + (n >> 1) - 1) << 3)) <= target);
   return first;
 }
 
@@ -77,7 +73,7 @@ export function forest_begin(job: usize, counts: usize, bag: usize, ends: usize,
   for (let i = 0; i < field(job, COLUMNS); i++) {
     const column = load<i32>(order + (<usize>i << 2));
     if (!isCategory(job, column)) continue;
-    if (!hasTotals) sumNode(job, 0, rowCount);
+    if (!hasTotals) sumRoot(job, rowCount);
     hasTotals = true;
     readBins(job, column, 0, rowCount);
     rankCategories(job, rowCount, classSeed, columnRanks(job, column));
@@ -89,30 +85,38 @@ function sumNode(job: usize, lo: i32, m: i32): bool {
   const K = field(job, CLASSES), totals = fieldAddress(job, TOTALS);
   const targets = fieldAddress(job, TREE_TARGETS) + (<usize>lo << 2), weights = fieldAddress(job, TREE_WEIGHTS) + (<usize>lo << 2);
   const end = <usize>m << 2, first = m > 0 ? load<i32>(targets) : 0;
-  let W: f64 = 0, squares: f64 = 0, differs = false, top = first;
-  if (K > 0) for (let i: usize = 0; i < end; i += 4) store<f64>(totals + (<usize>load<i32>(targets + i) << 3), 0);
-  for (let i: usize = 0; i < end; i += 4) {
-    const y = load<i32>(targets + i), w = <f64>load<f32>(weights + i);
-    differs = differs || y != first;
-    W += w;
-    if (K == 0) {
-      squares += w * <f64>reinterpret<f32>(y);
-      continue;
-    }
-    const cell = totals + (<usize>y << 3), classWeight = load<f64>(cell);
-    squares += w * (classWeight + classWeight + w);
-    store<f64>(cell, classWeight + w);
-  }
-  if (K > 0) {
+  let W: f64 = 0, squares: f64 = 0, changedBits = 0;
+  if (K == 0) {
     for (let i: usize = 0; i < end; i += 4) {
-      const y = load<i32>(targets + i);
-      if (load<f64>(totals + (<usize>y << 3)) > load<f64>(totals + (<usize>top << 3))) top = y;
+      const w = <f64>load<f32>(weights + i);
+      changedBits |= load<i32>(targets + i) ^ first;
+      W += w;
+      squares += w * <f64>load<f32>(targets + i);
+    }
+  } else {
+    for (let i = 0; i < min(K, m); i++) store<f64>(totals + (<usize>(K <= m ? i : load<i32>(targets + (<usize>i << 2))) << 3), 0);
+    for (let i: usize = 0; i < end; i += 4) {
+      const y = load<i32>(targets + i), w = <f64>load<f32>(weights + i), cell = totals + (<usize>y << 3), classWeight = load<f64>(cell);
+      changedBits |= y ^ first;
+      W += w;
+      squares += w * (classWeight + classWeight + w);
+      store<f64>(cell, classWeight + w);
     }
   }
   store<f64>(job + WEIGHT, W);
   store<f64>(job + SQUARES, squares);
-  store<i32>(job + TOP, top);
-  return differs;
+  store<i32>(job + TOP, first);
+  return changedBits != 0;
+}
+
+/** Computes the totals of the root's m rows, and their most frequent class. */
+function sumRoot(job: usize, m: i32): void {
+  sumNode(job, 0, m);
+  const totals = fieldAddress(job, TOTALS), targets = fieldAddress(job, TREE_TARGETS);
+  for (let i = 0; i < m && field(job, CLASSES) > 0; i++) {
+    const y = load<i32>(targets + (<usize>i << 2));
+    if (load<f64>(totals + (<usize>y << 3)) > load<f64>(totals + (<usize>field(job, TOP) << 3))) store<i32>(job + TOP, y);
+  }
 }
 
 /**

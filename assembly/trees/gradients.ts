@@ -13,7 +13,7 @@
 //   6 Tweedie    half the deviance of μ = e^s, of power ρ            b − a            (ρ − 1) a + (2 − ρ) b
 //
 // with a = y μ^(1 − ρ) and b = μ^(2 − ρ): Poisson's for ρ = 1, gamma's for ρ = 2.
-import { HASH_RANGE, exp64, exp64x2, isHeldOut, log64, mix } from '../math';
+import { HASH_RANGE, exp64x2, isHeldOut, log64x2, mix } from '../math';
 import { hsum64 } from '../simd';
 
 const SOFTMAX: i32 = 1;
@@ -202,8 +202,15 @@ function huberRows(
 /** e^x */
 // @ts-ignore: decorator
 @inline
-function signedExp(x: f64): f64 {
-  return x > 0 ? 1 / exp64(-x) : exp64(x);
+function signedExp(x: v128): v128 {
+  const e = exp64x2(f64x2.neg(f64x2.abs(x)));
+  return v128.bitselect(f64x2.div(splatConstant(ONE), e), e, f64x2.gt(x, f64x2.splat(0)));
+}
+
+/** The numeric targets of two rows. */
+@inline
+function loadTargets(directory: usize): v128 {
+  return f64x2.promote_low_f32x4(v128.load32_lane(directory + 28, v128.load32_zero(directory + 12), 1));
 }
 
 /**
@@ -214,24 +221,33 @@ function tweedieRows(
   count: i32, scores: usize, directory: usize, weights: usize, gScale: f64, hScale: f64, base: f64, rho: f64, sizes: usize,
   to: usize, work: usize,
 ): void {
-  const p = 1 - rho, q = 2 - rho;
-  let gradientSum = load<f64>(sizes), hessianSum = load<f64>(sizes, 8);
-  for (; count > 0; count--, scores += 4, directory += 16, weights += 4, to += 8, work += 8) {
-    const y = <f64>load<f32>(directory, 12), s = base + <f64>load<f32>(scores);
-    const a = p == 0 ? y : y * signedExp(p * s), b = q == 0 ? 1 : signedExp(q * s), h = q * b - p * a;
-    const v = load<f64>(work), w = <f64>load<f32>(weights);
-    store<i64>(to, quantize(v * (b - a), v * h, gScale, hScale, load<f64>(work, NOISE)));
-    gradientSum += w * (a + b);
-    hessianSum += w * h;
-    let loss = b;
-    if (q == 0) loss = a - 1 - log64(y) + s;
-    else if (p != 0) loss = b / q - a / p + (y > 0 ? signedExp(q * log64(y)) / p / q : 0);
-    else if (y > 0) loss += y * (log64(y) - s) - y;
-    store<f64>(work, loss, ERROR);
-    store<f64>(work, 0, SUM);
+  const p = f64x2.splat(1 - rho), q = f64x2.splat(2 - rho), bases = f64x2.splat(base), zero = f64x2.splat(0);
+  for (let i: usize = 0; i < <usize>count; i += 2) {
+    const s = f64x2.add(bases, f64x2.promote_low_f32x4(v128.load64_zero(scores + (i << 2))));
+    v128.store(work + (i << 3), signedExp(f64x2.mul(q, s)), SUM);
   }
-  store<f64>(sizes, gradientSum);
-  store<f64>(sizes, hessianSum, 8);
+  for (let i: usize = 0; i < <usize>count; i += 2) v128.store(work + (i << 3), log64x2(loadTargets(directory + (i << 4))), ERROR);
+  let sums = v128.load(sizes);
+  for (; count > 0; count -= 2, scores += 8, directory += 32, weights += 8, to += 16, work += 16) {
+    const y = loadTargets(directory), s = f64x2.add(bases, f64x2.promote_low_f32x4(v128.load64_zero(scores)));
+    const a = rho == 1 ? y : f64x2.mul(y, signedExp(f64x2.mul(p, s))), b = v128.load(work, SUM), logY = v128.load(work, ERROR);
+    const h = f64x2.sub(f64x2.mul(q, b), f64x2.mul(p, a)), v = v128.load(work), g = f64x2.mul(v, f64x2.sub(b, a));
+    storeCells(to, quantizePair(g, f64x2.mul(v, h), f64x2.splat(gScale), f64x2.splat(hScale), v128.load(work, NOISE), splatConstant(MAGIC)), count > 1);
+    const w = f64x2.promote_low_f32x4(v128.load64_zero(weights)), gSizes = f64x2.mul(w, f64x2.add(a, b)), hSizes = f64x2.mul(w, h);
+    sums = f64x2.add(sums, v128.shuffle<f64>(gSizes, hSizes, 0, 2));
+    if (count > 1) sums = f64x2.add(sums, v128.shuffle<f64>(gSizes, hSizes, 1, 3));
+    const isPositive = f64x2.gt(y, zero);
+    let loss: v128;
+    if (rho == 1) loss = f64x2.add(b, v128.and(isPositive, f64x2.sub(f64x2.mul(y, f64x2.sub(logY, s)), y)));
+    else if (rho == 2) loss = f64x2.add(f64x2.sub(f64x2.sub(a, splatConstant(ONE)), logY), s);
+    else {
+      const saturated = f64x2.div(f64x2.div(signedExp(f64x2.mul(q, logY)), p), q);
+      loss = f64x2.add(f64x2.sub(f64x2.div(b, q), f64x2.div(a, p)), v128.and(isPositive, saturated));
+    }
+    v128.store(work, loss, ERROR);
+    v128.store(work, zero, SUM);
+  }
+  v128.store(sizes, sums);
 }
 
 /**
@@ -245,7 +261,7 @@ function squaredOrQuantileRows(
   let minResidual = v128.load64_splat(range), maxResidual = v128.load64_splat(range, 8);
   const half = splatConstant(HALF), magic = splatConstant(MAGIC);
   for (; count > 0; count -= 2, scores += 8, directory += 32, to += 16, work += 16) {
-    const y = f64x2.promote_low_f32x4(v128.load32_lane(directory + 28, v128.load32_zero(directory + 12), 1));
+    const y = loadTargets(directory);
     const s = f64x2.promote_low_f32x4(v128.load64_zero(scores)), r = f64x2.sub(f64x2.add(f64x2.splat(base), s), y);
     const gradient = v128.bitselect(f64x2.splat(-alpha), f64x2.splat(1 - alpha), f64x2.lt(r, f64x2.splat(0)));
     const v = v128.load(work), g = f64x2.mul(v, alpha > 0 ? gradient : r);
@@ -261,12 +277,19 @@ function squaredOrQuantileRows(
 }
 
 /** ln x, not inlined: its code would take registers from a loop that seldom needs it. */
-function logOutlined(x: f64): f64 {
-  return log64(x);
+function logPair(x: v128): v128 {
+  return log64x2(x);
 }
 
-function logPair(x: v128): v128 {
-  return f64x2(logOutlined(f64x2.extract_lane(x, 0)), logOutlined(f64x2.extract_lane(x, 1)));
+/** Moves ln SUM into ERROR for the rows whose weight is not 1. */
+function takeWeightedLogs(count: i32, weights: usize, work: usize): void {
+  for (; count > 0; count -= 2, weights += 8, work += 16) {
+    const isWeighted = f64x2.ne(f64x2.promote_low_f32x4(v128.load64_zero(weights)), splatConstant(ONE));
+    if (!v128.any_true(isWeighted)) continue;
+    const sum = v128.load(work, SUM);
+    v128.store(work, f64x2.add(v128.load(work, ERROR), v128.and(isWeighted, log64x2(sum))), ERROR);
+    v128.store(work, v128.andnot(sum, isWeighted), SUM);
+  }
 }
 
 /**
@@ -279,7 +302,7 @@ function addTrainingLosses(count: i32, weights: usize, work: usize): i32 {
   for (let at = work; done < count && load<i32>(at, TRAIN_MASK) != 0; done++, weights += 4, at += 8) {
     if (load<i64>(at, SUM) > 0) {
       const next = product * load<f64>(at, SUM);
-      if (load<i32>(weights) != reinterpret<i32>(<f32>1) || next > limit) break;
+      if (next > limit) break;
       product = next;
     }
     const w = <f64>load<f32>(weights);
@@ -302,11 +325,10 @@ function addLosses(count: i32, weights: usize, work: usize): void {
   for (count -= done; count > 0; count--, weights += 4, work += 8) {
     const w = f64x2.promote_low_f32x4(v128.load32_splat(weights)), sum = v128.load64_splat(work, SUM);
     const lane = v128.xor(v128.load64_splat(work, TRAIN_MASK), second);
-    let error = v128.load64_splat(work, ERROR);
+    const error = v128.load64_splat(work, ERROR);
     if (load<i64>(work, SUM) > 0) {
       // For rows of weight 1, Σ ln SUM is computed as ln Π SUM. The logarithm is taken only when the product gets huge.
-      if (load<i32>(weights) == reinterpret<i32>(<f32>1)) products = f64x2.mul(products, v128.bitselect(sum, ones, lane));
-      else error = f64x2.add(error, f64x2.splat(logOutlined(load<f64>(work, SUM))));
+      products = f64x2.mul(products, v128.bitselect(sum, ones, lane));
       if (i64x2.bitmask(f64x2.gt(products, limit)) != 0) {
         losses = f64x2.add(losses, logPair(products));
         products = ones;
@@ -351,6 +373,7 @@ export function boost_gradients(
     } else if (link != SOFTMAX) {
       squaredOrQuantileRows(count, rowScores, targets, gScale, hScale, base, link == QUANTILE ? shape : 0, sums + 32, to, work);
     } else softmaxRows(count, rowScores, targets, K, gScale, hScale, to, <usize>n << 3, work);
+    if (link == LOGISTIC || link == SOFTMAX) takeWeightedLogs(count, weights + (<usize>from << 2), work);
     addLosses(count, weights + (<usize>from << 2), work);
   }
   const losses = v128.load(work, TOTALS), weightSums = v128.load(work, TOTALS + 16), rest = logPair(v128.load(work, TOTALS + 32));
@@ -379,11 +402,16 @@ export function boost_spread(
   count: i32, rows: usize, gradients: usize, directory: usize, scores: usize, base: f64, from: f64, step: f64, cells: usize,
 ): void {
   memory.fill(cells, 0, 258 * 8);
-  for (const end = rows + (<usize>count << 2); rows < end; rows += 4) {
-    const row = <usize>load<u32>(rows), y = <f64>load<f32>(directory + (row << 4), 12);
-    const r = y - base - <f64>load<f32>(scores + (row << 2)), at = floor<f64>((r - from) / step);
-    const cell = cells + (<usize>(min<f64>(max<f64>(at, -1), 256) + 1) << 3);
-    store<u64>(cell, load<u64>(cell) + <u64>load<u32>(gradients + (row << 3)));
+  const lowest = f64x2.neg(splatConstant(ONE)), highest = f64x2.splat(256), magic = f64x2.sub(splatConstant(MAGIC), lowest);
+  for (; count > 0; count -= 2, rows += 8) {
+    const a = load<usize>(rows), b = count > 1 ? load<usize>(rows, 4) : a;
+    const y = f64x2.promote_low_f32x4(v128.load32_lane(directory + (b << 4), v128.load32_zero(directory + (a << 4), 12), 1, 12));
+    const s = f64x2.promote_low_f32x4(v128.load32_lane(scores + (b << 2), v128.load32_zero(scores + (a << 2)), 1));
+    const at = f64x2.div(f64x2.sub(f64x2.sub(f64x2.sub(y, f64x2.splat(base)), s), f64x2.splat(from)), f64x2.splat(step));
+    const offsets = i32x4.shl(f64x2.add(f64x2.pmin(f64x2.pmax(lowest, f64x2.floor(at)), highest), magic), 3);
+    const first = cells + <usize>i32x4.extract_lane(offsets, 0), second = cells + <usize>i32x4.extract_lane(offsets, 2);
+    store<u64>(first, load<u64>(first) + <u64>load<u32>(gradients + (a << 3)));
+    if (count > 1) store<u64>(second, load<u64>(second) + <u64>load<u32>(gradients + (b << 3)));
   }
 }
 

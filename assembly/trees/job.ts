@@ -46,7 +46,7 @@ export const COLUMN: usize = 128;
 export const BIN: usize = 132;
 export const MISSING_SIDE: usize = 136;
 export const WEIGHT: usize = 144;
-/** Classification: Σ (weight of a class)². Regression: Σ weight · target. TOP: the most frequent class. */
+/** Classification: Σ (weight of a class)². Regression: Σ weight · target. TOP: the class of a pure node, or the most frequent one of the root. */
 export const SQUARES: usize = 152;
 export const TOP: usize = 160;
 /** 256 bytes for each column: the rank of each category by its mean in the tree's rows. */

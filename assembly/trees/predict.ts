@@ -1,6 +1,6 @@
 // Converts the scores of trees (walk.ts) to predictions, and sums their losses. A row has `width` scores, then the
 // number of trees that scored it. A row that no tree voted on is left out of the sums.
-import { exp64, log1p64, log64 } from '../math';
+import { exp64, exp64x2, log1p64, log64 } from '../math';
 
 /**
  * Link functions for classes. VOTES: scores are divided by the number of trees. LOGISTIC: two classes, and the score
@@ -34,6 +34,22 @@ function inverseLink(link: i32, s: f64): f64 {
   return link == SQUARE ? s * abs<f64>(s) : s;
 }
 
+/** Writes e^(score − the highest score) for `bytes` of scores, and returns the sum. */
+function writeExponentials(bytes: usize, scores: usize, to: usize): f64 {
+  let highest = v128.load32_splat(scores), sum: f64 = 0;
+  for (let at: usize = 4; at < bytes; at += 4) highest = f32x4.pmax(highest, v128.load32_splat(scores + at));
+  for (let at: usize = 0; at < bytes; at += 8) {
+    const e = exp64x2(f64x2.sub(f64x2.promote_low_f32x4(v128.load64_zero(scores + at)), f64x2.promote_low_f32x4(highest)));
+    const rounded = f32x4.demote_f64x2_zero(e);
+    v128.store32_lane(to + at, rounded, 0);
+    sum += f64x2.extract_lane(e, 0);
+    if (at + 4 == bytes) break;
+    v128.store32_lane(to + at, rounded, 1, 4);
+    sum += f64x2.extract_lane(e, 1);
+  }
+  return sum;
+}
+
 /** Writes the probabilities of K classes to `to`, which may be `scores` itself. */
 function writeProbabilities(K: i32, link: i32, scores: usize, voters: f32, to: usize): void {
   if (link == LOGISTIC) {
@@ -46,14 +62,19 @@ function writeProbabilities(K: i32, link: i32, scores: usize, voters: f32, to: u
     for (let k: usize = 0; k < <usize>K << 2; k += 4) store<f32>(to + k, load<f32>(scores + k) / voters);
     return;
   }
-  let maxScore = load<f32>(scores), sum: f64 = 0;
-  for (let k: usize = 0; k < <usize>K << 2; k += 4) maxScore = max(maxScore, load<f32>(scores + k));
-  for (let k: usize = 0; k < <usize>K << 2; k += 4) {
-    const s = <f64>load<f32>(scores + k), e = link == ONE_VS_REST ? sigmoid(s) : exp64(s - <f64>maxScore);
-    store<f32>(to + k, <f32>e);
-    sum += e;
+  const end = <usize>K << 2;
+  let sum: f64 = 0, k: usize = 0;
+  if (link == ONE_VS_REST) {
+    for (let at: usize = 0; at < end; at += 4) {
+      const e = sigmoid(<f64>load<f32>(scores + at));
+      store<f32>(to + at, <f32>e);
+      sum += e;
+    }
+  } else sum = writeExponentials(end, scores, to);
+  for (; k + 4 < end; k += 8) {
+    v128.store64_lane(to + k, f32x4.demote_f64x2_zero(f64x2.div(f64x2.promote_low_f32x4(v128.load64_zero(to + k)), f64x2.splat(sum))), 0);
   }
-  for (let k: usize = 0; k < <usize>K << 2; k += 4) store<f32>(to + k, <f32>(<f64>load<f32>(to + k) / sum));
+  if (k < end) store<f32>(to + k, <f32>(<f64>load<f32>(to + k) / sum));
 }
 
 /**

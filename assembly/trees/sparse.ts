@@ -88,14 +88,31 @@ export function sparse_rest(d: i32, offsets: usize, usual: usize, cells: usize, 
 }
 
 /**
- * Finds a row's bin in a column by binary search of its entries. `rowStart` points to the row's start index. Returns
- * `zeroBin` if the row has no entry in the column.
+ * Finds a row's bin in a column by binary search, and a vector scan of the last 16 entries.
+ * `rowStart` points to the row's start index. Returns `zeroBin` if the row has no entry in the column.
  */
 // @ts-ignore: decorator
 @inline
 export function findSparseBin(rowStart: usize, entries: usize, column: i32, zeroBin: u8): u8 {
-  const end = entries + (<usize>load<u32>(rowStart, 4) << 2), at = seekColumn(entries + (<usize>load<u32>(rowStart) << 2), end, column);
-  return at < end && load<u32>(at) >> 8 == <u32>column ? load<u8>(at) : zeroBin;
+  let at = entries + (load<usize>(rowStart) << 2), bytes = load<usize>(rowStart, 4) - load<usize>(rowStart) << 2;
+  while (bytes > 64) {
+    const half = bytes >> 3 << 2;
+    at += half & -usize(load<u32>(at + half) >> 8 <= <u32>column);
+    bytes -= half;
+  }
+  // Only the column's entry is left below 256 by the exclusive or.
+  const key = i32x4.splat(column << 8);
+  let least = i32x4.splat(-1);
+  if (bytes < 16) for (; bytes > 0; bytes -= 4, at += 4) least = i32x4.min_u(least, v128.xor(key, v128.load32_splat(at)));
+  else {
+    const last = at + bytes - 16, inset = usize(bytes > 32) << 4;
+    const outer = i32x4.min_u(v128.xor(key, v128.load(at)), v128.xor(key, v128.load(last)));
+    least = i32x4.min_u(outer, i32x4.min_u(v128.xor(key, v128.load(at + inset)), v128.xor(key, v128.load(last - inset))));
+    least = i32x4.min_u(least, v128.shuffle<i32>(least, least, 2, 3, 0, 1));
+    least = i32x4.min_u(least, v128.shuffle<i32>(least, least, 1, 0, 3, 2));
+  }
+  const bin = <u32>i32x4.extract_lane(least, 0);
+  return <u8>(zeroBin ^ (zeroBin ^ bin) & -u32(bin < 256));
 }
 
 /** codes[row] ← the row's bin in a column, for some rows. */

@@ -14,8 +14,8 @@ import {
 
 /** The last bin. After a split at this bin, all values that are not missing go left. */
 export const LAST_BIN: i32 = 254;
-/** Up to this many rows are sorted by insertion. */
-const INSERTION_SORT_MAX: i32 = 32;
+/** Up to this many rows are sorted by their ranks. */
+const RANK_SORT_MAX: i32 = 32;
 
 /**
  * The score of a split. For classes, a and b are Σ L_k² and Σ R_k². For numbers, a is Σ_L w y, and `sum` is Σ w y
@@ -38,19 +38,32 @@ export function offerSplit(job: usize, column: i32, score: f64, bin: i32, missin
   store<i32>(job + MISSING_SIDE, missingLeft);
 }
 
+/** The keys code · 32 + row of eight rows from `first` on. Rows from m on get the highest key. */
+@inline
+function loadKeys(codes: usize, first: i32, m: i32): v128 {
+  const rows = i16x8.add(i16x8(0, 1, 2, 3, 4, 5, 6, 7), i16x8.splat(<i16>first));
+  const padding = i16x8.shr_u(i16x8.ge_s(rows, i16x8.splat(<i16>m)), 1);
+  return v128.or(v128.or(i16x8.shl(v128.load8x8_u(codes + <usize>first), 5), rows), padding);
+}
+
+/** Places each row at the number of smaller keys, without branches. It reads RANK_SORT_MAX codes. */
+function sortByRank(m: i32, codes: usize, sorted: usize): void {
+  const a = loadKeys(codes, 0, m), b = loadKeys(codes, 8, m), c = loadKeys(codes, 16, m), d = loadKeys(codes, 24, m);
+  for (let i = 0; i < m; i++) {
+    const key = i16x8.splat(<i16>(<i32>load<u8>(codes + i) << 5 | i));
+    const low = i8x16.narrow_i16x8_s(i16x8.gt_s(key, a), i16x8.gt_s(key, b)), high = i8x16.narrow_i16x8_s(i16x8.gt_s(key, c), i16x8.gt_s(key, d));
+    store<i32>(sorted + (<usize>popcnt(i8x16.bitmask(low) | i8x16.bitmask(high) << 16) << 2), i);
+  }
+}
+
 /** Sorts the node's rows, numbered 0 to m − 1, by their codes. */
 export function sortRows(job: usize, m: i32, minCode: i32, maxCode: i32): void {
   const codes = fieldAddress(job, CODES), sorted = fieldAddress(job, SORTED);
-  if (m <= INSERTION_SORT_MAX) {
-    for (let i = 0; i < m; i++) {
-      const key = (<u32>load<u8>(codes + i) << 8) | i;
-      let at = sorted + (<usize>i << 2);
-      for (; at > sorted && load<u32>(at - 4) > key; at -= 4) store<u32>(at, load<u32>(at - 4));
-      store<u32>(at, key);
-    }
-    for (let i: usize = 0; i < <usize>m << 2; i += 4) store<u32>(sorted + i, load<u32>(sorted + i) & 255);
+  if (minCode == maxCode) {
+    for (let i = 0; i < m; i++) store<i32>(sorted + (<usize>i << 2), i);
     return;
   }
+  if (m <= RANK_SORT_MAX) return sortByRank(m, codes, sorted);
   const counts = fieldAddress(job, CELLS);
   memory.fill(counts, 0, <usize>(maxCode - minCode + 1) << 2);
   for (let i = 0; i < m; i++) {
@@ -202,7 +215,7 @@ function scanHistogram(job: usize, column: i32, minCode: i32, maxCode: i32): voi
 /** Tries the splits by a column. CODES has the node's bins, which are between `minCode` and `maxCode`. */
 export function tryColumn(job: usize, column: i32, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
   const K = field(job, CLASSES), range = maxCode - minCode + 1;
-  const sorts = K > 0 ? <i64>range * K > 4 * <i64>m : m <= INSERTION_SORT_MAX;
+  const sorts = K > 0 ? <i64>range * K > 4 * <i64>m : m <= RANK_SORT_MAX;
   if (!sorts) {
     fillCells(job, lo, m, minCode, maxCode);
     scanHistogram(job, column, minCode, maxCode);

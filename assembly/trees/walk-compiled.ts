@@ -96,17 +96,23 @@ function descendRoot(root: usize, at: usize, end: usize, keys: usize, groupBytes
   }
 }
 
-/** Moves the rows of a list one level down, and drops those that were at a leaf. Returns the list's new end. */
+/** Moves the rows of a list one level down. */
 // @ts-ignore: decorator
 @inline
-function descendListed(hasSets: bool, list: usize, end: usize): usize {
+function descendListed(hasSets: bool, list: usize, end: usize): void {
+  for (; list < end; list += 8) {
+    const at = load<usize>(list);
+    store<usize>(at, findChild(hasSets, load<usize>(at), load<usize>(list, 4), 0));
+  }
+}
+
+/** Drops the rows of a list that are at a leaf, and returns its new end. It costs about as much as a level. */
+function dropFinished(list: usize, end: usize): usize {
   let to = list;
   for (; list < end; list += 8) {
-    const at = load<usize>(list), keys = load<usize>(list, 4), node = load<usize>(at), child = findChild(hasSets, node, keys, 0);
-    store<usize>(at, child);
-    store<usize>(to, at);
-    store<usize>(to, keys, 4);
-    to += usize(child != node) << 3;
+    const node = load<usize>(load<usize>(list));
+    store<u64>(to, load<u64>(list));
+    to += usize(load<usize>(node, 8) != node) << 3;
   }
   return to;
 }
@@ -119,7 +125,12 @@ function descendToLeaves(hasSets: bool, at: usize, end: usize, tile: usize, grou
     store<usize>(listEnd, tile + (i >> 3) * groupBytes + ((i & 7) << 2), 4);
     listEnd += usize(load<usize>(load<usize>(at), 8) != load<usize>(at)) << 3;
   }
-  while (listEnd > list) listEnd = hasSets ? descendListed(true, list, listEnd) : descendListed(false, list, listEnd);
+  for (; listEnd > list; listEnd = dropFinished(list, listEnd)) {
+    for (let level = 0; level < 4; level++) {
+      if (hasSets) descendListed(true, list, listEnd);
+      else descendListed(false, list, listEnd);
+    }
+  }
 }
 
 /** All rows descend this many levels, even those that are at a leaf. Below, only the others do. */

@@ -49,17 +49,13 @@ export function chooseChild(x: f32, node: usize, words: usize): i32 {
   return right;
 }
 
-/**
- * The leaf that a row reaches in a tree. `marks` is a bitmap of the columns that are set in `row`; the others are
- * uninitialised and count as 0. If `marks` is 0, all columns are set.
- */
+/** The leaf that a row reaches in a tree. */
 // @ts-ignore: decorator
 @inline
-function findLeaf(tree: usize, row: usize, marks: usize, scale: f32, words: usize): usize {
+function findLeaf(tree: usize, row: usize, scale: f32, words: usize): usize {
   let node = tree, column = load<i32>(node);
   while (column >= 0) {
-    const isZero = marks != 0 && !((load<u32>(marks + (<usize>(column >> 5) << 2)) >> (column & 31)) & 1);
-    const x: f32 = isZero ? 0 : scale * load<f32>(row + (<usize>column << 2));
+    const x = scale * load<f32>(row + (<usize>column << 2));
     node = tree + (<usize>(load<i32>(node, 8) + chooseChild(x, node, words)) << 4);
     column = load<i32>(node);
   }
@@ -100,49 +96,21 @@ function unpackDenseRows(storage: i32, count: i32, directory: usize, d: i32, add
   }
 }
 
-/** Bytes of a row's marks, with a bit for each of d columns. */
-// @ts-ignore: decorator
-@inline
-function markBytes(d: i32): usize {
-  return <usize>((d + 31) >> 5) << 2;
-}
-
 /**
- * Like unpackDenseRows, for sparse rows. `marks` gets a bit for each column with a value. The other columns are not written,
- * which keeps them out of the CPU caches.
- */
-function unpackSparseRows(count: i32, directory: usize, d: i32, addresses: usize, to: usize, marks: usize): void {
-  const rowBytes = <usize>d << 2, marksStride = markBytes(d);
-  memory.fill(marks, 0, <usize>count * marksStride);
-  for (const end = addresses + (<usize>count << 2); addresses < end; addresses += 4, directory += 16, to += rowBytes, marks += marksStride) {
-    const columns = load<usize>(directory), values = load<usize>(directory, 4), last = <usize>load<i32>(directory, 8) << 2;
-    store<usize>(addresses, to);
-    for (let at: usize = 0; at < last; at += 4) {
-      const column = load<u32>(columns + at), word = marks + (<usize>(column >> 5) << 2);
-      store<u32>(word, load<u32>(word) | (<u32>1 << (column & 31)));
-      store<f32>(to + (<usize>column << 2), load<f32>(values + at));
-    }
-  }
-}
-
-/**
- * Adds the predictions of trees [0, trees) for `count` rows to `scores`. Each row has K + 1 f32 there: K scores, then
+ * Adds the predictions of trees [0, trees) for `count` dense rows to `scores`. Each row has K + 1 f32 there: K scores, then
  * the number of trees that scored the row. Tree t adds its numbers to score t mod K.
  *
  *   starts   i32: the first node of each tree, and the beginning of its words
  *   bags     a bitmap of `bagBytes` per tree: the rows that the tree skips; 0: no row is skipped
  *   row      index of the first row, for `bags`
- *   work     scratch of 4 · count bytes. Rows that are not dense f32 need 4 · (count + 2) · (d + 16) bytes more.
- *            Sparse rows also need a bit for each column.
+ *   work     scratch of 4 · count bytes. Rows of bytes need 4 · (count + 2) · (d + 16) bytes more.
  */
 export function trees_score(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, trees: i32, starts: usize, nodes: usize,
   words: usize, bags: usize, bagBytes: i32, row: i32, scores: usize, work: usize,
 ): void {
   const addresses = work, rows = addresses + ((<usize>count << 2) + 15 & ~15), stride = <usize>(K + 1) << 2;
-  const rowsEnd = rows + <usize>count * (<usize>d << 2), isSparse = storage > STORAGE_F32, marksStride = markBytes(d);
-  if (isSparse) unpackSparseRows(count, directory, d, addresses, rows, rowsEnd);
-  else unpackDenseRows(storage, count, directory, d, addresses, rows, rowsEnd);
+  unpackDenseRows(storage, count, directory, d, addresses, rows, rows + <usize>count * (<usize>d << 2));
   for (let t = 0; t < trees; t++) {
     const start = starts + (<usize>t << 3), tree = nodes + (<usize>load<i32>(start) << 4), score = <usize>(t % K) << 2;
     const bag = bags + <usize>t * <usize>bagBytes, lists = words + (<usize>load<i32>(start, 4) << 2);
@@ -150,8 +118,7 @@ export function trees_score(
       if (bags && (load<u8>(bag + ((row + i) >> 3)) >> ((row + i) & 7)) & 1) continue;
       const to = scores + <usize>i * stride, voters = to + (<usize>K << 2);
       const x = load<usize>(addresses + (<usize>i << 2));
-      const leaf = isSparse ? findLeaf(tree, x, rowsEnd + <usize>i * marksStride, scale, lists) : findLeaf(tree, x, 0, scale, lists);
-      addLeaf(leaf, lists, to + score, to);
+      addLeaf(findLeaf(tree, x, scale, lists), lists, to + score, to);
       store<f32>(voters, load<f32>(voters) + 1);
     }
   }

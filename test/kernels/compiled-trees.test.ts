@@ -1,5 +1,5 @@
-// assembly/trees/compile.ts, walk-compiled.ts, quantized.ts: random trees with every kind of node, against the same
-// trees evaluated for one row at a time in JavaScript.
+// assembly/trees/compile.ts, walk-compiled.ts, quantized.ts, walk-sparse.ts: random trees with every kind of node,
+// against the same trees evaluated for one row at a time in JavaScript.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
@@ -78,16 +78,22 @@ function createForest(prng: Prng, isSmall = false) {
   };
 }
 
-function scoreRow(trees: readonly TreeView[], row: readonly number[]): number[] {
-  const scores = new Float32Array(K);
+function scoreRow(
+  trees: readonly TreeView[],
+  row: readonly number[],
+  isScored = (_tree: number) => true,
+): number[] {
+  const scores = new Float32Array(K + 1);
   trees.forEach((tree, t) => {
+    if (!isScored(t)) return;
+    scores[K]! += 1;
     let node = 0;
     while (tree.column(node) >= 0) {
       node = tree.child(node) + Number(!tree.goesLeft(node, row[tree.column(node)]!));
     }
     for (const [k, value] of tree.votes(node) ?? [[t % K, tree.value(node)]]) scores[k]! += value;
   });
-  return [...scores, trees.length];
+  return [...scores];
 }
 
 function placeRow(lab: Lab, storage: number, row: readonly number[]): number[] {
@@ -186,6 +192,49 @@ for (const [name, storage] of Object.entries(storages)) {
     );
   });
 }
+
+onEveryBuild('sparse rows get the scores of the trees whose bags lack them', (lab) => {
+  const prng = createPrng(9);
+  const [forest, count, first, bagBytes] = [createForest(prng), 150, 3, 20];
+  // All entries of column 2 are equal.
+  const rows = upTo(count).map(() =>
+    upTo(d).map((j) => (prng.below(2) ? 0 : pick(prng, j === 0 ? codes : j === 2 ? [1] : numbers))),
+  );
+  const bits = Uint8Array.from({ length: treeCount * bagBytes + 8 }, () => prng.below(256));
+  const args = {
+    count,
+    K,
+    bagBytes,
+    row: first,
+    trees: treeCount,
+    scale: 1,
+    nodes: lab.input(forest.nodes),
+    words: lab.input(forest.words),
+    starts: lab.input(forest.starts),
+    directory: lab.input(Int32Array.from(rows.flatMap((row) => placeRow(lab, storages.csr, row)))),
+    columns: lab.output(new Uint8Array(16 * d)),
+  };
+  const trees = listTrees(forest, treeCount);
+  for (const bags of [0, lab.input(bits)]) {
+    const isOut = (i: number) => (t: number) =>
+      bags === 0 || ((bits[t * bagBytes + (i >> 3)]! >> (i & 7)) & 1) === 0;
+    const expected = rows.flatMap((row, i) =>
+      scoreRow(trees, row.map(Math.fround), isOut(first + i)),
+    );
+    for (const capacity of [d, 40, 64 * d]) {
+      const scores = lab.output(new Float32Array(expected.length));
+      call(lab, 'trees_score_sparse', {
+        ...args,
+        bags,
+        capacity,
+        scores,
+        work: lab.output(3072 + 4 * capacity),
+      });
+      assert.equal([...lab.f32(scores, expected.length)], expected, `capacity ${capacity}`);
+    }
+  }
+  lab.check('sparse rows');
+});
 
 onEveryBuild('quantized trees: an input has at most 255 thresholds', (lab) => {
   const rows = upTo(259).map((i) => upTo(d).map(() => i - 1));

@@ -196,8 +196,8 @@ function grow(
   assert.is(kernels.forest_grow(at, 1 << 30), 0);
   const scores = lab.output(new Float32Array(n * (Math.max(K, 1) + 1)));
   const tree = [lab.input(new Int32Array(2)), nodes, words, 0, 0, 0] as const;
-  const work = lab.output(16 + 4 * n + 4 * (n + 2) * (d + 16) + 4 * n);
-  kernels.trees_score(csr, n, directory, d, 1, Math.max(K, 1), 1, ...tree, scores, work);
+  const scratch = [d, lab.output(new Uint8Array(16 * d)), lab.output(3072 + 4 * d)] as const;
+  kernels.trees_score_sparse(n, directory, 1, Math.max(K, 1), 1, ...tree, scores, ...scratch);
   return {
     times: [...lab.i32(counts, n)],
     isLeaf: lab.i32(nodes, 1)[0] === -1,
@@ -262,5 +262,21 @@ onEveryBuild(
     }
   },
 );
+
+onEveryBuild('sparse_column: finds every entry in rows of any length', (lab) => {
+  // Row i has bin j + 1 in column 2j + 1, for each j below i.
+  const rows = Array.from({ length: 70 }, (_, i) => i);
+  const cells = rows.flatMap((i) => rows.slice(0, i).map((j) => 256 * (2 * j + 1) + j + 1));
+  const offsets = [0, ...rows.map((i) => (i * (i + 1)) / 2)];
+  const [list, starts, entries] = [rows, offsets, cells].map((all) =>
+    lab.input(Int32Array.from(all)),
+  );
+  const [zeroBins, codes] = [lab.input(new Uint8Array(140).fill(200)), lab.output(70)];
+  for (let column = 0; column < 140; column++) {
+    lab.kernels.sparse_column(70, list!, starts!, entries!, column, zeroBins, codes);
+    const expected = rows.map((i) => (column % 2 === 1 && column < 2 * i ? (column + 1) / 2 : 200));
+    assert.equal([...lab.u8(codes, 70)], expected, `column ${column}`);
+  }
+});
 
 test.run();

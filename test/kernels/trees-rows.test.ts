@@ -64,6 +64,8 @@ for (const [name, storage] of Object.entries(storages)) {
     lab.check(name);
   });
 
+  // compiled-trees.test.ts scores sparse rows.
+  if (storage === storages.sparse) continue;
   onEveryBuild(`trees: what a tree says of ${name} rows`, (lab) => {
     const rows = directory(lab, storage);
     const nodes = new Int32Array(12);

@@ -142,6 +142,7 @@ export const modelArguments = {
   trees_sample: ['n', 'sample', 'from', 'to', 'directory', 'scale', 'd', 'stride', 'values'],
   trees_bins: ['storage', 'count', 'directory', 'd', 'scale', 'kinds', 'cuts', 'n', 'first', 'width', 'bins', 'work'],
   trees_score: ['storage', 'count', 'directory', 'd', 'scale', 'K', 'trees', 'starts', 'nodes', 'words', 'bags', 'bagBytes', 'row', 'scores', 'work'],
+  trees_score_sparse: ['count', 'directory', 'scale', 'K', 'trees', 'starts', 'nodes', 'words', 'bags', 'bagBytes', 'row', 'scores', 'capacity', 'columns', 'work'],
   shap_prepare: ['count', 'classIndex', 'scale', 'tree', 'words', 'notes', 'numbers', 'splits', 'subtrees'],
   shap_gather: ['storage', 'count', 'directory', 'd', 'scale', 'inputs', 'columns', 'tile'],
   shap_add: ['count', 'width', 'tree', 'words', 'numbers', 'columns', 'tile', 'rule', 'factors', 'lastSplits', 'values', 'work'],

@@ -36,14 +36,15 @@ export function isWorthCompiling({ data, options, workers }: Setup<StoredTrees>)
   return rows >= minRows && rows * options.trees >= cost;
 }
 
-/** Keys that fit into the L1 cache beside a small tree, and the most that a worker holds. */
-const tileBytes = { cached: 24 * 1024, max: 4 * 2 ** 20 };
+/** Keys that fit into the L1 cache beside a small tree, into the L2 cache beside a large one, and the most that a worker holds. */
+const tileBytes = { cached: 24 * 1024, large: 2 ** 18, max: 4 * 2 ** 20 };
 
 /** Rows that are converted at a time. Each tile reads all trees again, so larger trees get more rows. */
 function chooseTileRows({ trees, nodeCount }: StoredTrees, inputs: number): number {
   const rowBytes = 4 * Math.max(1, inputs);
   const wanted = Math.max(64, tileBytes.cached / rowBytes, nodeCount / trees / 2);
-  return 8 * Math.ceil(Math.min(wanted, 1024, tileBytes.max / rowBytes) / 8);
+  const maxRows = Math.max(1024, tileBytes.large / rowBytes);
+  return 8 * Math.ceil(Math.min(wanted, maxRows, tileBytes.max / rowBytes) / 8);
 }
 
 /** True if `bytes` and the workers' tiles take at most half of the free memory. */
@@ -53,19 +54,24 @@ const hasRoom = ({ arena, workers }: Context<StoredTrees>, bytes: number): boole
 /** Trees per kernel call. */
 const batchTrees = 16;
 
+/** True for trees of up to about depth 6. */
+const areSmall = ({ nodeCount, trees }: StoredTrees): boolean => nodeCount <= 160 * trees;
+
 /**
  * The most inputs with which compiled trees are faster. Dense rows convert every input, and 32 cost what one tree saves.
- * Sparse rows convert only their values, but the keys of eight rows must fit into the L2 cache.
+ * Sparse rows compete with trees_score_sparse: a tile must fit into the L1 cache, or serve many small trees.
  */
-const countMaxInputs = ({ storage }: Samples, trees: number): number =>
-  storage === 'csr' ? 16_384 : Math.min(32 * trees, tileBytes.max / 32);
+function countMaxInputs({ storage }: Samples, stored: StoredTrees): number {
+  const sparse = tileBytes.cached / 256 + (areSmall(stored) ? stored.trees : 0);
+  return Math.min(storage === 'csr' ? sparse : 32 * stored.trees, tileBytes.max / 32);
+}
 
 /** These sizes must match assembly/trees/quantized.ts. */
 const quantizedSizes = { tileRows: 128, inputBytes: 1088, nodeBytes: 32, planesBytes: 256 };
 
 /**
  * Returns the address of the quantized trees, or 0 if they would be slower or cannot be made. They evaluate every
- * split, which pays up to about depth 6. Quantizing an input costs what 64 nodes save.
+ * split, which pays for small trees. Quantizing an input costs what 64 nodes save.
  */
 function quantizeTrees(
   ctx: Context<StoredTrees>,
@@ -75,7 +81,7 @@ function quantizeTrees(
   const { inputCount } = compiled;
   const { inputBytes, nodeBytes } = quantizedSizes;
   const bytes = inputBytes * inputCount + nodeBytes * nodeCount;
-  const pays = nodeCount >= 64 * inputCount && nodeCount <= 160 * treeCount;
+  const pays = nodeCount >= 64 * inputCount && areSmall(ctx.options);
   if (!pays || (ctx.data as Samples).rows < minQuantizedRows || !hasRoom(ctx, 2 * bytes)) return 0;
   const quantized = ctx.arena.allocate(bytes);
   const args = { ...compiled, treeCount, starts, nodes, quantized };
@@ -91,7 +97,7 @@ export function compileTrees(ctx: Context<StoredTrees>, data: Samples): void {
   if (!hasRoom(ctx, 16 * nodeCount + 4 * d)) return;
   const columns = arena.allocate(4 * d);
   const inputCount = kernels.trees_inputs(nodeCount, nodes, d, columns);
-  if (inputCount > countMaxInputs(data, options.trees)) return;
+  if (inputCount > countMaxInputs(data, options)) return;
   const inputs = arena.allocate(4 * inputCount);
   const [trees, compiled] = [arena.allocate(8 * options.trees), arena.allocate(16 * nodeCount)];
   for (let first = 0; first < options.trees; first += batchTrees) {

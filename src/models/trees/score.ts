@@ -13,6 +13,7 @@ import {
   type PushContext,
   type Setup,
 } from '../../engine/program/program.ts';
+import { allocateCleared } from '../../engine/memory/arena.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import { tensorAddress } from '../core/warm-start-checks.ts';
 import { scoringBuffers, predictFromScores } from '../core/scoring.ts';
@@ -52,10 +53,14 @@ type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
     readonly encodings: RowEncodings | undefined;
   };
 
-/** Rows per chunk. Large, because each chunk reads all trees again; smaller if the rows must be unpacked. */
-function chunkRows({ storage, columns }: Samples): number {
-  const unpacked = Math.floor((4 * 2 ** 20) / (columns * 4));
-  return storage === 'f32' ? 1024 : Math.min(1024, Math.max(16, unpacked));
+/** Rows per chunk. Large, because each chunk reads all trees again; smaller with many trees, or if the rows are copied or on disk. */
+function chunkRows(
+  { storage, columns, spill }: Samples,
+  { encodings, trees }: ScoreOptions,
+): number {
+  const isCopied = storage === 'u8' || encodings !== undefined;
+  const fitting = isCopied ? Math.max(16, 2 ** 20 / columns) : Infinity;
+  return Math.floor(Math.min(spill ? 1024 : 4096, Math.max(1024, 2 ** 19 / trees), fitting));
 }
 
 /** Index in `sums` where the ranking sums begin, after the regression sums. */
@@ -64,12 +69,16 @@ export const rankCell = 4;
 /** Bytes of a tree's bag, with a bit for each row. */
 export const bagBytes = (rows: number): number => Math.ceil(rows / 8);
 
-/** Bytes of work memory. Trees read f32 rows: rows in other forms are unpacked first. */
-function workBytes(data: Samples, groups: Groups | undefined): number {
-  const rows = chunkRows(data);
-  const marks = data.storage === 'csr' ? rows * (data.columns / 8 + 4) : 0;
-  const unpacked = data.storage === 'f32' ? 0 : (rows + 2) * (data.columns + 16) * 4 + marks;
-  return Math.max(rows * 4 + unpacked + 64, groups === undefined ? 0 : rankBytes(groups));
+/** The most entries of sparse rows that are scored together. */
+const countTileEntries = ({ columns }: Samples): number => Math.max(columns, 2 ** 16);
+
+/** Bytes of work memory. Trees read f32 values, so rows of bytes are unpacked first. */
+function workBytes(data: Samples, rows: number, groups: Groups | undefined): number {
+  const values = { f32: 0, u8: (rows + 2) * (data.columns + 16), csr: countTileEntries(data) };
+  return Math.max(
+    4 * (rows + values[data.storage]) + 3072,
+    groups === undefined ? 0 : rankBytes(groups),
+  );
 }
 
 /** Out-of-bag scores skip most rows of each tree, so compiled trees would gain little. */
@@ -78,6 +87,8 @@ const usesCompiled = (setup: Setup<ScoreOptions>) =>
 
 type WorkerState = {
   readonly work: number;
+  /** The table of trees_score_sparse. */
+  readonly columns: number;
   readonly rows: RowReader;
   /** The form of the rows that the trees read, and the function that converts a chunk to it. */
   readonly shape: Samples;
@@ -99,15 +110,18 @@ function addTreeScores(
     call(ctx, 'trees_score_compiled', { ...common, ...state.compiled, treeCount: trees });
     return;
   }
-  call(ctx, 'trees_score', {
-    ...common,
-    d,
+  const stored = {
     trees,
     bags,
     bagBytes,
     row: options.firstRow + row,
     work: state.work,
-  });
+    ...common,
+  };
+  if (storage === 'csr') {
+    const capacity = countTileEntries(state.shape);
+    call(ctx, 'trees_score_sparse', { capacity, columns: state.columns, ...stored });
+  } else call(ctx, 'trees_score', { d, ...stored });
 }
 
 export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState>({
@@ -127,11 +141,12 @@ export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState
     const { arena, options } = ctx;
     const data = ctx.data as Samples;
     const shape = extendShape(arena, data, options.encodings);
-    const [directory, grain] = [ctx.buffer('directory'), chunkRows(shape)];
+    const [directory, grain] = [ctx.buffer('directory'), chunkRows(shape, options)];
     return {
       shape,
+      columns: shape.storage === 'csr' ? allocateCleared(arena, 16 * shape.columns) : 0,
       extend: createRowExtender(arena, data, { encodings: options.encodings, maxRows: grain }),
-      work: arena.allocate(workBytes(shape, options.groups)),
+      work: arena.allocate(workBytes(shape, grain, options.groups)),
       rows: createRowReader(ctx, data, { directory, grain }),
     };
   },

@@ -64,11 +64,12 @@ function createKernelGrower(ctx: WorkerContext): (k: number, round: RoundParams)
   const growing = ctx.buffer('growing');
   const open = growing + 2 * options.leaves * growingNodeBytes;
   const free = open + 2 * options.leaves * 4;
+  let listed: readonly number[] | undefined;
   return (k, { turn, scales, noise }) => {
     const choices = sampleColumns(options, seed, turn * outputs + k);
     const prior = turn === 0 ? arena.f32[ctx.buffer('prior') / 4 + k]! : 0;
     const tree = locateGrownTree(ctx, k);
-    i32.set(choices, list / 4);
+    if (choices !== listed) i32.set((listed = choices), list / 4);
     f64.set([1 / scales[0], 1 / scales[1], options.lambda, options.minLeaf], job / 8);
     f64.set(leafBounds(options), job / 8 + 4);
     f64.set([noise, options.rate, prior], job / 8 + noiseAt);

@@ -16,12 +16,15 @@ function countRefinements(
   return 3 + (wider > 1 && wider < Infinity ? Math.ceil(Math.log2(wider) / 8) : 0);
 }
 
-/** The bucket that contains the quantile; −1 or 256 if it lies below or above all buckets. */
-function findQuantileBucket(counts: Float64Array, quantile: number): number {
-  const total = counts.reduce((sum, count) => sum + count, 0);
-  let before = 0;
-  for (let i = 0; i < counts.length; i++) {
-    before += counts[i]!;
+/**
+ * The bucket that contains the quantile; −1 or 256 if it lies below or above all buckets. The counts begin at word `at`.
+ * They have 64 bits, but they add up hessians, whose sum fits into the lower word.
+ */
+function findQuantileBucket(words: Uint32Array, at: number, quantile: number): number {
+  let total = 0;
+  for (let i = 0; i < residualCells; i++) total += words[at + 2 * i]!;
+  for (let i = 0, before = 0; i < residualCells; i++) {
+    before += words[at + 2 * i]!;
     if (before > 0 && before >= quantile * total) return i - 1;
   }
   return 0;
@@ -38,18 +41,28 @@ export function* computeLeafQuantiles(
   const [leafBytes, length] = [residualCells * 8, leaves.length * residualCells];
   const terms =
     ctx.buffer('workerResiduals') + locateInGroup(ctx).index * options.leaves * leafBytes;
-  const addresses = [ctx.buffer('gradients'), options.directory, ctx.buffer('scores')] as const;
+  const [gradients, scores] = [ctx.buffer('gradients'), ctx.buffer('scores')];
   const step = (max - min) / 255 || Number.MIN_VALUE;
   const ranges = leaves.map(() => ({ from: min, step }));
-  const counts = new Float64Array(residualCells);
   const passes = countRefinements(max - min, options.loss.usual!);
   for (let pass = 0; pass < passes; pass++) {
-    leaves.forEach(({ first, last }, leaf) => {
+    for (let leaf = 0; leaf < leaves.length; leaf++) {
       ctx.poll();
-      const rows = [last - first, orderAddress(ctx, 0, first)] as const;
+      const { first, last } = leaves[leaf]!;
       const { from, step: width } = ranges[leaf]!;
-      kernels.boost_spread(...rows, ...addresses, offset, from, width, terms + leaf * leafBytes);
-    });
+      const rows = orderAddress(ctx, 0, first);
+      kernels.boost_spread(
+        last - first,
+        rows,
+        gradients,
+        options.directory,
+        scores,
+        offset,
+        from,
+        width,
+        terms + leaf * leafBytes,
+      );
+    }
     yield ctx.allReduce({
       type: 'i64',
       length,
@@ -58,10 +71,11 @@ export function* computeLeafQuantiles(
       sparse: true,
     });
     ranges.forEach((range, leaf) => {
-      // The counts have 64 bits, but they add up hessians, whose sum fits into the lower word.
       const at = ctx.buffer('residuals') / 4 + 2 * leaf * residualCells;
-      for (let i = 0; i < residualCells; i++) counts[i] = arena.u32[at + 2 * i]!;
-      const bucket = Math.min(Math.max(findQuantileBucket(counts, options.loss.shape), 0), 255);
+      const bucket = Math.min(
+        Math.max(findQuantileBucket(arena.u32, at, options.loss.shape), 0),
+        255,
+      );
       range.from += bucket * range.step;
       range.step /= 256;
     });

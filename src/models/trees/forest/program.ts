@@ -77,7 +77,13 @@ type Work =
 /** Nodes and words of each tree. */
 type TreeSizes = readonly TreeSize[];
 /** State of a worker that grows trees; it is allocated with the first tree. */
-type Grower = { readonly job: number; readonly counts: number; readonly room: TreeBuffer };
+type Grower = {
+  readonly job: number;
+  readonly counts: number;
+  /** Address of the unshuffled columns. */
+  readonly columns: number;
+  readonly room: TreeBuffer;
+};
 type State = { grower: Grower | undefined };
 
 /** Cells that a kernel processes between two calls of `poll`. They take a few milliseconds. */
@@ -131,7 +137,8 @@ function createGrower(ctx: PushContext<GrowOptions, State>): Grower {
   const allocate = (bytes: number) => arena.allocate(bytes + 16);
   const list = () => allocate(rows * 4);
   const order = allocate(columns.length * 4);
-  arena.i32.set(columns, order / 4);
+  const unshuffled = allocate(columns.length * 4);
+  arena.i32.set(Int32Array.from(columns), unshuffled / 4);
   const job = allocate(256);
   arena.wipe(job, 256);
   arena.i32.set(
@@ -168,7 +175,12 @@ function createGrower(ctx: PushContext<GrowOptions, State>): Grower {
     writeAddress(arena, job + 164, allocate((data as Samples).columns * 256));
   }
   initSparseFields(ctx, job);
-  return { job, counts: list(), room: createTreeBuffer(arena, largestTree(ctx), outputs) };
+  return {
+    job,
+    counts: list(),
+    columns: unshuffled,
+    room: createTreeBuffer(arena, largestTree(ctx), outputs),
+  };
 }
 
 /** For sparse rows: builds a column-major copy of the entries, and writes the job's fields from STARTS on. */
@@ -226,7 +238,7 @@ function growTree(ctx: PushContext<GrowOptions, State>, grower: Grower, tree: nu
   const prng = createPrng(seed, tree);
   i32.set([prng.uint32(), prng.uint32()], job / 4 + 28);
   // Restores the order of the columns, which the previous tree has shuffled: a tree must depend on its number alone.
-  i32.set(options.columns, readAddress(arena, job + 64) / 4);
+  arena.copy(readAddress(arena, job + 64), grower.columns, 4 * options.columns.length);
   const { bootstrap, groupBags } = options;
   const ends = groupBags ? fillGroupBag(arena, groupBags, { tree, bag }) : (bootstrap?.ends ?? 0);
   const classSeed = options.ranksByTopClass ? 0 : prng.uint32();
