@@ -206,6 +206,10 @@ export function addRow(n: i32, columns: usize, values: usize, c: f64, sums: usiz
 
 /** Writes a row to `to`, as d f32. Here and below, `work` needs 2 (d + 16) · 4 bytes. */
 export function row_dense(storage: i32, entry: usize, d: i32, scale: f32, to: usize, work: usize): void {
+  if (storage == STORAGE_F32 && scale == 1) {
+    memory.copy(to, load<usize>(entry), <usize>d << 2);
+    return;
+  }
   const n = openRow(storage, entry, d, scale, work);
   const columns = rowColumns(storage, entry, work), values = rowValues(storage, entry, d, work);
   memory.fill(to, 0, <usize>d << 2);

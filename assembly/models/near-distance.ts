@@ -5,12 +5,25 @@ import { hsum, madd } from '../simd';
 /** Rounding error of a squared distance per column, relative to ‖x‖² + ‖y‖². */
 export const ROUNDING: f32 = 2.5e-7;
 
-/** Inserts a point into a list of k entries {squared distance f32, index i32}, sorted nearest first. */
-export function insertNeighbour(list: usize, k: i32, distance: f32, point: i32): void {
+/** The largest squared distance in a list of k entries {squared distance f32, index i32}, sorted nearest first. */
+// @ts-ignore: decorator
+@inline
+export function worstDistance(list: usize, k: i32): f32 {
+  return load<f32>(list + (<usize>(k - 1) << 3));
+}
+
+/** Inserts a point into a list, and returns false if it is too far. Ties go to the lower index. */
+export function insertNeighbour(list: usize, k: i32, distance: f32, point: i32): bool {
+  const key = <u64>reinterpret<u32>(distance) << 32 | <u64>point;
   let at = list + (<usize>(k - 1) << 3);
-  for (; at > list && load<f32>(at - 8) > distance; at -= 8) store<u64>(at, load<u64>(at - 8));
-  store<f32>(at, distance);
-  store<i32>(at, point, 4);
+  if (!(distance < Infinity) || rotl<u64>(load<u64>(at), 32) < key) return false;
+  for (; at >= list + 32 && load<f32>(at - 32) > distance; at -= 32) {
+    v128.store(at - 8, v128.load(at - 16));
+    v128.store(at - 24, v128.load(at - 32));
+  }
+  for (; at > list && rotl<u64>(load<u64>(at - 8), 32) > key; at -= 8) store<u64>(at, load<u64>(at - 8));
+  store<u64>(at, rotl<u64>(key, 32));
+  return true;
 }
 
 export function squaredNorm(d: i32, x: usize): f32 {
@@ -41,7 +54,7 @@ function hasAny(x: usize, y: usize): bool {
   return v128.any_true(v128.or(v128.or(v128.load(x), v128.load(x, 16)), v128.or(v128.load(y), v128.load(y, 16))));
 }
 
-/** ‖x − y‖², added up in the same order as by near_find. Columns in which both are 0 are skipped. */
+/** ‖x − y‖², added up column by column. Columns in which both are 0 are skipped. */
 export function squaredDistance(d: i32, x: usize, y: usize): f32 {
   let sum = f32x4.splat(0);
   for (const end = x + (<usize>d << 2); x < end; ) {

@@ -1,15 +1,15 @@
-// Nearest neighbours by quantized products (../linalg/quantized.ts). A lower bound for the squared distance,
+// Nearest neighbours by quantized products (../linalg/quantized.ts). The squared distance of a row x from a point y is
 //
-//   ‖x‖² + ‖y‖² − 2 step_x step_y (X·Y + error),
+//   ‖x‖² + ‖y‖² − 2 step_x step_y X·Y ± (margin_x + margin_y)
 //
-// rules out nearly all points y for a row x. The distances of the others are computed in f32, so the search is exact.
-// The error grows with the norms, so rows and points are first centred on a typical point.
+// These bounds select candidates (near-candidates.ts), whose distances are computed in f32, so the search is exact.
+// The margins grow with the norms, so rows and points are first centred on a typical point.
 import {
-  boundProducts, clearPadding, multiplyPanels, normDiscount, paddedNorm, productError, quantizationStep, quantize,
-  quantizedBytes, storeInPanels,
+  clearPadding, multiplyPanels, paddedNorm, productError, quantizationStep, quantize, quantizedBytes,
+  storeInPanels, sumError,
 } from '../linalg/quantized';
-import { hsum } from '../simd';
-import { insertNeighbour, squaredDistance } from './near-distance';
+import { addCandidate, Candidates, locateCandidates, markMeasured, tightenLimit } from './near-candidates';
+import { addSquare, insertNeighbour } from './near-distance';
 
 /** Writes the median of three points, column by column. Unlike a mean, it is not moved by one outlier. */
 function writeMedian(d: i32, a: usize, b: usize, c: usize, to: usize): void {
@@ -30,90 +30,127 @@ function subtractCentre(d: i32, x: usize, centre: usize, to: usize): f32 {
   return paddedNorm(quantizedBytes(d), to);
 }
 
-/** A lower bound for squaredDistance that is several times faster: it adds whole vectors, and ignores a remainder. */
-function boundDistance(d: i32, x: usize, y: usize): f32 {
-  let sums = f32x4.splat(0);
-  for (const end = x + (<usize>(d & -4) << 2); x < end; x += 16, y += 16) {
-    const difference = f32x4.sub(v128.load(x), v128.load(y));
-    sums = f32x4.add(sums, f32x4.mul(difference, difference));
-  }
-  return hsum(sums) * normDiscount(quantizedBytes(d));
+/** Adds the squared differences of four columns to the sums of four points, column by column. */
+// @ts-ignore: decorator
+@inline
+function addColumns(sums: v128, x: v128, p: usize, q: usize, r: usize, s: usize): v128 {
+  const a = f32x4.sub(x, v128.load(p)), b = f32x4.sub(x, v128.load(q)), c = f32x4.sub(x, v128.load(r)), d = f32x4.sub(x, v128.load(s));
+  const lowAC = v128.shuffle<f32>(a, c, 0, 4, 1, 5), lowBD = v128.shuffle<f32>(b, d, 0, 4, 1, 5);
+  const highAC = v128.shuffle<f32>(a, c, 2, 6, 3, 7), highBD = v128.shuffle<f32>(b, d, 2, 6, 3, 7);
+  const half = addSquare(addSquare(sums, v128.shuffle<f32>(lowAC, lowBD, 0, 4, 1, 5)), v128.shuffle<f32>(lowAC, lowBD, 2, 6, 3, 7));
+  return addSquare(addSquare(half, v128.shuffle<f32>(highAC, highBD, 0, 4, 1, 5)), v128.shuffle<f32>(highAC, highBD, 2, 6, 3, 7));
 }
 
-/** Inserts point `index` at y into the list of row x, if it is near enough. Returns the list's largest distance. */
-function tryPoint(d: i32, x: usize, y: usize, index: i32, k: i32, list: usize): f32 {
-  const worst = list + (<usize>(k - 1) << 3);
-  if (boundDistance(d, x, y) < load<f32>(worst)) {
-    const distance = squaredDistance(d, x, y);
-    if (distance < load<f32>(worst)) insertNeighbour(list, k, distance, index);
+/** Moves the candidates of row x to its list, by their exact distances. Eight are measured at a time. */
+export function measureCandidates(d: i32, x: usize, points: usize, row: Candidates): void {
+  const rowBytes = <usize>d << 2, body = rowBytes & -16, last = row.free - 8;
+  for (let at = row.begin; at <= last; ) {
+    const p = points + load<usize>(at, 4) * rowBytes, q = points + load<usize>(min(at + 8, last), 4) * rowBytes;
+    const r = points + load<usize>(min(at + 16, last), 4) * rowBytes, s = points + load<usize>(min(at + 24, last), 4) * rowBytes;
+    const t = points + load<usize>(min(at + 32, last), 4) * rowBytes, u = points + load<usize>(min(at + 40, last), 4) * rowBytes;
+    const v = points + load<usize>(min(at + 48, last), 4) * rowBytes, w = points + load<usize>(min(at + 56, last), 4) * rowBytes;
+    let low = f32x4.splat(0), high = low;
+    for (let j: usize = 0; j < body; j += 16) {
+      const values = v128.load(x + j);
+      low = addColumns(low, values, p + j, q + j, r + j, s + j);
+      high = addColumns(high, values, t + j, u + j, v + j, w + j);
+    }
+    for (const end = min(at + 56, last); at <= end; at += 8) {
+      let distance = f32x4.extract_lane(low, 0);
+      for (let j = body, y = points + load<usize>(at, 4) * rowBytes; j < rowBytes; j += 4) {
+        const difference = load<f32>(x + j) - load<f32>(y + j);
+        distance += difference * difference;
+      }
+      insertNeighbour(row.list, row.k, distance, load<i32>(at, 4));
+      low = v128.shuffle<f32>(low, high, 1, 2, 3, 4);
+      high = v128.shuffle<f32>(high, high, 1, 2, 3, 0);
+    }
   }
-  return load<f32>(worst);
+  markMeasured(row);
+}
+
+/** Quantizes x − centre. Writes its step, its margin and its norm minus the margin to `terms`, `stride` bytes apart. */
+function quantizeCentred(d: i32, x: usize, centre: usize, to: usize, terms: usize, stride: usize): void {
+  const bytes = quantizedBytes(d), centred = centre + 2 * bytes;
+  const norm = subtractCentre(d, x, centre, centred), step = quantizationStep(norm);
+  // 2 step_x step_y ≤ step_x² + step_y², which splits the error of a product between its factors. productError also
+  // covers the rounding of the exact distance; the first term covers that of the norm and of the centring.
+  const margin: f32 = sumError(bytes) / 2 * norm + productError(bytes) * step * step;
+  quantize(bytes, step, centred, to);
+  store<f32>(terms, step);
+  store<f32>(terms + stride, margin);
+  store<f32>(terms + 2 * stride, norm - margin);
+}
+
+/** For four rows, whether a point is beyond their limits. */
+// @ts-ignore: decorator
+@inline
+function areFar(products: usize, steps: v128, factor: v128, norm: v128, limits: v128): v128 {
+  return f32x4.gt(f32x4.sub(norm, f32x4.mul(f32x4.mul(f32x4.convert_i32x4_s(v128.load(products)), steps), factor)), limits);
 }
 
 /**
- * Searches the rows from byte offset `at` on, 8 at a time, for one that a point may be near to. Returns the offset of
- * the 8 rows, or `end`. `limits`: for each row, the largest distance in its list minus its norm.
+ * Compares four points with all rows. For each four rows that one may be near to, writes their byte offset and a mask
+ * with bit 4 · point + row. Returns the end of these `hits`.
  */
-function findCandidateRows(
-  at: usize, end: usize, norm: f32, step: f32, error: f32, products: usize, steps: usize, limits: usize,
-): usize {
-  const norms = f32x4.splat(norm), factor = f32x4.splat(2 * step), errors = f32x4.splat(error);
-  for (; at < end; at += 32) {
-    const low = f32x4.mul(f32x4.mul(boundProducts(products + at, errors), v128.load(steps + at)), factor);
-    const high = f32x4.mul(f32x4.mul(boundProducts(products + at + 16, errors), v128.load(steps + at, 16)), factor);
-    const isLowFar = f32x4.gt(f32x4.sub(norms, low), v128.load(limits + at));
-    const isHighFar = f32x4.gt(f32x4.sub(norms, high), v128.load(limits + at, 16));
-    if (i32x4.bitmask(v128.and(isLowFar, isHighFar)) != 15) break;
+function listHits(width: usize, terms: usize, products: usize, steps: usize, limits: usize, hits: usize): usize {
+  const f0 = f32x4.splat(2 * load<f32>(terms)), f1 = f32x4.splat(2 * load<f32>(terms, 4));
+  const f2 = f32x4.splat(2 * load<f32>(terms, 8)), f3 = f32x4.splat(2 * load<f32>(terms, 12));
+  const n0 = v128.load32_splat(terms, 32), n1 = v128.load32_splat(terms, 36);
+  const n2 = v128.load32_splat(terms, 40), n3 = v128.load32_splat(terms, 44);
+  for (let at: usize = 0; at < width; at += 16) {
+    const step = v128.load(steps + at), limit = v128.load(limits + at), low = products + at, high = low + 2 * width;
+    const far = i8x16.bitmask(i8x16.narrow_i16x8_s(
+      i16x8.narrow_i32x4_s(areFar(low, step, f0, n0, limit), areFar(low + width, step, f1, n1, limit)),
+      i16x8.narrow_i32x4_s(areFar(high, step, f2, n2, limit), areFar(high + width, step, f3, n3, limit)),
+    ));
+    if (far == 0xffff) continue;
+    store<usize>(hits, at);
+    store<i32>(hits, far ^ 0xffff, 4);
+    hits += 8;
   }
-  return at;
+  return hits;
 }
 
 /**
- * Like near_find. The rows are quantized once, as panels; the points four at a time. `work` holds the centre, a centred
- * vector, 4 quantized points, their norms, then for each row a step, a norm, a limit and 4 products, and the panels.
+ * Adds points to the rows' candidates. The rows are quantized once, as panels; the points four at a time. `work` holds
+ * the centre, a centred vector, 4 quantized points and their terms; then the rows' terms, limits, hits and products;
+ * and the panels.
  */
 export function findByQuantizedProducts(
-  count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
+  count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, candidates: usize, work: usize,
 ): void {
   if (first >= last) return;
-  const bytes = quantizedBytes(d), rowBytes = <usize>d << 2, listBytes = <usize>k << 3, width = <usize>(count + 7 & -8) << 2;
-  const centre = work, centred = centre + 2 * bytes, vectors = centred + 2 * bytes, pointNorms = vectors + 4 * bytes;
-  const steps = pointNorms + 16, norms = steps + width, limits = norms + width, products = limits + width;
-  const panels = products + 4 * width, discount = normDiscount(bytes), error = productError(bytes);
+  const bytes = quantizedBytes(d), usedBytes = <usize>(d + 1 & -2) << 1, rowBytes = <usize>d << 2, width = <usize>(count + 7 & -8) << 2;
+  const centre = work, vectors = centre + 4 * bytes, terms = vectors + 4 * bytes;
+  const steps = terms + 48, margins = steps + width, norms = margins + width, limits = norms + width, hits = limits + width;
+  const products = hits + width, panels = products + 4 * width;
   const middle = points + <usize>(first + (last - first >> 1)) * rowBytes;
   writeMedian(d, points + <usize>first * rowBytes, middle, points + <usize>(last - 1) * rowBytes, centre);
-  for (let i = 0, at: usize = 0; at < width; i++, at += 4) {
+  for (let i: usize = 0, at: usize = 0; at < width; i++, at += 4) {
     store<f32>(steps + at, 0);
     store<f32>(limits + at, -Infinity);
-    if (i >= count) continue;
-    const norm = subtractCentre(d, rows + <usize>i * rowBytes, centre, centred), step = quantizationStep(norm);
-    quantize(bytes, step, centred, vectors);
-    storeInPanels(bytes, vectors, i, panels);
-    store<f32>(steps + at, step);
-    store<f32>(norms + at, discount * norm);
-    store<f32>(limits + at, load<f32>(lists + <usize>(i + 1) * listBytes - 8) - discount * norm);
+    if (i >= <usize>count) continue;
+    quantizeCentred(d, rows + i * rowBytes, centre, vectors, steps + at, width);
+    storeInPanels(usedBytes, vectors, <i32>i, panels);
+    store<f32>(limits + at, locateCandidates(candidates, k, i).limit - load<f32>(norms + at));
   }
   for (; first < last; first += 4) {
-    const pointCount = <usize>min(4, last - first), from = points + <usize>first * rowBytes;
-    for (let p: usize = 0; p < pointCount; p++) {
-      const norm = subtractCentre(d, from + p * rowBytes, centre, centred);
-      store<f32>(pointNorms + (p << 2), norm);
-      quantize(bytes, quantizationStep(norm), centred, vectors + p * bytes);
+    for (let p: usize = 0; p < 4; p++) {
+      quantizeCentred(d, points + <usize>min(first + <i32>p, last - 1) * rowBytes, centre, vectors + p * bytes, terms + (p << 2), 16);
     }
     const second = vectors + bytes, third = second + bytes;
-    multiplyPanels(bytes, vectors, second, third, third + bytes, count + 7 >> 3, panels, width, products);
-    for (let p: usize = 0; p < pointCount; p++) {
-      const fullNorm = load<f32>(pointNorms + (p << 2)), step = quantizationStep(fullNorm), norm = discount * fullNorm;
-      const index = first + <i32>p, out = products + p * width;
-      let at: usize = 0;
-      while ((at = findCandidateRows(at, width, norm, step, error, out, steps, limits)) < width) {
-        for (const end = at + 32; at < end; at += 4) {
-          const i = at >> 2, product = (<f32>load<i32>(out + at) + error) * load<f32>(steps + at) * (2 * step);
-          if (norm - product > load<f32>(limits + at) || i >= <usize>count) continue;
-          if (own && load<i32>(own + at) == index) continue;
-          const worst = tryPoint(d, rows + i * rowBytes, from + p * rowBytes, index, k, lists + i * listBytes);
-          store<f32>(limits + at, worst - load<f32>(norms + at));
-        }
+    multiplyPanels(usedBytes, vectors, second, third, third + bytes, count + 7 >> 3, panels, width, products);
+    for (let hit = hits, end = listHits(width, terms, products, steps, limits, hits); hit < end; hit += 8) {
+      for (let mask = load<u32>(hit, 4); mask; mask &= mask - 1) {
+        const p = <usize>ctz(mask) >> 2, at = load<usize>(hit) + (<usize>(ctz(mask) & 3) << 2);
+        const i = at >> 2, point = first + <i32>p, term = terms + (p << 2);
+        if (i >= <usize>count || point >= last || (own && load<i32>(own + at) == point)) continue;
+        const product = <f32>load<i32>(products + p * width + at) * load<f32>(steps + at) * (2 * load<f32>(term));
+        const lower = load<f32>(term, 32) - product + load<f32>(norms + at), row = locateCandidates(candidates, k, i);
+        tightenLimit(row, lower + 2 * (load<f32>(term, 16) + load<f32>(margins + at)));
+        if (addCandidate(row, point, lower)) measureCandidates(d, rows + i * rowBytes, points, row);
+        store<f32>(limits + at, row.limit - load<f32>(norms + at));
       }
     }
   }

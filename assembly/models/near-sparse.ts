@@ -2,7 +2,7 @@
 //
 //   starts (i32)  each row's first entry, then the end      columns (i32), values (f32)
 //
-// The query rows are also stored by column, so that one entry of a point is multiplied with 16 rows at once. The result
+// A search builds an inverted index of its points, so that a row meets only the entries of its own columns. The result
 //
 //   ‖x − y‖² = ‖x‖² + ‖y‖² − 2 xy
 //
@@ -10,10 +10,11 @@
 // bit-identical results.
 import { openRow, rowColumns, rowValues } from '../data';
 import { madd } from '../simd';
-import { ROUNDING, insertNeighbour } from './near-distance';
+import { Candidates, clearCandidates, tightenLimit } from './near-candidates';
+import { insertNeighbour, ROUNDING, squaredNorm, worstDistance } from './near-distance';
 
-/** Number of query rows processed at once. */
-const QUERY_BLOCK: usize = 16;
+/** Added to upper bounds, to cover squares that underflow. */
+const MIN_MARGIN: f32 = 1e-36;
 
 /**
  * Appends `count` rows to a CSR matrix; starts[0] holds its current end. scales: a factor for each column.
@@ -36,93 +37,133 @@ export function near_entries(
   }
 }
 
-/**
- * Transposes the rows for near_listed: d dense columns of `count` values, padded to a multiple of 16. One more column
- * holds ‖x‖² of every row.
- */
-export function near_turn(count: i32, d: i32, starts: usize, columns: usize, values: usize, turned: usize): void {
-  const width = (<usize>count + QUERY_BLOCK - 1 & ~(QUERY_BLOCK - 1)) << 2, norms = turned + <usize>d * width;
-  memory.fill(turned, 0, <usize>(d + 1) * width);
-  for (let i: usize = 0; i < <usize>count; i++) {
-    const end = <usize>load<u32>(starts + (i << 2), 4) << 2;
-    let norm: f32 = 0;
-    for (let at = <usize>load<u32>(starts + (i << 2)) << 2; at < end; at += 4) {
-      const x = load<f32>(values + at);
-      store<f32>(turned + <usize>load<u32>(columns + at) * width + (i << 2), x);
-      norm += x * x;
-    }
-    store<f32>(norms + (i << 2), norm);
-  }
-}
-
 /** ‖x − y‖² for two sparse rows, summed in ascending order of columns. */
 function sparseDistance(x: usize, xEnd: usize, xValues: usize, y: usize, yEnd: usize, yValues: usize): f32 {
   let sum: f32 = 0;
-  while (x < xEnd || y < yEnd) {
-    const a = x < xEnd ? load<u32>(x) : u32.MAX_VALUE, b = y < yEnd ? load<u32>(y) : u32.MAX_VALUE;
-    const value: f32 = a <= b ? load<f32>(xValues) : 0, other: f32 = b <= a ? load<f32>(yValues) : 0;
-    const difference = value - other;
-    // The square is rounded before it is added, like each step in neighbours.ts.
-    const square = f32x4.mul(f32x4.splat(difference), f32x4.splat(difference));
-    sum = f32x4.extract_lane(f32x4.add(f32x4.splat(sum), square), 0);
-    const first: usize = a <= b ? 4 : 0, second: usize = b <= a ? 4 : 0;
-    x += first;
-    xValues += first;
-    y += second;
-    yValues += second;
+  while (x < xEnd && y < yEnd) {
+    // Masks instead of branches: which row has the next column is unpredictable.
+    const a = load<u32>(x), b = load<u32>(y), inX = -<i32>(a <= b), inY = -<i32>(b <= a);
+    const difference = reinterpret<f32>(load<i32>(xValues) & inX) - reinterpret<f32>(load<i32>(yValues) & inY);
+    sum += difference * difference;
+    x += inX & 4;
+    xValues += inX & 4;
+    y += inY & 4;
+    yValues += inY & 4;
   }
+  for (; x < xEnd; x += 4, xValues += 4) sum += load<f32>(xValues) * load<f32>(xValues);
+  for (; y < yEnd; y += 4, yValues += 4) sum += load<f32>(yValues) * load<f32>(yValues);
   return sum;
 }
 
-/** ‖x‖² minus the largest rounding error that x can cause in a squared distance. start: x's element of `starts`. */
+/** A column that a quarter of the points have is indexed as a dense vector of `width` bytes. */
 // @ts-ignore: decorator
 @inline
-function normLowerBound(start: usize, norm: f32): f32 {
-  return norm - <f32>(load<i32>(start, 4) - load<i32>(start) + 8) * ROUNDING * norm;
+function isDenseColumn(entries: usize, width: usize): bool {
+  return entries << 4 >= width;
 }
 
 /**
- * Like near_find, for points and query rows (xStarts, xColumns, xValues) in CSR form. turned: the rows as near_turn
- * stores them. limits: scratch, one f32 per row.
+ * Indexes `count` points. heads: for each column, {number of entries, address}. The address is that of a dense vector,
+ * or of the end of postings {4 · point, value}. They follow the heads, and take at most 16 bytes for each entry.
  */
-export function near_listed(
-  count: i32, d: i32, xStarts: usize, xColumns: usize, xValues: usize, turned: usize, first: i32, last: i32, starts: usize, columns: usize,
-  values: usize, own: usize, k: i32, lists: usize, limits: usize,
-): void {
-  const width = (<usize>count + QUERY_BLOCK - 1 & ~(QUERY_BLOCK - 1)) << 2, norms = turned + <usize>d * width;
-  const listBytes = <usize>k << 3;
-  memory.fill(limits, 0xff, width);
-  for (let at: usize = 0; at < <usize>count << 2; at += 4) {
-    store<f32>(limits + at, load<f32>(lists + (at >>> 2) * listBytes + listBytes - 8) - normLowerBound(xStarts + at, load<f32>(norms + at)));
+function buildIndex(count: usize, d: i32, width: usize, starts: usize, columns: usize, values: usize, heads: usize): void {
+  const headsEnd = heads + (<usize>d << 3);
+  memory.fill(heads, 0, headsEnd - heads);
+  for (let at = load<usize>(starts) << 2, end = load<usize>(starts + (count << 2)) << 2; at < end; at += 4) {
+    const head = heads + (load<usize>(columns + at) << 3);
+    store<u32>(head, load<u32>(head) + 1);
   }
-  for (let point = first; point < last; point++) {
-    const begin = <usize>load<u32>(starts + (<usize>point << 2)) << 2, end = <usize>load<u32>(starts + (<usize>point << 2), 4) << 2;
-    let norm: f32 = 0;
-    for (let at = begin; at < end; at += 4) norm += load<f32>(values + at) * load<f32>(values + at);
-    const minNorm = f32x4.splat(normLowerBound(starts + (<usize>point << 2), norm));
-    for (let block: usize = 0; block < width; block += QUERY_BLOCK << 2) {
-      let a = f32x4.splat(0), b = a, c = a, e = a;
-      for (let at = begin; at < end; at += 4) {
-        const x = v128.load32_splat(values + at), rows = turned + <usize>load<u32>(columns + at) * width + block;
-        a = madd(x, v128.load(rows), a);
-        b = madd(x, v128.load(rows, 16), b);
-        c = madd(x, v128.load(rows, 32), c);
-        e = madd(x, v128.load(rows, 48), e);
+  for (let head = heads, free = headsEnd; head < headsEnd; head += 8) {
+    const entries = load<usize>(head), isDense = isDenseColumn(entries, width);
+    store<usize>(head, free, 4);
+    if (isDense) memory.fill(free, 0, width);
+    free += isDense ? width : entries << 3;
+  }
+  for (let point: usize = 0; point < count << 2; point += 4) {
+    for (let at = load<usize>(starts + point) << 2, end = load<usize>(starts + point, 4) << 2; at < end; at += 4) {
+      const head = heads + (load<usize>(columns + at) << 3), to = load<usize>(head, 4);
+      if (isDenseColumn(load<usize>(head), width)) {
+        store<f32>(to + point, load<f32>(values + at));
+        continue;
       }
-      const limit = limits + block;
-      let near = i32x4.bitmask(f32x4.lt(f32x4.sub(minNorm, f32x4.add(a, a)), v128.load(limit))) |
-        i32x4.bitmask(f32x4.lt(f32x4.sub(minNorm, f32x4.add(b, b)), v128.load(limit, 16))) << 4 |
-        i32x4.bitmask(f32x4.lt(f32x4.sub(minNorm, f32x4.add(c, c)), v128.load(limit, 32))) << 8 |
-        i32x4.bitmask(f32x4.lt(f32x4.sub(minNorm, f32x4.add(e, e)), v128.load(limit, 48))) << 12;
-      for (; near; near &= near - 1) {
-        const i = (block >>> 2) + <usize>ctz(near), row = xStarts + (i << 2), list = lists + i * listBytes;
-        if (own && load<i32>(own + (i << 2)) == point) continue;
-        const from = <usize>load<u32>(row) << 2, to = <usize>load<u32>(row, 4) << 2;
-        const distance = sparseDistance(xColumns + from, xColumns + to, xValues + from, columns + begin, columns + end, values + begin);
-        if (!(distance < load<f32>(list + listBytes - 8))) continue;
-        insertNeighbour(list, k, distance, point);
-        store<f32>(limits + (i << 2), load<f32>(list + listBytes - 8) - normLowerBound(row, load<f32>(norms + (i << 2))));
-      }
+      store<usize>(to, point);
+      store<f32>(to, load<f32>(values + at), 4);
+      store<usize>(head, to + 8, 4);
+    }
+  }
+}
+
+/** Adds `factor` times an indexed column to `sums`. */
+function addColumn(head: usize, factor: f32, width: usize, sums: usize): void {
+  const entries = load<usize>(head), address = load<usize>(head, 4), factors = f32x4.splat(factor);
+  if (isDenseColumn(entries, width)) {
+    for (let from = address, end = sums + width; sums < end; sums += 32, from += 32) {
+      v128.store(sums, madd(factors, v128.load(from), v128.load(sums)));
+      v128.store(sums, madd(factors, v128.load(from, 16), v128.load(sums, 16)), 16);
+    }
+    return;
+  }
+  for (let at = address - (entries << 3); at < address; at += 8) {
+    const cell = sums + load<usize>(at);
+    store<f32>(cell, load<f32>(cell) + factor * load<f32>(at, 4));
+  }
+}
+
+/** Byte offset of the first of `sums` from `at` on that is below `limit`; at least `end` if there is none. */
+function findBelow(sums: usize, at: usize, end: usize, limit: f32): usize {
+  for (const limits = f32x4.splat(limit); at < end; at += 32) {
+    const lanes = i16x8.bitmask(i16x8.narrow_i32x4_s(f32x4.lt(v128.load(sums + at), limits), f32x4.lt(v128.load(sums + at, 16), limits)));
+    if (lanes) return at + (<usize>ctz(lanes) << 2);
+  }
+  return end;
+}
+
+/** The largest rounding error that a vector can cause in a squared distance. */
+// @ts-ignore: decorator
+@inline
+function computeMargin(entries: usize, norm: f32): f32 {
+  return <f32>(entries + 8) * ROUNDING * norm;
+}
+
+/**
+ * Merges the nearest of the sparse points [first, last) into the lists of `count` rows, which are scaled like those of
+ * near_entries. candidates: scratch for one row. The other arguments are as for near_search.
+ */
+export function near_search_sparse(
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, scales: usize, first: i32, last: i32, starts: usize,
+  columns: usize, values: usize, own: usize, k: i32, lists: usize, candidates: usize, work: usize,
+): void {
+  const end = <usize>(last - first) << 2, width = end + 31 & -32, row = changetype<Candidates>(candidates);
+  const sums = work, norms = sums + width, margins = norms + width, xStarts = margins + width, xColumns = xStarts + 8;
+  const xValues = xColumns + (<usize>d << 2), pairs = xValues + (<usize>d << 2), heads = pairs + (<usize>(d + 16) << 3);
+  starts += <usize>first << 2;
+  buildIndex(end >> 2, d, width, starts, columns, values, heads);
+  memory.fill(norms, 0, width);
+  for (let at: usize = 0; at < end; at += 4) {
+    const begin = load<usize>(starts + at), entries = load<usize>(starts + at, 4) - begin;
+    const norm = squaredNorm(<i32>entries, values + (begin << 2));
+    store<f32>(margins + at, computeMargin(entries, norm));
+    store<f32>(norms + at, norm - computeMargin(entries, norm));
+  }
+  store<u32>(xStarts, 0);
+  for (let i: usize = 0; i < <usize>count; i++, directory += 16, lists += <usize>k << 3) {
+    near_entries(storage, 1, directory, d, scale, scales, xStarts, xColumns, xValues, pairs);
+    const entries = load<usize>(xStarts, 4), norm = squaredNorm(<i32>entries, xValues), margin = computeMargin(entries, norm);
+    memory.copy(sums, norms, width);
+    for (let at: usize = 0; at < entries << 2; at += 4) {
+      addColumn(heads + (load<usize>(xColumns + at) << 3), -2 * load<f32>(xValues + at), width, sums);
+    }
+    const skip = own ? load<i32>(own + (i << 2)) : -1;
+    if (skip >= first && skip < last) store<f32>(sums + (<usize>(skip - first) << 2), Infinity);
+    // All upper bounds come first, since many points that are far in the end tie at the start.
+    clearCandidates(1, k, lists, candidates);
+    for (let at: usize = 0; (at = findBelow(sums, at, end, row.limit - norm - margin)) < end; at += 4) {
+      tightenLimit(row, load<f32>(sums + at) + norm + margin + 2 * load<f32>(margins + at) + MIN_MARGIN);
+    }
+    for (let at: usize = 0; (at = findBelow(sums, at, end, min(row.limit, worstDistance(lists, k)) - norm + margin)) < end; at += 4) {
+      const from = load<usize>(starts + at) << 2, to = load<usize>(starts + at, 4) << 2;
+      const distance = sparseDistance(xColumns, xColumns + (entries << 2), xValues, columns + from, columns + to, values + from);
+      insertNeighbour(lists, k, distance, first + <i32>(at >> 2));
     }
   }
 }

@@ -67,8 +67,7 @@ function filterCandidates(
     for (; near; near &= near - 1) {
       const i = j + ctz(near);
       if (i >= pointCount || first + i == skip) continue;
-      const distance = squaredDistance(d, x, points + (<usize>i * <usize>d << 2));
-      if (distance < load<f32>(worst)) insertNeighbour(list, k, distance, first + i);
+      insertNeighbour(list, k, squaredDistance(d, x, points + (<usize>i * <usize>d << 2)), first + i);
     }
     limit = f32x4.splat(load<f32>(worst) + slack);
   }
@@ -80,7 +79,7 @@ export function areMostlyZeros(d: i32, first: i32, last: i32, points: usize): bo
   return SPARSE_RATIO * countNonzeros(points + <usize>first * rowBytes, <usize>sampled * rowBytes) < sampled * d;
 }
 
-/** Like near_find. `work` holds the products, the points' norms, the sums of multiplySparse and the transposed rows. */
+/** Like near_search. `work` holds the products, the points' norms, the sums of multiplySparse and the transposed rows. */
 export function findBySparseProducts(
   count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
 ): void {

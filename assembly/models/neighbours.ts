@@ -1,83 +1,46 @@
 // Nearest neighbours: compares rows of d numbers, each (x − centre) · scale, with all known points.
 //
-// With few columns, 16 points at a time are transposed, so that their distances are added up in parallel:
-//
-//   panel   x₀₀ … x₁₅₀  x₀₁ … x₁₅₁  …        x_ij: number j of row i
-//
-// With more columns, products of rows and points select candidates: see near-quantized.ts, and near-zeros.ts for points
-// that are mostly 0. The candidates' distances are then computed as for few columns, bit-identically.
+// Products of rows and points select candidates: see near-quantized.ts, and near-zeros.ts for points that are mostly 0.
+// near-tree.ts is faster for few columns. All searches compute bit-identical distances.
 import { log64 } from '../math';
-import { addSquare, insertNeighbour } from './near-distance';
-import { findByQuantizedProducts } from './near-quantized';
+import { clearCandidates, locateCandidates, pruneCandidates } from './near-candidates';
+import { findByQuantizedProducts, measureCandidates } from './near-quantized';
 import { areMostlyZeros, findBySparseProducts } from './near-zeros';
 
-const PANEL: usize = 16;
-/** Minimum numbers of columns for selecting candidates by quantized products, and by sparse products. */
-const MIN_QUANTIZED_COLUMNS: i32 = 12;
+/** Minimum number of columns for selecting candidates by sparse products. */
 const MIN_SPARSE_COLUMNS: i32 = 32;
 
 /** x ← (x − centre) · scale for `count` rows. */
 export function near_scale(count: i32, d: i32, centres: usize, scales: usize, rows: usize): void {
   for (let i = 0; i < count; i++) {
-    for (let j: usize = 0; j < <usize>d << 2; j += 4, rows += 4) {
+    let j: usize = 0;
+    for (; j < <usize>(d & -4) << 2; j += 16, rows += 16) {
+      v128.store(rows, f32x4.mul(f32x4.sub(v128.load(rows), v128.load(centres + j)), v128.load(scales + j)));
+    }
+    for (; j < <usize>d << 2; j += 4, rows += 4) {
       store<f32>(rows, (load<f32>(rows) - load<f32>(centres + j)) * load<f32>(scales + j));
     }
   }
 }
 
-/** Writes up to 16 rows as a panel. */
-function transposePanel(count: i32, d: i32, rows: usize, panel: usize): void {
-  for (let i = 0; i < count; i++, panel += 4) {
-    for (let to = panel, end = rows + (<usize>d << 2); rows < end; rows += 4, to += PANEL << 2) store<f32>(to, load<f32>(rows));
-  }
-}
-
 /**
- * Finds the k nearest of points [first, last) for each of `count` rows, and merges them into the rows' lists. Lists
- * start filled with {infinity, −1}. Ties go to the earlier point. own: for each row, the index (i32) of a point to
- * skip, or 0 to skip none. work: as in src/models/core/work-sizes.ts.
+ * Searches the points [first, last) for the k nearest of each of `count` rows. Consecutive calls cover [0, total), and
+ * the last one completes the rows' lists, which start filled with {infinity, −1}. own: for each row, the index (i32) of
+ * a point to skip, or 0 to skip none. candidates, work: as in src/models/core/work-sizes.ts.
  */
-export function near_find(
-  count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
+export function near_search(
+  count: i32, d: i32, rows: usize, first: i32, last: i32, total: i32, points: usize, own: usize, k: i32, lists: usize,
+  candidates: usize, work: usize,
 ): void {
+  if (first == 0) clearCandidates(count, k, lists, candidates);
   if (d >= MIN_SPARSE_COLUMNS && areMostlyZeros(d, first, last, points)) {
     findBySparseProducts(count, d, rows, first, last, points, own, k, lists, work);
-    return;
-  }
-  if (d >= MIN_QUANTIZED_COLUMNS) {
-    findByQuantizedProducts(count, d, rows, first, last, points, own, k, lists, work);
-    return;
-  }
-  const rowBytes = <usize>d << 2, listBytes = <usize>k << 3;
-  for (let point = first; point < last; point += <i32>PANEL) {
-    const pointCount = min(<i32>PANEL, last - point);
-    transposePanel(pointCount, d, points + (<usize>point * <usize>d << 2), work);
-    for (let i: usize = 0; i < <usize>count; i++) {
-      let a = f32x4.splat(0), b = a, c = a, e = a, x = rows + i * rowBytes, y = work;
-      for (const end = x + rowBytes; x < end; x += 4, y += PANEL << 2) {
-        const value = v128.load32_splat(x);
-        const p = f32x4.sub(value, v128.load(y)), q = f32x4.sub(value, v128.load(y, 16));
-        const r = f32x4.sub(value, v128.load(y, 32)), s = f32x4.sub(value, v128.load(y, 48));
-        a = addSquare(a, p);
-        b = addSquare(b, q);
-        c = addSquare(c, r);
-        e = addSquare(e, s);
-      }
-      const list = lists + i * listBytes, worst = list + listBytes - 8;
-      const far = v128.load32_splat(worst);
-      const near = v128.or(v128.or(f32x4.lt(a, far), f32x4.lt(b, far)), v128.or(f32x4.lt(c, far), f32x4.lt(e, far)));
-      if (!v128.any_true(near)) continue;
-      const skip = own ? load<i32>(own + (i << 2)) : -1;
-      const bits = i32x4.bitmask(f32x4.lt(a, far)) | i32x4.bitmask(f32x4.lt(b, far)) << 4 |
-        i32x4.bitmask(f32x4.lt(c, far)) << 8 | i32x4.bitmask(f32x4.lt(e, far)) << 12;
-      for (let rest = bits; rest != 0; rest &= rest - 1) {
-        const lane = ctz(rest), four = lane < 8 ? (lane < 4 ? a : b) : lane < 12 ? c : e;
-        const low = lane & 2 ? f32x4.extract_lane(four, 2) : f32x4.extract_lane(four, 0);
-        const high = lane & 2 ? f32x4.extract_lane(four, 3) : f32x4.extract_lane(four, 1);
-        const distance = lane & 1 ? high : low;
-        if (lane < pointCount && point + lane != skip && distance < load<f32>(worst)) insertNeighbour(list, k, distance, point + lane);
-      }
-    }
+  } else findByQuantizedProducts(count, d, rows, first, last, points, own, k, candidates, work);
+  if (last < total) return;
+  for (let i: usize = 0; i < <usize>count; i++, rows += <usize>d << 2) {
+    const row = locateCandidates(candidates, k, i);
+    pruneCandidates(row);
+    measureCandidates(d, rows, points, row);
   }
 }
 

@@ -2,8 +2,45 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { nearWorkBytes } from '../../src/models/core/work-sizes.ts';
-import { close, onEveryBuild } from '../helpers/lab.ts';
+import {
+  candidateBytes,
+  nearWorkBytes,
+  sparseSearchWorkBytes,
+  treeWorkBytes,
+} from '../../src/models/core/work-sizes.ts';
+import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
+
+type Search = Readonly<
+  Record<'count' | 'd' | 'n' | 'k' | 'rows' | 'points' | 'own' | 'lists', number>
+>;
+
+/** Searches by products and by the tree, which must agree; each in two parts, as the program does. */
+function search(lab: Lab, { count, d, n, k, rows, points, own, lists }: Search): void {
+  const others = lab.output(Int32Array.from(lab.i32(lists, 2 * count * k)));
+  const [candidates, work] = [
+    lab.output(count * candidateBytes(k)),
+    lab.output(nearWorkBytes(count, d)),
+  ];
+  for (const [first, last] of [[0, n >> 1] as const, [n >> 1, n] as const]) {
+    const tree = lab.output(treeWorkBytes(count, d, last - first));
+    lab.kernels.near_search(
+      count,
+      d,
+      rows,
+      first,
+      last,
+      n,
+      points,
+      own,
+      k,
+      lists,
+      candidates,
+      work,
+    );
+    lab.kernels.near_search_tree(count, d, rows, first, last, points, own, k, others, tree);
+  }
+  assert.equal([...lab.i32(others, 2 * count * k)], [...lab.i32(lists, 2 * count * k)]);
+}
 
 onEveryBuild('neighbours: the nearest points are found, the first of equal ones first', (lab) => {
   const prng = createPrng(3);
@@ -12,7 +49,9 @@ onEveryBuild('neighbours: the nearest points are found, the first of equal ones 
     [15, 3, 4, 0] as const,
     [16, 2, 20, 0] as const,
     [67, 5, 7, 0] as const,
-    // Quantized products.
+    // Trees of several levels, and more ties than the candidates have room for.
+    [3000, 1, 5, 0] as const,
+    [2000, 3, 40, 0] as const,
     [2, 12, 3, 0] as const,
     [203, 13, 5, 0] as const,
     [67, 32, 7, 0] as const,
@@ -37,13 +76,8 @@ onEveryBuild('neighbours: the nearest points are found, the first of equal ones 
       rows: lab.input(Float32Array.from(rows)),
       points: lab.input(Float32Array.from(points)),
       own: lab.input(Int32Array.from(own)),
-      work: lab.output(nearWorkBytes(count, d)),
     };
-    // In two parts, as the program does.
-    for (const [first, last] of [[0, n >> 1] as const, [n >> 1, n] as const]) {
-      const range = [first, last, places.points, places.own] as const;
-      lab.kernels.near_find(count, d, places.rows, ...range, k, lists, places.work);
-    }
+    search(lab, { count, d, n, k, lists, ...places });
     lab.check(`${n} points`);
     const targets = Array.from({ length: n }, () => prng.below(3));
     const votes = lab.output(count * 16);
@@ -72,7 +106,7 @@ onEveryBuild(
   'neighbours: quantized products lose no point, whatever the offsets and sizes',
   (lab) => {
     const prng = createPrng(5);
-    const [count, n, d, k] = [70, 300, 20, 4];
+    const [count, n, d, k] = [70, 600, 20, 4];
     const cases: Readonly<Record<string, (vector: number, j: number) => number>> = {
       offset: () => 1e6 + prng.below(9),
       // The distances within a group are far below the error of the products.
@@ -92,19 +126,17 @@ onEveryBuild(
       const [rows, points] = [create(count), create(n)];
       const empty = new Int32Array(2 * count * k).fill(-1);
       new Float32Array(empty.buffer).forEach((_, i, all) => i % 2 === 0 && (all[i] = Infinity));
-      const [lists, work] = [lab.output(empty), lab.output(nearWorkBytes(count, columns))];
-      lab.kernels.near_find(
+      const lists = lab.output(empty);
+      search(lab, {
         count,
-        columns,
-        lab.input(rows),
-        0,
+        d: columns,
         n,
-        lab.input(points),
-        0,
         k,
         lists,
-        work,
-      );
+        own: 0,
+        rows: lab.input(rows),
+        points: lab.input(points),
+      });
       lab.check(name);
       for (let i = 0; i < count; i++) {
         const measure = (point: number) => {
@@ -136,7 +168,7 @@ onEveryBuild(
   'neighbours: points as lists of entries have the distances that they have as numbers',
   (lab) => {
     const prng = createPrng(4);
-    // Up to 16 rows, and more; one point has no entries.
+    // The index has dense and sparse columns. One point has no entries.
     for (const [count, n, d, k] of [
       [5, 60, 40, 7],
       [21, 90, 33, 4],
@@ -170,22 +202,31 @@ onEveryBuild(
         const behind = [own + first * 16, d, 1, ones, starts + first * 4] as const;
         lab.kernels.near_entries(1, rest, ...behind, ...lists, work);
         assert.is(lab.i32(starts, length + 1)[length], entries);
-        return { at, places };
+        return { at, places, entries, directory: own };
       };
       const [asked, known] = [placeEntries(rows), placeEntries(points)];
       const own = lab.input(Int32Array.from({ length: count }, (_, i) => (i % 2 === 0 ? -1 : i)));
       const empty = new Int32Array(2 * count * k).fill(-1);
       new Float32Array(empty.buffer).forEach((_, i, all) => i % 2 === 0 && (all[i] = Infinity));
       const [lists, wanted] = [lab.output(empty), lab.output(empty)];
-      const side = 16 * Math.ceil(count / 16);
-      const [turned, limits] = [lab.output((d + 1) * side * 4), lab.output(side * 4)];
-      lab.kernels.near_turn(count, d, ...asked.places, turned);
       for (const [first, last] of [[0, 11] as const, [11, n] as const]) {
-        const places = [...known.places, own, k, lists, limits] as const;
-        lab.kernels.near_listed(count, d, ...asked.places, turned, first, last, ...places);
+        const scratch = [
+          lab.output(candidateBytes(k)),
+          lab.output(sparseSearchWorkBytes(d, last - first, known.entries)),
+        ] as const;
+        const source = [1, count, asked.directory, d, 1, ones] as const;
+        lab.kernels.near_search_sparse(
+          ...source,
+          first,
+          last,
+          ...known.places,
+          own,
+          k,
+          lists,
+          ...scratch,
+        );
       }
-      const work = lab.output(nearWorkBytes(count, d));
-      lab.kernels.near_find(count, d, asked.at, 0, n, known.at, own, k, wanted, work);
+      search(lab, { count, d, n, k, own, lists: wanted, rows: asked.at, points: known.at });
       lab.check(`${n} points`);
       assert.equal([...lab.i32(lists, 2 * count * k)], [...lab.i32(wanted, 2 * count * k)]);
     }

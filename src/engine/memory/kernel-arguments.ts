@@ -225,7 +225,6 @@ export const kernelArguments = {
   sparse_rest: ['d', 'offsets', 'usual', 'cells', 'total'],
   sparse_column: ['count', 'rows', 'starts', 'entries', 'column', 'usual', 'codes'],
   sparse_turn: ['n', 'starts', 'entries', 'd', 'columnStarts', 'rows', 'bins'],
-  near_turn: ['count', 'd', 'starts', 'columns', 'values', 'turned'],
   near_scale: ['count', 'd', 'centres', 'scales', 'rows'],
   net_rows: ['storage', 'count', 'directory', 'd', 'scale', 'means', 'scales', 'toBytes', 'to', 'work'],
   net_sparse: ['storage', 'count', 'directory', 'd', 'scale', 'scales', 'W', 'rowBytes', 'z', 'work'],

@@ -162,8 +162,9 @@ export const modelArguments = {
   rank_pairs: ['first', 'last', 'starts', 'top', 'ties', 'directory', 'weights', 'scores', 'seed', 'held', 'pairs', 'sums', 'work'],
   rank_score: ['first', 'last', 'starts', 'top', 'ties', 'directory', 'scores', 'stride', 'sums', 'work'],
   near_entries: ['storage', 'count', 'directory', 'd', 'scale', 'scales', 'starts', 'columns', 'values', 'work'],
-  near_listed: ['count', 'd', 'xStarts', 'xColumns', 'xValues', 'turned', 'first', 'last', 'starts', 'columns', 'values', 'own', 'k', 'lists', 'limits'],
-  near_find: ['count', 'd', 'rows', 'first', 'last', 'points', 'own', 'k', 'lists', 'work'],
+  near_search_sparse: ['storage', 'count', 'directory', 'd', 'scale', 'scales', 'first', 'last', 'starts', 'columns', 'values', 'own', 'k', 'lists', 'candidates', 'work'],
+  near_search_tree: ['count', 'd', 'rows', 'first', 'last', 'points', 'own', 'k', 'lists', 'work'],
+  near_search: ['count', 'd', 'rows', 'first', 'last', 'total', 'points', 'own', 'k', 'lists', 'candidates', 'work'],
   near_votes: ['count', 'k', 'most', 'lists', 'targets', 'weights', 'K', 'scores'],
   near_shares: ['count', 'k', 'most', 'lists', 'targets', 'weights', 'K', 'prior', 'scores'],
 } as const;

@@ -59,10 +59,21 @@ export function assignWorkBytes(d: number): number {
   return 64 + 2 * bytes + 4 * maxCentreGroups * (1 + maxRows) + 2128 + rows * (32 + 3 * bytes);
 }
 
-/** Work memory of near_find for `count` rows: the most that any of its searches needs. */
+/** Bytes of the candidates for a row's k nearest points. */
+export const candidateBytes = (k: number): number => 24 + 4 * (k + 1) + 8 * (3 * k + 64);
+
+/** Work memory of near_search_tree for `count` rows. */
+export const treeWorkBytes = (count: number, d: number, points: number): number =>
+  112 + 12 * count + 4 * points + d * (4 * points + 68);
+
+/** Work memory of near_search_sparse for points with so many entries: a row, and an inverted index. */
+export const sparseSearchWorkBytes = (d: number, points: number, entries: number): number =>
+  12 * padToPanels(points) + 136 + 24 * d + 16 * entries;
+
+/** Work memory of near_search for `count` rows: the most that any of its searches needs. */
 export function nearWorkBytes(count: number, d: number): number {
   const bytes = quantizedBytes(d);
-  const quantized = 8 * bytes + 16 + padToPanels(count) * (28 + bytes);
+  const quantized = 8 * bytes + 48 + padToPanels(count) * (36 + bytes);
   const sparse = 4 * 128 * (64 + 1) + 4 * 64 * (d + 1);
   return Math.max(quantized, sparse);
 }

@@ -24,7 +24,7 @@ import { pickSampleRows } from '../core/row-sample.ts';
 import { takeSamples } from '../core/subset.ts';
 import { appendPointsProgram, type Scaling } from '../core/parallel/points.ts';
 import { neighboursEntries } from './sparse-points.ts';
-import { choiceBytes, neighboursFind } from './program.ts';
+import { choiceBytes, countRowGroups, neighboursFind } from './program.ts';
 import type { Votes } from './votes.ts';
 import { createInnerSplits, findDependence } from '../core/inner-splits.ts';
 
@@ -100,6 +100,7 @@ function runSearch(
   const at = (name: string) => tensorAddress({ model: '', facts, tensors }, name);
   return runLocal(session, neighboursFind, {
     data: input.data,
+    partitions: session.host.threads,
     stepNs: (countEntries(input.data) * count) / 8,
     options: {
       points: at('points'),
@@ -125,14 +126,14 @@ function runSearch(
 function readMetrics(
   session: Session,
   run: RunResult,
-  { choices }: SearchInput,
+  { choices, data }: SearchInput,
   K: number,
 ): Metrics[] {
   const cells = viewBufferF64(session, run, 'sums');
   return choices.map((_, i): Metrics => {
     const sum = (cell: number) => {
       let total = 0;
-      for (let p = 0; p < run.plan.partitions; p++) {
+      for (let p = 0; p < countRowGroups(data); p++) {
         total += cells[(p * choiceBytes({ choices }) + i * sumsBytes) / 8 + cell]!;
       }
       return total;

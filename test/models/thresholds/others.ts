@@ -10,6 +10,7 @@ import {
   minDirections,
   minRows,
 } from '../../../src/models/factors/pca/covariance.ts';
+import { maxTreeColumns } from '../../../src/models/neighbours/program.ts';
 import { minHoldoutRows, minTrialRows } from '../../../src/models/nets/options.ts';
 import { maxDenseColumns } from '../../../src/models/nets/train.ts';
 import { drawBytes, drawDense, drawPadded, drawRatings, drawSparse } from './problems.ts';
@@ -52,8 +53,8 @@ export const otherThresholds: readonly Threshold[] = [
       measureLoss('kmeans --clusters 4', 'inertia', drawSparse({ columns, classes: 4 }), 2),
   },
   {
-    name: 'neighbours, columns: direct distances or quantized products',
-    limit: readKernelConstant('models/neighbours', 'MIN_QUANTIZED_COLUMNS'),
+    name: 'neighbours, columns: a k-d tree or quantized products',
+    limit: maxTreeColumns,
     measure: (columns) => measureLoss('neighbours', 'rmse', drawPadded(columns)),
   },
   {

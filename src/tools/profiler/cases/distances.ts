@@ -1,6 +1,7 @@
 // Timing cases for the kernels that compare rows with centres, points and atoms: see ../cases.ts.
 import {
   assignWorkBytes,
+  candidateBytes,
   descentWorkBytes,
   nearWorkBytes,
   packedCentreBytes,
@@ -108,7 +109,7 @@ export const distances: TimingCases = {
       };
     },
   },
-  near_find: {
+  near_search: {
     per: 'element',
     bytes: 4,
     most: 4 * 2 ** 20,
@@ -123,7 +124,9 @@ export const distances: TimingCases = {
         first: 0,
         last,
         points: lab.floats(last * width),
+        total: last,
         own: 0,
+        candidates: lab.allocate(queries * candidateBytes(neighbours)),
         k: neighbours,
         lists,
         work: lab.allocate(nearWorkBytes(queries, width)),

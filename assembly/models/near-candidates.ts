@@ -1,0 +1,100 @@
+// The candidates for a row's k nearest points. Products give each point a lower and an upper bound for its squared
+// distance. The k least upper bounds rule out most points, so exact distances wait until the search ends or the buffer
+// is full. About k of them are then needed, instead of k ln(n / k).
+//
+//   candidates   header │ max-heap of k upper bounds (f32), and a sentinel │ entries {lower bound f32, point i32}
+import { worstDistance } from './near-distance';
+
+const HEADER_BYTES: usize = 24;
+
+@unmanaged
+export class Candidates {
+  /** No farther point is among the k nearest. */
+  limit: f32;
+  k: i32;
+  /** The row's list of measured neighbours. */
+  list: usize;
+  /** Addresses of the first entry, of the first unused one, and of the end of the buffer. */
+  begin: usize;
+  free: usize;
+  end: usize;
+}
+
+/** Bytes of a row's candidates. src/models/core/work-sizes.ts has the same formula. */
+// @ts-ignore: decorator
+@inline
+export function candidateBytes(k: i32): usize {
+  return HEADER_BYTES + (<usize>(k + 1) << 2) + (<usize>(3 * k + 64) << 3);
+}
+
+// @ts-ignore: decorator
+@inline
+export function locateCandidates(all: usize, k: i32, row: usize): Candidates {
+  return changetype<Candidates>(all + row * candidateBytes(k));
+}
+
+export function clearCandidates(count: i32, k: i32, lists: usize, all: usize): void {
+  for (let i: usize = 0; i < <usize>count; i++) {
+    const row = locateCandidates(all, k, i), heap = changetype<usize>(row) + HEADER_BYTES, sentinel = heap + (<usize>k << 2);
+    for (let at = heap; at < sentinel; at += 4) store<f32>(at, Infinity);
+    store<f32>(sentinel, 0);
+    row.k = k;
+    row.list = lists + i * (<usize>k << 3);
+    row.limit = worstDistance(row.list, k);
+    row.begin = sentinel + 4;
+    row.free = row.begin;
+    row.end = changetype<usize>(row) + candidateBytes(k);
+  }
+}
+
+/** Replaces the largest of k non-negative f32, which are compared as integers. */
+function replaceMaximum(heap: usize, k: i32, value: u32): void {
+  let at: usize = 0;
+  for (let child: usize = 4; child < <usize>k << 2; child = 2 * at + 4) {
+    child += <usize>(load<u32>(heap + child, 4) > load<u32>(heap + child)) << 2;
+    const larger = load<u32>(heap + child);
+    if (larger <= value) break;
+    store<u32>(heap + at, larger);
+    at = child;
+  }
+  store<u32>(heap + at, value);
+}
+
+/** Drops the entries that are beyond the limit. */
+export function pruneCandidates(row: Candidates): void {
+  const limit = row.limit, end = row.free;
+  let to = row.begin;
+  for (let at = to; at < end; at += 8) {
+    store<u64>(to, load<u64>(at));
+    to += <usize>!(load<f32>(at) > limit) << 3;
+  }
+  row.free = to;
+}
+
+/** Takes note of a point's upper bound. One that overflowed is negative or NaN, and rules out nothing. */
+// @ts-ignore: decorator
+@inline
+export function tightenLimit(row: Candidates, upper: f32): void {
+  if (!(upper > 0 && upper < row.limit)) return;
+  const heap = changetype<usize>(row) + HEADER_BYTES;
+  replaceMaximum(heap, row.k, reinterpret<u32>(upper));
+  if (load<f32>(heap) < row.limit) row.limit = load<f32>(heap);
+}
+
+/** Adds a point. Returns true if the candidates must be measured now. */
+// @ts-ignore: decorator
+@inline
+export function addCandidate(row: Candidates, point: i32, lower: f32): bool {
+  store<f32>(row.free, lower);
+  store<i32>(row.free, point, 4);
+  row.free += 8;
+  if (row.free < row.end) return false;
+  pruneCandidates(row);
+  return (row.end - row.free) * 4 < row.end - row.begin;
+}
+
+/** Empties the buffer after its points were measured. */
+export function markMeasured(row: Candidates): void {
+  row.free = row.begin;
+  row.limit = min(row.limit, worstDistance(row.list, row.k));
+}
