@@ -204,6 +204,11 @@ export function addRow(n: i32, columns: usize, values: usize, c: f64, sums: usiz
   store<f64>(number, load<f64>(number) + c);
 }
 
+/** openRow as a kernel. */
+export function row_pairs(storage: i32, entry: usize, d: i32, scale: f32, pairs: usize): i32 {
+  return openRow(storage, entry, d, scale, pairs);
+}
+
 /** Writes a row to `to`, as d f32. Here and below, `work` needs 2 (d + 16) · 4 bytes. */
 export function row_dense(storage: i32, entry: usize, d: i32, scale: f32, to: usize, work: usize): void {
   if (storage == STORAGE_F32 && scale == 1) {

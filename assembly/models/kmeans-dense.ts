@@ -8,20 +8,20 @@
 //              move m so far that x − m loses the digits of x
 //
 //   packed centres   norms, steps (f32 for each centre, padded to 8) │ drifts (f32 for each group) │ panels │ c │ s │ m
-import { loadValue, loadValues4, STORAGE_F32, STORAGE_U8 } from '../data';
+import { STORAGE_F32 } from '../data';
 import {
   boundProducts, multiplyPanels, normDiscount, paddedDistance, paddedNorm, productError,
   quantizationStep, quantize, quantizedBytes, storeInPanels, sumError,
 } from '../linalg/quantized';
-import { high64, low64 } from '../simd';
+import { kmeans_compare, kmeans_measure, kmeans_sum_dense, padRow } from './kmeans-rows';
 
 /** Most groups of centres, and most rows of a block. src/models/core/work-sizes.ts has the same numbers. */
 const MAX_GROUPS: usize = 64;
 const MAX_BLOCK_ROWS: usize = 128;
 /** Most centres that are multiplied by four rows at once. */
 const SPAN: i32 = 128;
-/** Up to this many additional centres are cheaper to compare without quantizing the rows. */
-const MAX_DIRECT_CENTRES: i32 = 3;
+/** Up to this many centres are cheaper to compare without quantizing the rows. Also in work-sizes.ts. */
+const MAX_DIRECT_CENTRES: i32 = 8;
 /** Covers the rounding when a bound is lowered. */
 const BOUND_DISCOUNT: f32 = 0.9999995;
 
@@ -30,26 +30,6 @@ const BOUND_DISCOUNT: f32 = 0.9999995;
 @inline
 function countGroupCentres(K: i32, groups: i32): i32 {
   return ((K + 7 >> 3) + groups - 1) / groups << 3;
-}
-
-/** Writes scale · x as a padded vector. */
-function padRow(storage: i32, d: i32, scale: f32, x: usize, to: usize): void {
-  const scales = f32x4.splat(scale), end = <usize>(d & -8);
-  if (storage == STORAGE_U8) {
-    for (let from = x; from < x + end; from += 8, to += 32) {
-      v128.store(to, f32x4.mul(scales, loadValues4(STORAGE_U8, from, 0)));
-      v128.store(to, f32x4.mul(scales, loadValues4(STORAGE_U8, from, 4)), 16);
-    }
-  } else {
-    for (let from = x; from < x + (end << 2); from += 32, to += 32) {
-      v128.store(to, f32x4.mul(scales, v128.load(from)));
-      v128.store(to, f32x4.mul(scales, v128.load(from, 16)), 16);
-    }
-  }
-  if (!(d & 7)) return;
-  v128.store(to, f32x4.splat(0));
-  v128.store(to, f32x4.splat(0), 16);
-  for (let j = end; j < <usize>d; j++, to += 4) store<f32>(to, scale * loadValue(storage, x, j));
 }
 
 /** Writes s (x − m). All vectors are padded, and m follows s. */
@@ -350,27 +330,17 @@ function storeResult(row: Row, near: usize, nearest: usize): void {
   store<i32>(nearest + row.at, max(row.nearest, 0));
 }
 
-// @ts-ignore: decorator
-@inline
-function add4(stored: v128, scales: v128, weights: v128, sums: usize): void {
-  const values = f32x4.mul(scales, stored);
-  const low = f64x2.add(v128.load(sums), f64x2.mul(weights, low64(values)));
-  const high = f64x2.add(v128.load(sums, 16), f64x2.mul(weights, high64(values)));
-  v128.store(sums, low);
-  v128.store(sums, high, 16);
-}
-
-/** Adds c times a dense row to `sums` (f64), and c to the f64 after them. */
-function addDense(storage: i32, d: i32, scale: f32, c: f64, x: usize, sums: usize): void {
-  const scales = f32x4.splat(scale), weightPair = f64x2.splat(c);
-  let j: usize = 0;
-  const end = <usize>(d & ~3);
-  if (storage == STORAGE_U8) for (; j < end; j += 4, sums += 32) add4(loadValues4(STORAGE_U8, x, j), scales, weightPair, sums);
-  else for (; j < end; j += 4, sums += 32) add4(loadValues4(STORAGE_F32, x, j), scales, weightPair, sums);
-  for (; j < <usize>d; j++, sums += 8) {
-    store<f64>(sums, load<f64>(sums) + c * <f64>(scale * loadValue(storage, x, j)));
+/** Lowers the only bound of the rows [at, end), and lists those that may have a nearer centre. Returns the list's end. */
+function listUncertainRows(search: Search, at: usize, end: usize, hasBounds: i32, near: usize, lower: usize): usize {
+  const drift = load<f32>(search.panels - (MAX_GROUPS << 2)), discount = search.discount;
+  let list = search.lists;
+  for (; at < end; at += 4) {
+    const lowered: f32 = hasBounds ? (load<f32>(lower + at) - drift) * BOUND_DISCOUNT : 0, reach = lowered * discount;
+    store<f32>(lower + at, lowered);
+    store<usize>(list, at);
+    list += <usize>!(reach * abs(reach) > abs(load<f32>(near + at))) << 2;
   }
-  store<f64>(sums, load<f64>(sums) + c);
+  return list;
 }
 
 /**
@@ -389,37 +359,33 @@ export function kmeans_assign_dense(
   const search = createSearch(K, d, groups, first, packed, work), bytes = search.bytes, end = <usize>count << 2;
   const block = search.products + (<usize>SPAN << 4) + 80, stride = ROW_BYTES + 3 * bytes;
   const blockEnd = block + stride * (bytes > 512 ? MAX_BLOCK_ROWS >> 2 : MAX_BLOCK_ROWS);
-  const isDirect = first >= 0 && K <= MAX_DIRECT_CENTRES, drifts = search.panels - (MAX_GROUPS << 2);
+  const drifts = search.panels - (MAX_GROUPS << 2);
+  if (hasBounds) kmeans_measure(storage, count, directory, d, scale, search.scales, search.centres, nearest, near, block);
   for (let at: usize = 0; at < end; ) {
+    if (K <= MAX_DIRECT_CENTRES) {
+      const last = min(end, at + (MAX_GROUPS * MAX_BLOCK_ROWS << 2)), listEnd = listUncertainRows(search, at, last, hasBounds, near, lower);
+      kmeans_compare(storage, search.lists, listEnd, directory, d, scale, K, search.centres, first, search.discount, near, lower, nearest, block);
+      at = last;
+      continue;
+    }
     let free = block;
     for (; at < end && free < blockEnd; at += 4) {
-      const row = changetype<Row>(free), x = locateQuantizedRow(row) + bytes;
-      padRow(storage, d, scale, load<usize>(directory + (at << 2)), x);
+      const row = changetype<Row>(free), isAssigned = hasBounds != 0 || first > 0;
       row.at = at;
       row.bounds = lower + at * <usize>groups;
-      row.nearest = hasBounds || first > 0 ? load<i32>(nearest + at) : -1;
-      row.near = first > 0 ? load<f32>(near + at) : f32.MAX_VALUE;
-      let selected: u64 = 0;
-      if (hasBounds) {
-        row.near = paddedDistance(bytes, search.scales, x, search.centres + <usize>row.nearest * 2 * bytes);
-        selected = selectGroups(search, row, drifts);
-      } else if (isDirect) for (let k = 0; k < K; k++) tryCentre(search, row, k);
-      else selected = u64.MAX_VALUE >> <u64>(64 - groups);
-      if (!selected) {
-        storeResult(row, near, nearest);
-        continue;
-      }
+      row.nearest = isAssigned ? load<i32>(nearest + at) : -1;
+      row.near = isAssigned ? load<f32>(near + at) : f32.MAX_VALUE;
+      const selected = hasBounds ? selectGroups(search, row, drifts) : u64.MAX_VALUE >> <u64>(64 - groups);
+      if (!selected) continue;
+      padRow(storage, d, scale, load<usize>(directory + (at << 2)), locateQuantizedRow(row) + bytes);
       enlistRow(search, row, <f32>load<f64>(norms + (at << 1)), selected);
       free += stride;
     }
     searchGroups(search);
     for (let row = block; row < free; row += stride) storeResult(changetype<Row>(row), near, nearest);
   }
-  for (let at: usize = 0; at < end; at += 4) {
-    const c: f64 = weights ? load<f64>(weights + (at << 1)) : 1;
-    store<f64>(sums, load<f64>(sums) + c * <f64>load<f32>(near + at));
-    if (first >= 0) continue;
-    const to = sums + 8 + (<usize>load<i32>(nearest + at) * <usize>(d + 1) << 3);
-    addDense(storage, d, scale, c, load<usize>(directory + (at << 2)), to);
-  }
+  let inertia = load<f64>(sums);
+  for (let at: usize = 0; at < end; at += 4) inertia += <f64>load<f32>(near + at) * (weights ? load<f64>(weights + (at << 1)) : 1);
+  store<f64>(sums, inertia);
+  if (first < 0) kmeans_sum_dense(storage, count, directory, d, scale, weights, nearest, sums + 8);
 }

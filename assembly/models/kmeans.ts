@@ -15,18 +15,25 @@ import { computeScores } from './row-products';
 const ROUNDING: f32 = 6e-8;
 /** Largest relative difference of two squared distances that count as equal. */
 const MAX_TIE: f32 = 1e-4;
+/** Columns that are transposed together, so that their rows of w stay in the cache. */
+const TILE_COLUMNS: usize = 256;
 
 /** Writes K centres of d f32 as w. */
 export function kmeans_weights(K: i32, d: i32, rowBytes: usize, s: usize, centres: usize, w: usize): void {
-  for (let k: usize = 0; k < <usize>K << 2; k += 4) {
-    let norm: f64 = 0, cell = w + k;
-    for (let j: usize = 0; j < <usize>d << 2; j += 4, centres += 4, cell += rowBytes) {
-      const c = load<f32>(centres), scaled = <f64>load<f32>(s + j) * <f64>c;
-      store<f32>(cell, c);
-      norm += scaled * scaled;
+  const norms = w + <usize>d * rowBytes, norms64 = norms + rowBytes, centreBytes = <usize>d << 2;
+  memory.fill(norms64, 0, <usize>K << 3);
+  for (let begin: usize = 0; begin < centreBytes; begin += TILE_COLUMNS << 2, w += TILE_COLUMNS * rowBytes) {
+    const end = min(centreBytes, begin + (TILE_COLUMNS << 2));
+    for (let k: usize = 0, centre = centres; k < <usize>K << 2; k += 4, centre += centreBytes) {
+      let norm = load<f64>(norms64 + (k << 1));
+      for (let j = begin, cell = w + k; j < end; j += 4, cell += rowBytes) {
+        const c = load<f32>(centre + j), scaled = <f64>load<f32>(s + j) * <f64>c;
+        store<f32>(cell, c);
+        norm += scaled * scaled;
+      }
+      store<f32>(norms + k, <f32>norm);
+      store<f64>(norms64 + (k << 1), norm);
     }
-    store<f32>(cell, <f32>norm);
-    store<f64>(cell + rowBytes + k, norm);
   }
 }
 
@@ -163,6 +170,30 @@ export function kmeans_assign(
     store<f64>(sums, load<f64>(sums) + c * <f64>minDistance);
     if (first < 0) addRow(n, columns, values, c, sums + 8 + (<usize>best * <usize>(d + 1) << 3), d);
   }
+}
+
+/** Adds the sparse rows whose `nearest` centre is k to its d + 1 sums. */
+export function kmeans_sum_cluster(count: i32, directory: usize, d: i32, k: i32, nearest: usize, weights: usize, sums: usize): void {
+  for (let at: usize = 0; at < <usize>count << 2; at += 4, directory += 16) {
+    if (load<i32>(nearest + at) != k) continue;
+    addRow(load<i32>(directory, 8), load<usize>(directory), load<usize>(directory, 4), weights ? load<f64>(weights + (at << 1)) : 1, sums, d);
+  }
+}
+
+// @ts-ignore: decorator
+@inline
+function moveSum(j: usize, from: usize, to: usize): void {
+  store<f64>(to + (j << 3), load<f64>(to + (j << 3)) + load<f64>(from + (j << 3)));
+  store<f64>(from + (j << 3), 0);
+}
+
+/** to += from and from ← 0, for the cells that kmeans_sum_cluster writes for these rows. */
+export function kmeans_move_sums(count: i32, directory: usize, d: i32, k: i32, nearest: usize, from: usize, to: usize): void {
+  for (; count > 0; count--, nearest += 4, directory += 16) {
+    if (load<i32>(nearest) != k) continue;
+    for (let at = load<usize>(directory), end = at + (load<usize>(directory, 8) << 2); at < end; at += 4) moveSum(load<usize>(at), from, to);
+  }
+  moveSum(<usize>d, from, to);
 }
 
 /**

@@ -9,6 +9,7 @@ export const interfaces: readonly GroupInterface[] = [
     entries: [
       'src/engine/program/',
       'src/engine/collectives/operations.ts',
+      'src/engine/collectives/reduction-tree.ts',
       'src/engine/collectives/sparse-operations.ts',
       'src/engine/scheduler/',
       'src/engine/dataset/',

@@ -21,6 +21,8 @@ const cases: readonly Case[] = [
   { name: 'one centre', d: 1, K: 1, groups: 1 },
   { name: 'groups of one panel', d: 21, K: 45, groups: 6 },
   { name: 'groups of several spans', d: 3, K: 290, groups: 2 },
+  { name: 'direct distances', d: 13, K: 8, groups: 1 },
+  { name: 'direct distances of bytes', d: 19, K: 5, groups: 1, isBytes: true },
   { name: 'bytes', d: 37, K: 19, groups: 3, isBytes: true },
   { name: 'small blocks', d: 260, K: 9, groups: 2 },
   { name: 'distances below the error of the products', d: 10, K: 30, groups: 4, apart: 3000 },

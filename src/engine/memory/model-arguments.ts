@@ -167,4 +167,7 @@ export const modelArguments = {
   near_search: ['count', 'd', 'rows', 'first', 'last', 'total', 'points', 'own', 'k', 'lists', 'candidates', 'work'],
   near_votes: ['count', 'k', 'most', 'lists', 'targets', 'weights', 'K', 'scores'],
   near_shares: ['count', 'k', 'most', 'lists', 'targets', 'weights', 'K', 'prior', 'scores'],
+  kmeans_measure: ['storage', 'count', 'directory', 'd', 'scale', 's', 'centres', 'nearest', 'near', 'scratch'],
+  kmeans_compare: ['storage', 'list', 'end', 'directory', 'd', 'scale', 'K', 'centres', 'first', 'discount', 'near', 'lower', 'nearest', 'scratch'],
+  kmeans_sum_dense: ['storage', 'count', 'directory', 'd', 'scale', 'weights', 'nearest', 'sums'],
 } as const;

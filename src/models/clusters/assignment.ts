@@ -3,13 +3,15 @@
 // bounds for each row between passes. The bounds skip distances, and never change an assignment.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
+import { sumPartitions } from '../../engine/program/partition-sums.ts';
 import type { Setup } from '../../engine/program/program.ts';
 import { unpackBytes } from '../core/parallel/rows.ts';
-import { callKernel, f32, f64, i32, u8 } from '../core/solver/buffers.ts';
+import { callKernel, f32, f64, i32, u8, viewRecord } from '../core/solver/buffers.ts';
 import type { RowMasses } from '../core/solver/draw-rows.ts';
 import { selectBatch, type Batch } from '../core/solver/partition.ts';
 import { Solver, type Steps } from '../core/solver/solver.ts';
 import { assignWorkBytes, maxCentreGroups, packedCentreBytes } from '../core/work-sizes.ts';
+import { sumCluster } from './sparse-sums.ts';
 
 export type LloydOptions = {
   readonly seeding: 'parallel' | 'kmeans++';
@@ -117,6 +119,9 @@ export const solver = new Solver({
   local: ({ drawn, columns }) => ({ candidates: f32(drawn * columns) }),
   perRow: ({ groups }) => ({ norms: f64(1), near: f32(1), lower: f32(groups), nearest: i32(1) }),
   workBytes: (shape) => shape.workBytes,
+  // The dense kernel reads its rows three times, so they should stay in the cache.
+  chunkRows: ({ isDense, columns }) =>
+    isDense ? Math.min(4096, 32 * Math.ceil(2 ** 11 / columns)) : 512,
 });
 export type Driver = typeof solver.Driver;
 
@@ -130,6 +135,28 @@ function packCentres(ctx: Driver, centres: Float32Array, args: AssignArgs): void
   else ctx.kernels.kmeans_weights(K, d, paddedBytes(K), s, centres.byteOffset, packed.byteOffset);
 }
 
+function searchRows(
+  ctx: typeof solver.Worker,
+  rows: typeof solver.Partition,
+  args: AssignArgs & { readonly packed: Uint8Array; readonly sums: number },
+): void {
+  const { centres: K, first = -1, moved = Infinity, packed, sums } = args;
+  const operands = {
+    K,
+    groups: countGroups(ctx.shape, args),
+    s: ctx.options.places[0],
+    packed,
+    w: packed,
+    rowBytes: paddedBytes(K),
+    first,
+    moved,
+    hasBounds: moved < Infinity,
+    sums,
+  };
+  const kernel = ctx.shape.isDense ? 'kmeans_assign_dense' : 'kmeans_assign';
+  rows.scan((chunk) => callKernel(ctx, kernel, operands, chunk), selectBatch(rows, args));
+}
+
 const findNearest = solver.task(
   'assign',
   {
@@ -140,26 +167,36 @@ const findNearest = solver.task(
     sparse: true,
   },
   (ctx, rows, args) => {
-    const { centres: K, first = -1, moved = Infinity } = args;
-    const { packed } = ctx.buffers;
-    const operands = {
-      K,
-      groups: countGroups(ctx.shape, args),
-      s: ctx.options.places[0],
-      packed,
-      w: packed,
-      rowBytes: paddedBytes(K),
-      first,
-      moved,
-      hasBounds: moved < Infinity,
-      sums: rows.term,
-    };
-    const kernel = ctx.shape.isDense ? 'kmeans_assign_dense' : 'kmeans_assign';
-    rows.scan((chunk) => callKernel(ctx, kernel, operands, chunk), selectBatch(rows, args));
+    searchRows(ctx, rows, { ...args, packed: ctx.buffers.packed, sums: rows.term.byteOffset });
     // Only seeding draws rows.
-    return { mass: first < 0 ? 0 : rows.term[0]! };
+    return { mass: args.first === undefined ? 0 : rows.term[0]! };
   },
 );
+
+/** A pass whose sums are taken by cluster. It is one clock like any other, because clocks select the random numbers. */
+const findAndSumClusters = solver.workerTask(
+  'assign-by-cluster',
+  { reads: ['packed', 'sums'], extents: () => ({ sums: 0 }) },
+  (ctx, range, args: AssignArgs) => {
+    const { sums, packed } = ctx.buffers;
+    const inertia = { type: 'f64', length: 1, range } as const;
+    const terms = sumPartitions(ctx, inertia, (index, at) =>
+      searchRows(ctx, ctx.partition(index), { ...args, first: 0, packed, sums: at }),
+    );
+    ctx.allReduce({ ...inertia, terms, into: sums.byteOffset });
+    ctx.afterCollectives(() => {
+      const toCluster = (partition: number) =>
+        Math.floor((partition * args.centres) / ctx.partitions);
+      for (let cluster = toCluster(range.first); cluster < toCluster(range.last); cluster++) {
+        ctx.poll();
+        sumCluster(ctx, cluster, viewRecord(sums.subarray(1), cluster, ctx.shape.columns + 1));
+      }
+    });
+  },
+);
+
+/** Summing an entry by cluster costs about as much as clearing and adding this many cells of a reduction. */
+const cellsPerEntry = 8;
 
 /** Assigns the rows to `centres`, and fills the buffer `sums`. Returns the squared distances by which seeding draws. */
 export function* assignRows(
@@ -168,6 +205,15 @@ export function* assignRows(
   args: AssignArgs,
 ): Steps<RowMasses> {
   packCentres(ctx, centres, args);
-  const partitions = yield* findNearest.byPartition(ctx, args);
+  const { data, shape, options, hosts } = ctx;
+  const sumsByCluster =
+    args.first === undefined &&
+    options.batchSize === 0 &&
+    data.storage === 'csr' &&
+    data.spill === undefined &&
+    hosts.length === 1 &&
+    ctx.partitions * shape.cells > cellsPerEntry * data.nonzeros;
+  if (sumsByCluster) yield* findAndSumClusters(ctx, args);
+  const partitions = sumsByCluster ? [] : yield* findNearest.byPartition(ctx, args);
   return { total: ctx.buffers.sums[0]!, partitions };
 }

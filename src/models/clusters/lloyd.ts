@@ -9,6 +9,7 @@ import { callKernel } from '../core/solver/buffers.ts';
 import type { RowMasses } from '../core/solver/draw-rows.ts';
 import type { Steps, TaskCall } from '../core/solver/solver.ts';
 import { axpy, clear, copy } from '../core/solver/vectors.ts';
+import { maxDirectCentres } from '../core/work-sizes.ts';
 import { assignRows, solver, type Driver, type LloydOptions } from './assignment.ts';
 import { drawSeeds } from './seeds.ts';
 
@@ -24,7 +25,8 @@ const computeNorms = solver.task(
     const [s, point] = ctx.options.places;
     const weights = weightsAddress(ctx.data, first);
     if (shuffles) ctx.reader.shuffle({ first, last }, weights);
-    scan((chunk) => callKernel(ctx, 'rows_distances', { s, point, out: chunk.norms }, chunk));
+    if (ctx.shape.isDense && ctx.shape.clusters > maxDirectCentres)
+      scan((chunk) => callKernel(ctx, 'rows_distances', { s, point, out: chunk.norms }, chunk));
     ctx.buffers.near.fill(1, first, last);
     const rowWeights = ctx.arena.f64.subarray(weights / 8, weights / 8 + last - first);
     term[0] = weights === 0 ? last - first : rowWeights.reduce((sum, weight) => sum + weight, 0);
@@ -47,7 +49,7 @@ function* beginRun(ctx: Driver, weights: RowMasses, random: PrngState): Steps<Ru
   const prng = resumePrng(random);
   if (initialCentres > 0) ctx.arena.copy(centres.byteOffset, initialCentres, centres.byteLength);
   else yield* drawSeeds(ctx, weights, prng);
-  clear(ctx, counted);
+  if (ctx.options.batchSize > 0) clear(ctx, counted);
   return { pass: 1, inertia: Infinity, fall: 1, random: prng.state() };
 }
 

@@ -1,10 +1,10 @@
 // Initial centres: rows are drawn with a probability proportional to their squared distance from earlier ones; then
 // k-means++ selects the centres among them.
 import { drawIndex, type Prng } from '../../base/prng.ts';
-import { weightsAddress } from '../../engine/dataset/rows/row-index.ts';
-import { callKernel, viewRecord } from '../core/solver/buffers.ts';
+import { storageCode, weightsAddress } from '../../engine/dataset/rows/row-index.ts';
+import { allocateArray, callKernel, i32, viewRecord } from '../core/solver/buffers.ts';
 import { copyDrawnRows, pickDraws, type Draws, type RowMasses } from '../core/solver/draw-rows.ts';
-import type { Steps } from '../core/solver/solver.ts';
+import { defineState, type Steps } from '../core/solver/solver.ts';
 import { copy } from '../core/solver/vectors.ts';
 import { assignRows, seedingRounds, solver, type Driver } from './assignment.ts';
 
@@ -36,13 +36,43 @@ const addCandidates = (ctx: Driver, first: number, count: number) =>
     first,
   });
 
-/** Returns a function that computes the squared distances of one drawn row from the first `count` drawn rows. */
-function createMeasure(ctx: Driver) {
+const getSparseCopies = defineState((): Int32Array[] => []);
+
+/** Points the candidates' directory at sparse copies of them. */
+function compressCandidates(ctx: Driver): void {
+  const { columns: d, drawn } = ctx.shape;
+  const { candidateIndex, unpacked } = ctx.buffers;
+  const copies = getSparseCopies(ctx);
+  for (let i = 0; i < drawn; i++) {
+    const [entry, pairs] = [candidateIndex.byteOffset + 16 * i, unpacked.byteOffset];
+    const count = ctx.kernels.row_pairs(storageCode.f32, entry, d, 1, pairs);
+    if ((copies[i]?.length ?? -1) < 2 * count) copies[i] = allocateArray(ctx, i32(2 * count));
+    const at = copies[i]!.byteOffset;
+    ctx.arena.copy(at, pairs, 4 * count);
+    ctx.arena.copy(at + 4 * count, pairs + 4 * (d + 16), 4 * count);
+    ctx.arena.i32.set([at, at + 4 * count, count], entry / 4);
+  }
+}
+
+/**
+ * Returns a function that computes the squared distances of one drawn row from the first `count` drawn rows. With
+ * `csr`, these must not change any more.
+ */
+function createMeasure(ctx: Driver, storage: 'f32' | 'csr') {
   const { columns: d, drawn } = ctx.shape;
   const { candidates, candidateIndex: directory, distances: out, unpacked: work } = ctx.buffers;
-  const rows = { storage: 1, directory, d, scale: 1, s: ctx.options.places[0], out, work };
+  const rows = {
+    storage: storageCode[storage],
+    directory,
+    d,
+    scale: 1,
+    s: ctx.options.places[0],
+    out,
+    work,
+  };
   const at = candidates.byteOffset;
   ctx.kernels.directory_dense(drawn, d * 4, at, at, directory.byteOffset);
+  if (storage === 'csr') compressCandidates(ctx);
   return (index: number, count: number): Float64Array => {
     callKernel(ctx, 'rows_distances', { count, point: viewCandidate(ctx, index) }, rows);
     return out.subarray(0, count);
@@ -67,7 +97,7 @@ const findMinimum = (values: Float64Array) => values.reduce((a, b) => Math.min(a
  */
 function* drawSequentially(ctx: Driver, weights: RowMasses, prng: Prng): Steps<void> {
   const { clusters, drawn } = ctx.shape;
-  const measure = createMeasure(ctx);
+  const measure = createMeasure(ctx, 'f32');
   let masses = weights;
   for (let first = 0, accepted = 0; first < drawn; first = accepted) {
     const proposed = Math.min(Math.max(1, first), clusters, drawn - first);
@@ -92,7 +122,7 @@ export function* drawSeeds(ctx: Driver, weights: RowMasses, prng: Prng): Steps<v
   else yield* drawInRounds(ctx, weights);
   yield* countMembers(ctx);
   const members = ctx.buffers.sums;
-  const measure = createMeasure(ctx);
+  const measure = createMeasure(ctx, ctx.data.storage === 'csr' ? 'csr' : 'f32');
   let minDistances = new Float64Array(drawn).fill(1e99);
   for (let centre = 0; centre < clusters; centre++) {
     const mass = minDistances.map((distance, i) => distance * members[i]!);

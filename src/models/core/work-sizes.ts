@@ -46,6 +46,9 @@ export const padToPanels = (count: number): number => 8 * Math.ceil(count / 8);
 /** Most groups of centres that kmeans_assign_dense keeps bounds for. */
 export const maxCentreGroups = 64;
 
+/** Up to this many centres, kmeans_assign_dense needs no norms of the rows. */
+export const maxDirectCentres = 8;
+
 /** Bytes of the centres that kmeans_pack writes. */
 export const packedCentreBytes = (centres: number, d: number): number =>
   padToPanels(centres) * (8 + quantizedBytes(d)) +

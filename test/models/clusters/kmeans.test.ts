@@ -108,6 +108,21 @@ test('bytes, floats and sparse rows have one result', async () => {
   }
 });
 
+test('wide sparse rows, which one host sums by cluster, give the bits of several hosts', async () => {
+  const prng = createPrng(6);
+  // Values of very different sizes make the sums depend on their order.
+  const drawEntry = (_: unknown, j: number) =>
+    `${1 + 100 * j + prng.below(j < 3 ? 2 : 100)}:${(prng.below(2) - 0.5) * 1e-18 ** prng.below(2)}`;
+  const lines = Array.from(
+    { length: 300 },
+    () => `0 ${Array.from({ length: 6 }, drawEntry).join(' ')}\n`,
+  );
+  writeFileSync(join(folder, 'wide.svm'), lines.join(''));
+  const fit = { data: join(folder, 'wide.svm'), options: { clusters: 5, restarts: 6 } };
+  const { hash } = await fitSamples(kmeans, [1, 1], fit);
+  for (const threads of [1, 3]) assert.is((await fitSamples(kmeans, [threads], fit)).hash, hash);
+});
+
 test('bounds for groups of centres change nothing: the centres are those of single passes', async () => {
   const prng = createPrng(5);
   const X = Array.from({ length: 1500 }, () => Array.from({ length: 12 }, () => prng.uniform()));
