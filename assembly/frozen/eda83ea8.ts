@@ -3499,3 +3499,336 @@ export function forest_begin_5(job: usize, counts: usize, bag: usize, ends: usiz
     rankCategories$2(job, rowCount, ranksOf$1(job, column));
   }
 }
+export const QUERY_BLOCK$1: usize = 16;
+export function near_turn_6(count: i32, d: i32, starts: usize, columns: usize, values: usize, turned: usize): void {
+  const width = (<usize>count + QUERY_BLOCK$1 - 1 & ~(QUERY_BLOCK$1 - 1)) << 2, norms = turned + <usize>d * width;
+  memory.fill(turned, 0, <usize>(d + 1) * width);
+  for (let i: usize = 0; i < <usize>count; i++) {
+    const end = <usize>load<u32>(starts + (i << 2), 4) << 2;
+    let norm: f32 = 0;
+    for (let at = <usize>load<u32>(starts + (i << 2)) << 2; at < end; at += 4) {
+      const x = load<f32>(values + at);
+      store<f32>(turned + <usize>load<u32>(columns + at) * width + (i << 2), x);
+      norm += x * x;
+    }
+    store<f32>(norms + (i << 2), norm);
+  }
+}
+export const ROUNDING$2: f32 = 2.5e-7;
+@inline
+export function normLowerBound$1(start: usize, norm: f32): f32 {
+  return norm - <f32>(load<i32>(start, 4) - load<i32>(start) + 8) * ROUNDING$2 * norm;
+}
+export function sparseDistance$1(x: usize, xEnd: usize, xValues: usize, y: usize, yEnd: usize, yValues: usize): f32 {
+  let sum: f32 = 0;
+  while (x < xEnd || y < yEnd) {
+    const a = x < xEnd ? load<u32>(x) : u32.MAX_VALUE, b = y < yEnd ? load<u32>(y) : u32.MAX_VALUE;
+    const value: f32 = a <= b ? load<f32>(xValues) : 0, other: f32 = b <= a ? load<f32>(yValues) : 0;
+    const difference = value - other;
+    const square = f32x4.mul(f32x4.splat(difference), f32x4.splat(difference));
+    sum = f32x4.extract_lane(f32x4.add(f32x4.splat(sum), square), 0);
+    const first: usize = a <= b ? 4 : 0, second: usize = b <= a ? 4 : 0;
+    x += first;
+    xValues += first;
+    y += second;
+    yValues += second;
+  }
+  return sum;
+}
+export function insertNeighbour$1(list: usize, k: i32, distance: f32, point: i32): void {
+  let at = list + (<usize>(k - 1) << 3);
+  for (; at > list && load<f32>(at - 8) > distance; at -= 8) store<u64>(at, load<u64>(at - 8));
+  store<f32>(at, distance);
+  store<i32>(at, point, 4);
+}
+export function near_listed_15(
+  count: i32, d: i32, xStarts: usize, xColumns: usize, xValues: usize, turned: usize, first: i32, last: i32, starts: usize, columns: usize,
+  values: usize, own: usize, k: i32, lists: usize, limits: usize,
+): void {
+  const width = (<usize>count + QUERY_BLOCK$1 - 1 & ~(QUERY_BLOCK$1 - 1)) << 2, norms = turned + <usize>d * width;
+  const listBytes = <usize>k << 3;
+  memory.fill(limits, 0xff, width);
+  for (let at: usize = 0; at < <usize>count << 2; at += 4) {
+    store<f32>(limits + at, load<f32>(lists + (at >>> 2) * listBytes + listBytes - 8) - normLowerBound$1(xStarts + at, load<f32>(norms + at)));
+  }
+  for (let point = first; point < last; point++) {
+    const begin = <usize>load<u32>(starts + (<usize>point << 2)) << 2, end = <usize>load<u32>(starts + (<usize>point << 2), 4) << 2;
+    let norm: f32 = 0;
+    for (let at = begin; at < end; at += 4) norm += load<f32>(values + at) * load<f32>(values + at);
+    const minNorm = f32x4.splat(normLowerBound$1(starts + (<usize>point << 2), norm));
+    for (let block: usize = 0; block < width; block += QUERY_BLOCK$1 << 2) {
+      let a = f32x4.splat(0), b = a, c = a, e = a;
+      for (let at = begin; at < end; at += 4) {
+        const x = v128.load32_splat(values + at), rows = turned + <usize>load<u32>(columns + at) * width + block;
+        a = madd$1(x, v128.load(rows), a);
+        b = madd$1(x, v128.load(rows, 16), b);
+        c = madd$1(x, v128.load(rows, 32), c);
+        e = madd$1(x, v128.load(rows, 48), e);
+      }
+      const limit = limits + block;
+      let near = i32x4.bitmask(f32x4.lt(f32x4.sub(minNorm, f32x4.add(a, a)), v128.load(limit))) |
+        i32x4.bitmask(f32x4.lt(f32x4.sub(minNorm, f32x4.add(b, b)), v128.load(limit, 16))) << 4 |
+        i32x4.bitmask(f32x4.lt(f32x4.sub(minNorm, f32x4.add(c, c)), v128.load(limit, 32))) << 8 |
+        i32x4.bitmask(f32x4.lt(f32x4.sub(minNorm, f32x4.add(e, e)), v128.load(limit, 48))) << 12;
+      for (; near; near &= near - 1) {
+        const i = (block >>> 2) + <usize>ctz(near), row = xStarts + (i << 2), list = lists + i * listBytes;
+        if (own && load<i32>(own + (i << 2)) == point) continue;
+        const from = <usize>load<u32>(row) << 2, to = <usize>load<u32>(row, 4) << 2;
+        const distance = sparseDistance$1(xColumns + from, xColumns + to, xValues + from, columns + begin, columns + end, values + begin);
+        if (!(distance < load<f32>(list + listBytes - 8))) continue;
+        insertNeighbour$1(list, k, distance, point);
+        store<f32>(limits + (i << 2), load<f32>(list + listBytes - 8) - normLowerBound$1(row, load<f32>(norms + (i << 2))));
+      }
+    }
+  }
+}
+export const MIN_SPARSE_COLUMNS$1: i32 = 32;
+export const SAMPLE_POINTS$1: i32 = 8;
+export const SPARSE_RATIO$1: i32 = 8;
+export function countNonzeros$1(values: usize, bytes: usize): i32 {
+  let count = 0;
+  for (const end = values + (bytes & -16); values < end; values += 16) {
+    count += popcnt(i32x4.bitmask(f32x4.ne(v128.load(values), f32x4.splat(0))));
+  }
+  return count;
+}
+export function areMostlyZeros$1(d: i32, first: i32, last: i32, points: usize): bool {
+  const rowBytes = <usize>d << 2, sampled = min(last - first, SAMPLE_POINTS$1);
+  return SPARSE_RATIO$1 * countNonzeros$1(points + <usize>first * rowBytes, <usize>sampled * rowBytes) < sampled * d;
+}
+export const POINT_BLOCK$1: i32 = 128;
+export const ROW_BLOCK$1: i32 = 64;
+export function transposeRows$1(count: i32, d: i32, rows: usize, to: usize): void {
+  const columnBytes = <usize>(count + 3 & -4) << 2;
+  memory.fill(to, 0, <usize>d * columnBytes);
+  for (let i = 0; i < count; i++, to += 4) {
+    for (let j: usize = 0; j < <usize>d; j++, rows += 4) {
+      const x = load<i32>(rows);
+      if (x) store<i32>(to + j * columnBytes, x);
+    }
+  }
+}
+export function multiplySparse$1(count: i32, d: i32, point: usize, columns: usize, sums: usize, z: usize, zBytes: usize): f32 {
+  const columnBytes = <usize>(count + 3 & -4) << 2, end = point + (<usize>d << 2);
+  let norm: f32 = 0;
+  memory.fill(sums, 0, columnBytes);
+  for (; point < end; point += 4, columns += columnBytes) {
+    while (point + 16 <= end && !v128.any_true(v128.load(point))) {
+      point += 16;
+      columns += columnBytes << 2;
+    }
+    if (point >= end) break;
+    const x = v128.load32_splat(point);
+    if (!v128.any_true(x)) continue;
+    norm += load<f32>(point) * load<f32>(point);
+    for (let i: usize = 0; i < columnBytes; i += 16) v128.store(sums + i, madd$1(x, v128.load(columns + i), v128.load(sums + i)));
+  }
+  for (let i: usize = 0; i < <usize>count; i++, z += zBytes) store<f32>(z, load<f32>(sums + (i << 2)));
+  return norm;
+}
+@inline
+export function hasAny$1(x: usize, y: usize): bool {
+  return v128.any_true(v128.or(v128.or(v128.load(x), v128.load(x, 16)), v128.or(v128.load(y), v128.load(y, 16))));
+}
+@inline
+export function addSquare$1(sum: v128, x: v128): v128 {
+  return f32x4.add(sum, f32x4.mul(x, x));
+}
+export function squaredDistance$1(d: i32, x: usize, y: usize): f32 {
+  let sum = f32x4.splat(0);
+  for (const end = x + (<usize>d << 2); x < end; ) {
+    const chunkEnd = min(end, x + 32);
+    if (chunkEnd == x + 32 && !hasAny$1(x, y)) {
+      x += 32;
+      y += 32;
+      continue;
+    }
+    for (; x < chunkEnd; x += 4, y += 4) {
+      const difference = f32x4.sub(v128.load32_splat(x), v128.load32_splat(y));
+      sum = addSquare$1(sum, difference);
+    }
+  }
+  return f32x4.extract_lane(sum, 0);
+}
+export function filterCandidates$1(
+  d: i32, x: usize, norm: f32, pointCount: i32, first: i32, points: usize, norms: usize, maxNorm: f32, z: usize, skip: i32, k: i32,
+  list: usize,
+): void {
+  const worst = list + (<usize>(k - 1) << 3), slack = <f32>(d + 8) * ROUNDING$2 * (norm + maxNorm) - norm;
+  let limit = f32x4.splat(load<f32>(worst) + slack);
+  for (let j = 0; j < pointCount; j += 4) {
+    const at = <usize>j << 2, products = v128.load(z + at);
+    let near = i32x4.bitmask(f32x4.lt(f32x4.sub(v128.load(norms + at), f32x4.add(products, products)), limit));
+    if (!near) continue;
+    for (; near; near &= near - 1) {
+      const i = j + ctz(near);
+      if (i >= pointCount || first + i == skip) continue;
+      const distance = squaredDistance$1(d, x, points + (<usize>i * <usize>d << 2));
+      if (distance < load<f32>(worst)) insertNeighbour$1(list, k, distance, first + i);
+    }
+    limit = f32x4.splat(load<f32>(worst) + slack);
+  }
+}
+export function findBySparseProducts$1(
+  count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
+): void {
+  const rowBytes = <usize>d << 2, zBytes = <usize>POINT_BLOCK$1 << 2;
+  const norms = work + <usize>ROW_BLOCK$1 * zBytes, sums = norms + zBytes, columns = sums + (<usize>ROW_BLOCK$1 << 2);
+  for (let top = 0; top < count; top += ROW_BLOCK$1) {
+    const rowCount = min(ROW_BLOCK$1, count - top);
+    transposeRows$1(rowCount, d, rows + <usize>top * rowBytes, columns);
+    for (let point = first; point < last; point += POINT_BLOCK$1) {
+      const pointCount = min(POINT_BLOCK$1, last - point), from = points + <usize>point * rowBytes;
+      let maxNorm: f32 = 0;
+      for (let i: usize = 0; i < <usize>pointCount; i++) {
+        const norm = multiplySparse$1(rowCount, d, from + i * rowBytes, columns, sums, work + (i << 2), zBytes);
+        store<f32>(norms + (i << 2), norm);
+        maxNorm = max(maxNorm, norm);
+      }
+      for (let i = <usize>top, z = work; i < <usize>(top + rowCount); i++, z += zBytes) {
+        const x = rows + i * rowBytes, skip = own ? load<i32>(own + (i << 2)) : -1, list = lists + i * (<usize>k << 3);
+        filterCandidates$1(d, x, squaredNorm$1(d, x), pointCount, point, from, norms, maxNorm, z, skip, k, list);
+      }
+    }
+  }
+}
+export const MIN_QUANTIZED_COLUMNS$1: i32 = 12;
+export function writeMedian$1(d: i32, a: usize, b: usize, c: usize, to: usize): void {
+  for (let j: usize = 0; j < <usize>d << 2; j += 4) {
+    const x = load<f32>(a + j), y = load<f32>(b + j);
+    store<f32>(to + j, max(min(x, y), min(max(x, y), load<f32>(c + j))));
+  }
+}
+export function subtractCentre$1(d: i32, x: usize, centre: usize, to: usize): f32 {
+  let j: usize = 0;
+  for (const end = <usize>(d & -4) << 2; j < end; j += 16) {
+    v128.store(to + j, f32x4.sub(v128.load(x + j), v128.load(centre + j)));
+  }
+  for (; j < <usize>d << 2; j += 4) store<f32>(to + j, load<f32>(x + j) - load<f32>(centre + j));
+  clearPadding$1(d, to);
+  return paddedNorm$1(quantizedBytes$1(d), to);
+}
+export function findCandidateRows$1(
+  at: usize, end: usize, norm: f32, step: f32, error: f32, products: usize, steps: usize, limits: usize,
+): usize {
+  const norms = f32x4.splat(norm), factor = f32x4.splat(2 * step), errors = f32x4.splat(error);
+  for (; at < end; at += 32) {
+    const low = f32x4.mul(f32x4.mul(boundProducts$1(products + at, errors), v128.load(steps + at)), factor);
+    const high = f32x4.mul(f32x4.mul(boundProducts$1(products + at + 16, errors), v128.load(steps + at, 16)), factor);
+    const isLowFar = f32x4.gt(f32x4.sub(norms, low), v128.load(limits + at));
+    const isHighFar = f32x4.gt(f32x4.sub(norms, high), v128.load(limits + at, 16));
+    if (i32x4.bitmask(v128.and(isLowFar, isHighFar)) != 15) break;
+  }
+  return at;
+}
+export function boundDistance$1(d: i32, x: usize, y: usize): f32 {
+  let sums = f32x4.splat(0);
+  for (const end = x + (<usize>(d & -4) << 2); x < end; x += 16, y += 16) {
+    const difference = f32x4.sub(v128.load(x), v128.load(y));
+    sums = f32x4.add(sums, f32x4.mul(difference, difference));
+  }
+  return hsum$1(sums) * normDiscount$1(quantizedBytes$1(d));
+}
+export function tryPoint$1(d: i32, x: usize, y: usize, index: i32, k: i32, list: usize): f32 {
+  const worst = list + (<usize>(k - 1) << 3);
+  if (boundDistance$1(d, x, y) < load<f32>(worst)) {
+    const distance = squaredDistance$1(d, x, y);
+    if (distance < load<f32>(worst)) insertNeighbour$1(list, k, distance, index);
+  }
+  return load<f32>(worst);
+}
+export function findByQuantizedProducts$1(
+  count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
+): void {
+  if (first >= last) return;
+  const bytes = quantizedBytes$1(d), rowBytes = <usize>d << 2, listBytes = <usize>k << 3, width = <usize>(count + 7 & -8) << 2;
+  const centre = work, centred = centre + 2 * bytes, vectors = centred + 2 * bytes, pointNorms = vectors + 4 * bytes;
+  const steps = pointNorms + 16, norms = steps + width, limits = norms + width, products = limits + width;
+  const panels = products + 4 * width, discount = normDiscount$1(bytes), error = productError$1(bytes);
+  const middle = points + <usize>(first + (last - first >> 1)) * rowBytes;
+  writeMedian$1(d, points + <usize>first * rowBytes, middle, points + <usize>(last - 1) * rowBytes, centre);
+  for (let i = 0, at: usize = 0; at < width; i++, at += 4) {
+    store<f32>(steps + at, 0);
+    store<f32>(limits + at, -Infinity);
+    if (i >= count) continue;
+    const norm = subtractCentre$1(d, rows + <usize>i * rowBytes, centre, centred), step = quantizationStep$1(norm);
+    quantize$1(bytes, step, centred, vectors);
+    storeInPanels$1(bytes, vectors, i, panels);
+    store<f32>(steps + at, step);
+    store<f32>(norms + at, discount * norm);
+    store<f32>(limits + at, load<f32>(lists + <usize>(i + 1) * listBytes - 8) - discount * norm);
+  }
+  for (; first < last; first += 4) {
+    const pointCount = <usize>min(4, last - first), from = points + <usize>first * rowBytes;
+    for (let p: usize = 0; p < pointCount; p++) {
+      const norm = subtractCentre$1(d, from + p * rowBytes, centre, centred);
+      store<f32>(pointNorms + (p << 2), norm);
+      quantize$1(bytes, quantizationStep$1(norm), centred, vectors + p * bytes);
+    }
+    const second = vectors + bytes, third = second + bytes;
+    multiplyPanels$1(bytes, vectors, second, third, third + bytes, count + 7 >> 3, panels, width, products);
+    for (let p: usize = 0; p < pointCount; p++) {
+      const fullNorm = load<f32>(pointNorms + (p << 2)), step = quantizationStep$1(fullNorm), norm = discount * fullNorm;
+      const index = first + <i32>p, out = products + p * width;
+      let at: usize = 0;
+      while ((at = findCandidateRows$1(at, width, norm, step, error, out, steps, limits)) < width) {
+        for (const end = at + 32; at < end; at += 4) {
+          const i = at >> 2, product = (<f32>load<i32>(out + at) + error) * load<f32>(steps + at) * (2 * step);
+          if (norm - product > load<f32>(limits + at) || i >= <usize>count) continue;
+          if (own && load<i32>(own + at) == index) continue;
+          const worst = tryPoint$1(d, rows + i * rowBytes, from + p * rowBytes, index, k, lists + i * listBytes);
+          store<f32>(limits + at, worst - load<f32>(norms + at));
+        }
+      }
+    }
+  }
+}
+export const PANEL$1: usize = 16;
+export function transposePanel$1(count: i32, d: i32, rows: usize, panel: usize): void {
+  for (let i = 0; i < count; i++, panel += 4) {
+    for (let to = panel, end = rows + (<usize>d << 2); rows < end; rows += 4, to += PANEL$1 << 2) store<f32>(to, load<f32>(rows));
+  }
+}
+export function near_find_10(
+  count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
+): void {
+  if (d >= MIN_SPARSE_COLUMNS$1 && areMostlyZeros$1(d, first, last, points)) {
+    findBySparseProducts$1(count, d, rows, first, last, points, own, k, lists, work);
+    return;
+  }
+  if (d >= MIN_QUANTIZED_COLUMNS$1) {
+    findByQuantizedProducts$1(count, d, rows, first, last, points, own, k, lists, work);
+    return;
+  }
+  const rowBytes = <usize>d << 2, listBytes = <usize>k << 3;
+  for (let point = first; point < last; point += <i32>PANEL$1) {
+    const pointCount = min(<i32>PANEL$1, last - point);
+    transposePanel$1(pointCount, d, points + (<usize>point * <usize>d << 2), work);
+    for (let i: usize = 0; i < <usize>count; i++) {
+      let a = f32x4.splat(0), b = a, c = a, e = a, x = rows + i * rowBytes, y = work;
+      for (const end = x + rowBytes; x < end; x += 4, y += PANEL$1 << 2) {
+        const value = v128.load32_splat(x);
+        const p = f32x4.sub(value, v128.load(y)), q = f32x4.sub(value, v128.load(y, 16));
+        const r = f32x4.sub(value, v128.load(y, 32)), s = f32x4.sub(value, v128.load(y, 48));
+        a = addSquare$1(a, p);
+        b = addSquare$1(b, q);
+        c = addSquare$1(c, r);
+        e = addSquare$1(e, s);
+      }
+      const list = lists + i * listBytes, worst = list + listBytes - 8;
+      const far = v128.load32_splat(worst);
+      const near = v128.or(v128.or(f32x4.lt(a, far), f32x4.lt(b, far)), v128.or(f32x4.lt(c, far), f32x4.lt(e, far)));
+      if (!v128.any_true(near)) continue;
+      const skip = own ? load<i32>(own + (i << 2)) : -1;
+      const bits = i32x4.bitmask(f32x4.lt(a, far)) | i32x4.bitmask(f32x4.lt(b, far)) << 4 |
+        i32x4.bitmask(f32x4.lt(c, far)) << 8 | i32x4.bitmask(f32x4.lt(e, far)) << 12;
+      for (let rest = bits; rest != 0; rest &= rest - 1) {
+        const lane = ctz(rest), four = lane < 8 ? (lane < 4 ? a : b) : lane < 12 ? c : e;
+        const low = lane & 2 ? f32x4.extract_lane(four, 2) : f32x4.extract_lane(four, 0);
+        const high = lane & 2 ? f32x4.extract_lane(four, 3) : f32x4.extract_lane(four, 1);
+        const distance = lane & 1 ? high : low;
+        if (lane < pointCount && point + lane != skip && distance < load<f32>(worst)) insertNeighbour$1(list, k, distance, point + lane);
+      }
+    }
+  }
+}

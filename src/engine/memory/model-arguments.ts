@@ -93,6 +93,9 @@ export const modelArguments = {
   kmeans_assign: ['storage', 'count', 'directory', 'd', 'scale', 'K', 'rowBytes', 'w', 's', 'weights', 'first', 'moved', 'near', 'lower', 'nearest', 'sums', 'work'],
   kmeans_pack: ['K', 'd', 'groups', 'hasPrevious', 's', 'm', 'centres', 'packed', 'work'],
   kmeans_assign_dense: ['storage', 'count', 'directory', 'd', 'scale', 'K', 'groups', 'packed', 'norms', 'weights', 'first', 'hasBounds', 'near', 'lower', 'nearest', 'sums', 'work'],
+  kmeans_measure: ['storage', 'count', 'directory', 'd', 'scale', 's', 'centres', 'nearest', 'near', 'scratch'],
+  kmeans_compare: ['storage', 'list', 'end', 'directory', 'd', 'scale', 'K', 'centres', 'first', 'discount', 'near', 'lower', 'nearest', 'scratch'],
+  kmeans_sum_dense: ['storage', 'count', 'directory', 'd', 'scale', 'weights', 'nearest', 'sums'],
   codes_descend: ['count', 'k', 'width', 'G', 'nonnegative', 'l1', 'l2', 'sweeps', 'tolerance', 'weights', 'A', 'W', 'work'],
   codes_scale: ['count', 'k', 'width', 'G', 'l1', 'l2', 'weights', 'A', 'W', 'work'],
   codes_settle: ['count', 'k', 'width', 'G', 'nonnegative', 'l1', 'l2', 'sweeps', 'tolerance', 'weights', 'most', 'A', 'W', 'work'],
@@ -167,7 +170,4 @@ export const modelArguments = {
   near_search: ['count', 'd', 'rows', 'first', 'last', 'total', 'points', 'own', 'k', 'lists', 'candidates', 'work'],
   near_votes: ['count', 'k', 'most', 'lists', 'targets', 'weights', 'K', 'scores'],
   near_shares: ['count', 'k', 'most', 'lists', 'targets', 'weights', 'K', 'prior', 'scores'],
-  kmeans_measure: ['storage', 'count', 'directory', 'd', 'scale', 's', 'centres', 'nearest', 'near', 'scratch'],
-  kmeans_compare: ['storage', 'list', 'end', 'directory', 'd', 'scale', 'K', 'centres', 'first', 'discount', 'near', 'lower', 'nearest', 'scratch'],
-  kmeans_sum_dense: ['storage', 'count', 'directory', 'd', 'scale', 'weights', 'nearest', 'sums'],
 } as const;
