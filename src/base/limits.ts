@@ -24,6 +24,11 @@ export const limits = {
   partitionsMax: 1000,
   /** Threads that read files: more would leave less than 3.5 GiB for the data. */
   loadersMax: 12,
+  /** Threads that format output: one writer cannot keep more of them busy. */
+  formattersMax: 4,
+  /** A prediction runs on the caller's thread up to this many rows, and this product of rows and model parameters. */
+  inlineRowsMax: 64,
+  inlineWorkMax: 2 ** 22,
   /** Phases of a scheduled program that may be in flight before the oldest is pulled. */
   pipelineMax: 64,
   /** Time limits of the whole report, which takes some minutes, and of one of its runs, which takes seconds. */

@@ -1,8 +1,9 @@
 // The pool of loader threads. It uses piscina, since its tasks are one-shot (parse a chunk, renumber blocks). Threads
 // share the host's memory; a task and its result are small plain data. If a host's own workers are enough,
-// worker-loader-pool.ts replaces this pool, and no further thread has to start.
+// worker-loader-pool.ts replaces this pool, and no further thread has to start. Another pool formats output.
 import { Piscina } from 'piscina';
 import { assert } from '../base/assert.ts';
+import type { FormatTask } from '../base/files/format-rows.ts';
 import { limits } from '../base/limits.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import type { LoaderData } from './parse/thread.ts';
@@ -29,6 +30,8 @@ export type LoaderPool = {
   close(): Promise<void>;
 };
 
+const locateActor = () => new URL('./loader-actor.cjs', import.meta.url).href;
+
 /**
  * Starts the loader threads; they live until `close`.
  *
@@ -43,7 +46,7 @@ export function createLoaderPool(options: LoaderPoolOptions): LoaderPool {
   const claimedSlots = new SharedArrayBuffer(4);
   const loaderData: LoaderData = { memory, module, layout, threads, claimedSlots };
   const piscina = new Piscina<LoaderTask, never>({
-    filename: new URL('./loader-actor.cjs', import.meta.url).href,
+    filename: locateActor(),
     name: 'runTask',
     minThreads: threads,
     maxThreads: threads,
@@ -61,4 +64,22 @@ export function createLoaderPool(options: LoaderPoolOptions): LoaderPool {
       arena.reserveScratch(0);
     },
   };
+}
+
+export type FormatPool = {
+  run(task: FormatTask): Promise<Uint8Array>;
+  close(): Promise<void>;
+};
+
+/** Starts threads that format output. They share no memory with the host. */
+export function createFormatPool(threads: number): FormatPool {
+  const piscina = new Piscina<FormatTask, Uint8Array>({
+    filename: locateActor(),
+    name: 'formatRows',
+    minThreads: threads,
+    maxThreads: threads,
+    concurrentTasksPerWorker: 2,
+    resourceLimits: { maxYoungGenerationSizeMb: 4 },
+  });
+  return { run: (task) => piscina.run(task), close: () => piscina.destroy() };
 }

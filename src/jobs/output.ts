@@ -22,25 +22,28 @@ type Sink = Pick<AtomicFile, 'write' | 'finish' | 'discard'>;
 
 const createStdoutSink = (hooks: JobHooks): Sink => ({
   async write(text) {
-    hooks.onEvent({ kind: 'output', text: String(text) });
+    hooks.onEvent({
+      kind: 'output',
+      text: typeof text === 'string' ? text : Buffer.from(text).toString(),
+    });
     await hooks.outputDrained?.();
   },
   finish: () => Promise.resolve(),
   discard: () => Promise.resolve(),
 });
 
-/** Runs `body`, which passes its lines to the file `out` or to standard output. */
+/** Runs `body`, which passes its lines, or their UTF-8, to the file `out` or to standard output. */
 export async function withOutput<T>(
   out: string | undefined,
   hooks: JobHooks,
-  body: (write: (lines: Iterable<string>) => Promise<void>) => Promise<T>,
+  body: (write: (lines: Iterable<string> | Uint8Array) => Promise<void>) => Promise<T>,
 ): Promise<T> {
   // Opened before any input is read, so that a bad path fails at once.
   const sink =
     out === undefined ? createStdoutSink(hooks) : await openAtomicFile(out, `--out ${out}`);
   try {
     const result = await body(async (lines) => {
-      for (const text of toChunks(lines)) {
+      for (const text of lines instanceof Uint8Array ? [lines] : toChunks(lines)) {
         await sink.write(text);
         await new Promise((resolve) => setImmediate(resolve));
         if (hooks.signal.aborted) throw new SystemError('ERR_ABORTED', 'the output was stopped');

@@ -20,8 +20,9 @@ import { createPreviewCollector } from './preview.ts';
 import { readRatings, readSamples, withLoaders, type ReadContext } from './input.ts';
 import type { EvaluateJob, JobDone, JobHooks, PredictJob } from './job.ts';
 import { computeRankingBudget, createScoringSpillPolicy } from './memory/scoring.ts';
+import { withFormatQueue } from './format-queue.ts';
 import { withOutput } from './output.ts';
-import { formatPredictions, type PredictionFormat, type RowNames } from './predictions.ts';
+import { listFormatTasks, type PredictionFormat, type RowNames } from './predictions.ts';
 import { selectTableOptions } from './training-data.ts';
 import { predictsByRows } from './saved-model.ts';
 import { withSpillCleanup } from './spill.ts';
@@ -339,23 +340,20 @@ export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =
             dataset.kind === 'corpus'
               ? [[0, dataset] as const]
               : iterateParts(session.host, dataset);
-          for (const [first, part] of parts) {
-            const predictions =
-              inverse === true
-                ? await restoreRows(session, { model, trained }, part as Samples)
-                : await predictRows(session, model, trained, part as never, {
-                    probabilities: probabilities || ids,
-                  });
-            const names = findRowNames(dataset, first);
-            const form: PredictionFormat = {
-              as,
-              raw,
-              probabilities,
-              follows: first > 0,
-            };
-            if (preview === undefined) await write(formatPredictions(predictions, form, names));
-            else preview.add(predictions, names, first);
-          }
+          await withFormatQueue(session.host.threads, write, async (submit) => {
+            for (const [first, part] of parts) {
+              const predictions =
+                inverse === true
+                  ? await restoreRows(session, { model, trained }, part as Samples)
+                  : await predictRows(session, model, trained, part as never, {
+                      probabilities: probabilities || ids,
+                    });
+              const names = findRowNames(dataset, first);
+              const form: PredictionFormat = { as, raw, probabilities, follows: first > 0 };
+              if (preview) preview.add(predictions, names, first);
+              else for (const task of listFormatTasks(predictions, form, names)) await submit(task);
+            }
+          });
           const shown = preview && { preview: preview.end() };
           return {
             command: 'predict',

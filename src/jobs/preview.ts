@@ -5,7 +5,8 @@ import { isTotalName } from '../data/probe/footer.ts';
 import type { Schema } from '../engine/dataset/schema.ts';
 import type { TrainedModel } from '../models/core/model.ts';
 import type { ClassPredictions, Predictions } from '../models/core/predictions.ts';
-import { toPredictionColumns, formatPredictions, type RowNames } from './predictions.ts';
+import { countPredictions, listColumns, readCell } from './prediction-columns.ts';
+import { formatPredictions, type RowNames } from './predictions.ts';
 
 export type Preview = {
   readonly columns: readonly string[];
@@ -46,10 +47,15 @@ function createPreviewSource(
   label: string,
 ): PreviewSource {
   if (predictions.kind === 'classes') return previewClasses(predictions, label);
-  if (predictions.kind === 'targets') return toPredictionColumns(predictions, false);
-  if (predictions.kind === 'numbers') {
-    const { columns, ...table } = toPredictionColumns(predictions, false);
-    return { ...table, columns: [label, ...columns.slice(1)] };
+  if (predictions.kind === 'targets' || predictions.kind === 'numbers') {
+    const columns = listColumns(predictions, false);
+    return {
+      rows: countPredictions(predictions),
+      columns: columns.map(({ name }, i) =>
+        i === 0 && predictions.kind === 'numbers' ? label : name,
+      ),
+      cells: (row) => columns.map((column) => readCell(column, row)),
+    };
   }
   const lines: string[] = [];
   for (const line of formatPredictions(predictions, {

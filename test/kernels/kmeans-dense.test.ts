@@ -144,4 +144,64 @@ onEveryBuild('dense kmeans: more centres add to those before', (lab) => {
   }
 });
 
+onEveryBuild('dense kmeans: the row loops ignore what follows a row, at every length', (lab) => {
+  for (let d = 1; d <= 17; d++) {
+    lab.reset();
+    const x = Array.from({ length: d }, (_, j) => j + 1);
+    const directory = lab.input(
+      Int32Array.of(lab.input(Float32Array.of(...x, NaN, NaN, NaN)), 0, 0, 0),
+    );
+    const padding = new Array<number>(-d & 7).fill(0);
+    // Two centres, then the scales.
+    const vectors = [x.map((value) => value + 3), x.map((value) => value - 1), x.map(() => 2)];
+    const centres = lab.input(
+      Float32Array.from(vectors.flatMap((vector) => [...vector, ...padding])),
+    );
+    const [near, lower, nearest, list] = [
+      lab.output(4),
+      lab.output(4),
+      lab.output(Int32Array.of(0)),
+      lab.input(Int32Array.of(0)),
+    ];
+    lab.kernels.kmeans_measure(
+      1,
+      1,
+      directory,
+      d,
+      1,
+      centres + 8 * (d + padding.length),
+      centres,
+      nearest,
+      near,
+      0,
+    );
+    same(lab.f32(near, 1), [36 * d], 'distance from the first centre');
+    lab.kernels.kmeans_compare(
+      1,
+      list,
+      list + 4,
+      directory,
+      d,
+      1,
+      2,
+      centres,
+      -1,
+      1,
+      near,
+      lower,
+      nearest,
+      0,
+    );
+    same(
+      [...lab.f32(near, 1), ...lab.f32(lower, 1)],
+      [4 * d, Math.fround(6 * Math.sqrt(d))],
+      'the two nearest',
+    );
+    const sums = lab.output(new Float64Array(2 * (d + 1)));
+    lab.kernels.kmeans_sum_dense(1, 1, directory, d, 1, 0, nearest, sums);
+    same(lab.f64(sums + 8 * (d + 1), d + 1), [...x, 1], 'sums');
+    lab.check(`${d} columns`);
+  }
+});
+
 test.run();

@@ -184,4 +184,30 @@ onEveryBuild('f32_draw: each in proportion to its value, never one of 0', (lab) 
   assert.equal(draws, [1, 1, 3, 3, 3, 3]);
 });
 
+onEveryBuild('kmeans: the sparse rows of one cluster are summed, and their sums moved', (lab) => {
+  const entries = [
+    [1, 0, 2],
+    [7, 7, 0],
+    [0, 0, 4],
+  ].flatMap((row) => {
+    const [entry, pairs] = [
+      lab.input(Int32Array.of(lab.input(Float32Array.from(row)))),
+      lab.output(8 * 19),
+    ];
+    return [pairs, pairs + 4 * 19, lab.kernels.row_pairs(1, entry, 3, 1, pairs), 0];
+  });
+  const rows = [
+    3,
+    lab.input(Int32Array.from(entries)),
+    3,
+    5,
+    lab.input(Int32Array.of(5, 0, 5)),
+  ] as const;
+  const [from, to] = [lab.output(new Float64Array(4)), lab.output(new Float64Array(4).fill(1))];
+  lab.kernels.kmeans_sum_cluster(...rows, lab.input(Float64Array.of(2, 9, 3)), from);
+  lab.kernels.kmeans_move_sums(...rows, from, to);
+  lab.check('sums');
+  assert.equal([...lab.f64(from, 4), ...lab.f64(to, 4)], [0, 0, 0, 0, 3, 1, 17, 6]);
+});
+
 test.run();

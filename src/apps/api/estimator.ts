@@ -111,12 +111,19 @@ export const listWarnings = (session: Session): readonly string[] => [
  */
 export function runOnSharedHost<D, T>(
   job: 'fit' | 'predict',
-  options: FitOptions & { readonly isCustomProgram?: boolean },
+  options: FitOptions & { readonly isCustomProgram?: boolean; readonly isInline?: boolean },
   data: D,
   body: (host: JobHost, session: Session, data: D) => Promise<T>,
 ): Promise<T> {
-  const { threads = defaultThreads(), consistency, isCustomProgram = false } = options;
-  const hostRequest = { job, threads, reproducible: consistency === 'bsp', isCustomProgram };
+  const { consistency, isCustomProgram = false, isInline = false } = options;
+  const { threads = isInline ? 1 : defaultThreads() } = options;
+  const hostRequest = {
+    job,
+    threads,
+    reproducible: consistency === 'bsp',
+    isCustomProgram,
+    isInline,
+  };
   return withCallbacks(options.signal, (signal, call) => {
     const reportProgress = (values: Metrics) => call(() => options.onProgress?.(values));
     let [snapshot, hasStarted] = [data, false];

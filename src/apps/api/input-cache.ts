@@ -77,6 +77,9 @@ export const withCachedInput: typeof withInputOnHost = (call, input, inputOption
   if (cache === undefined || !isPlain || (input.y !== undefined && input.y !== cache.y)) {
     return withInputOnHost(call, input, inputOptions, body);
   }
+  // Snapshots fit only the memory layout of a host with threads.
+  const threaded = { ...call.options, isInline: false };
+  call = { ...call, options: threaded };
   const key = createKey(call.options.threads, input, inputOptions);
   const known = cache.snapshots.get(key);
   if (known !== undefined) {

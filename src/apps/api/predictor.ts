@@ -1,5 +1,5 @@
-// The shared core of the fitted models that take rows. Batches are predicted on worker threads. A single row, as in a
-// service's request, is predicted in the caller's thread.
+// The shared core of the fitted models that take rows. Large batches are predicted on worker threads. A few rows, as in a
+// service's request, are predicted in the caller's thread.
 import { importSpillRules } from '../../jobs/input.ts';
 import { allModels } from '../../models/anywhere/all-models.ts';
 import { isNumberArray, type Row } from '../../models/anywhere/cells.ts';
@@ -7,6 +7,7 @@ import { openModel, type Ranged, type RowModel } from '../../models/anywhere/row
 import { createEncoder, hasNamedFeatures } from '../../models/anywhere/samples.ts';
 import { storeDenseRow } from '../../models/explain/sample.ts';
 import { assert } from '../../base/assert.ts';
+import { limits } from '../../base/limits.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { type Labelling, type Samples, type ColumnOffset } from '../../engine/dataset/dataset.ts';
@@ -72,6 +73,15 @@ function dropDateLabel(fitted: Fitted): Fitted {
   if (!predictsDates(fitted.facts)) return fitted;
   const schema: Schema = { ...(fitted.facts['schema'] as Schema), label: null };
   return { ...fitted, facts: { ...fitted.facts, schema } };
+}
+
+/** True if a prediction takes a few milliseconds at most. Convolutions use each parameter many times, and never qualify. */
+function isSmallBatch({ model, tensors }: Fitted, X: InputData['X']): boolean {
+  const rows = Array.isArray(X) ? X.length : isMatrix(X) ? countMatrixRows(X) : Infinity;
+  const parameters = tensors.reduce((sum, { values }) => sum + values.length, 0);
+  return (
+    model !== 'cnn' && rows <= limits.inlineRowsMax && rows * parameters <= limits.inlineWorkMax
+  );
 }
 
 export class Predictor<P> {
@@ -336,12 +346,14 @@ export class Predictor<P> {
     // A learned distance does not need labels for predictions, but is evaluated with them.
     const hasExtraLabels = this.#spec.labels === 'none' && input.y !== undefined;
     const labels = hasExtraLabels ? 'class' : this.#spec.labels;
-    const options = { ...this.#options, ...(copy !== undefined && { copy }) };
+    const isInline = command === 'predict' && isSmallBatch(this.fitted, input.X);
+    const options = { ...this.#options, isInline, ...(copy !== undefined && { copy }) };
     const call = { job: 'predict', options, ...(ifEmpty && { ifEmpty }) } as const;
     // Only predictions and evaluations go through the rows part by part.
-    const spilling = command && {
-      createSpillPolicy: (session: Session) => this.#createSpillPolicy(session, command),
-    };
+    const spilling = command &&
+      !isInline && {
+        createSpillPolicy: (session: Session) => this.#createSpillPolicy(session, command),
+      };
     return withCachedInput(
       call,
       input,

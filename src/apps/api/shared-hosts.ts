@@ -7,6 +7,7 @@ import { checkThreads } from '../../base/threads.ts';
 import { chooseVariant } from '../../engine/memory/kernels.ts';
 import { Host, type JobHost } from '../../engine/supervisor/host.ts';
 import { createCoreQueue } from './core-queue.ts';
+import { createInlinePool } from './inline-pool.ts';
 
 type HostRequest = {
   /** Selects the queue. Predictions have their own, so that they do not wait for fits, which may take hours. */
@@ -16,6 +17,8 @@ type HostRequest = {
   readonly reproducible: boolean;
   /** Runs a user's program, whose modules must not stay loaded for the next job. */
   readonly isCustomProgram?: boolean;
+  /** Runs on the caller's thread. */
+  readonly isInline?: boolean;
 };
 
 export type HostPool = {
@@ -68,6 +71,7 @@ export function createHostPool({
   readonly unusedBytes?: number;
 }): HostPool {
   const idle = new Map<Host, NodeJS.Timeout>();
+  const inline = createInlinePool(idleMs);
   const queues = { fit: createCoreQueue(cores), predict: createCoreQueue(cores) };
 
   const end = (host: Host): Promise<void> => {
@@ -103,6 +107,7 @@ export function createHostPool({
   return {
     async use(request, signal, body) {
       const threads = checkThreads(request.threads);
+      if (request.isInline) return inline.use(chooseVariant(request), signal, body);
       const { take: acquireCores, end: releaseCores } = queues[request.job];
       const ready = acquireCores(threads, signal);
       // If no job is ahead, start synchronously, since the caller may change its arrays after the call.
@@ -121,7 +126,7 @@ export function createHostPool({
       }
     },
     async close() {
-      await Promise.all([queues.fit.drained(), queues.predict.drained()]);
+      await Promise.all([queues.fit.drained(), queues.predict.drained(), inline.close()]);
       await Promise.all([...idle.keys()].map(end));
     },
   };

@@ -7,6 +7,7 @@
 // their squared distance from earlier seeds. k-means++ (Arthur 2007) draws one row at a time. k-means‖ (Bahmani 2012)
 // draws many at a time, and k-means++ then selects among them. A warm start begins with the model's centres, and
 // --centers with centres from a file. Neither needs seeds or restarts.
+import { roundToDigits } from '../../base/decimal.ts';
 import { SystemError } from '../../base/errors.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -264,7 +265,7 @@ export const kmeans = defineModel({
   async predict(session, trained, data) {
     const { best, apart } = await findNearestCentres(session, trained, data);
     const classes = Array.from({ length: trained.facts['clusters'] as number }, (_, k) => `${k}`);
-    const distance = (row: number) => Number(Math.sqrt(apart[row]!).toPrecision(6));
+    const distance = (row: number) => roundToDigits(Math.sqrt(apart[row]!), 6);
     return { kind: 'classes', classes, best, beside: [{ name: 'distance', of: distance }] };
   },
   async evaluate(session, trained, data) {

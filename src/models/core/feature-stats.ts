@@ -1,6 +1,7 @@
 // Statistics of the training data's columns. They are saved with models that can be explained by their parameters:
 // weights alone do not show which values occur, or how large a typical change is.
 import { concatArrays } from '../../base/concat.ts';
+import { roundToDigits } from '../../base/decimal.ts';
 import { runToCompletion } from '../../base/steps.ts';
 import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -59,15 +60,7 @@ const cellsMax = 1_000_000;
 const samplingStep = ({ rows, columns }: Samples): number =>
   Math.max(1, Math.ceil((rows * columns) / cellsMax));
 
-function roundTo7Digits(x: number): number {
-  if (x === 0) return 0;
-  const digits = 6 - Math.floor(Math.log10(Math.abs(x)));
-  const scaled = x * 10 ** digits;
-  // Falls back to the slow toPrecision if the power of ten is inexact, or if x is nearly halfway between two results.
-  const isUnambiguous =
-    digits >= 0 && digits <= 22 && Math.abs((Math.abs(scaled) % 1) - 0.5) > 1e-6;
-  return isUnambiguous ? Math.round(scaled) / 10 ** digits : Number(x.toPrecision(7));
-}
+const roundTo7Digits = (x: number) => roundToDigits(x, 7);
 
 function createSums({ columns, classes }: Pick<Samples, 'columns' | 'classes'>): Sums {
   const cells = (x: number) => new Float64Array(columns).fill(x);

@@ -1,6 +1,7 @@
 // Stores rows as points, searches their neighbours, and evaluates the predictions. Leave-one-out predictions of
 // training rows choose the scales and the number of neighbours.
 import { isMostlyZeros } from '../core/parallel/rows.ts';
+import { roundToDigits } from '../../base/decimal.ts';
 import { singleHostWorld } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
@@ -400,16 +401,19 @@ export async function findNeighbours(session: Session, trained: TrainedModel, da
   const { f32, i32 } = session.host.arena;
   const first = bufferAddress(run, 'near') / 4;
   const listNeighbours = (row: number) => {
-    const indices = Array.from(
-      { length: distanceNeighbours },
-      (_, i) => first + 2 * (row * distanceNeighbours + i),
-    );
-    return indices.filter((at) => i32[at + 1]! >= 0);
+    const indices: number[] = [];
+    for (
+      let at = first + 2 * row * distanceNeighbours;
+      indices.length < distanceNeighbours && i32[at + 1]! >= 0;
+      at += 2
+    )
+      indices.push(at);
+    return indices;
   };
   const distance = (row: number) => {
     const indices = listNeighbours(row);
     const sum = indices.reduce((total, at) => total + Math.sqrt(f32[at]!), 0);
-    return Number((sum / indices.length).toPrecision(6));
+    return roundToDigits(sum / indices.length, 6);
   };
   const readName = (at: number) => names?.[i32[at + 1]!] ?? String(i32[at + 1]! + 1);
   const nearest = (row: number) =>

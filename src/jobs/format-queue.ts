@@ -1,0 +1,35 @@
+// Formats a job's output on a pool of threads, and writes it in order. Only a few tasks are under way at a time, so
+// memory stays bounded, and a slow reader slows the job down.
+import { formatRows, type FormatTask } from '../base/files/format-rows.ts';
+import { limits } from '../base/limits.ts';
+import type { FormatPool } from '../data/loader-pool.ts';
+
+/** Formatting this many tasks takes about as long as starting the pool, so the first ones run on the calling thread. */
+export const inlineTasks = 64;
+const tasksPerThread = 4;
+
+/** Runs `body`, which submits tasks. Their text goes to `write`. `threads`: those of the job. */
+export async function withFormatQueue<T>(
+  threads: number,
+  write: (bytes: Uint8Array) => Promise<void>,
+  body: (submit: (task: FormatTask) => Promise<void>) => Promise<T>,
+): Promise<T> {
+  const poolThreads = Math.min(threads, limits.formattersMax);
+  const pending: Promise<Uint8Array>[] = [];
+  let pool: FormatPool | undefined;
+  let submitted = 0;
+  try {
+    const result = await body(async (task) => {
+      if (threads === 1 || submitted++ < inlineTasks) return write(formatRows(task));
+      pool ??= (await import('../data/loader-pool.ts')).createFormatPool(poolThreads);
+      const text = pool.run(task);
+      // A failure is thrown when its turn comes.
+      text.catch(() => undefined);
+      if (pending.push(text) > tasksPerThread * poolThreads) await write(await pending.shift()!);
+    });
+    for (const text of pending) await write(await text);
+    return result;
+  } finally {
+    await pool?.close();
+  }
+}

@@ -1,0 +1,35 @@
+// Small batches are predicted on the caller's thread, with the results of large ones.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { Boosting, close, Logistic, Neighbours } from '../../../src/index.ts';
+
+const rows = Array.from({ length: 100 }, (_, i) => ({
+  x: Math.sin(i),
+  city: `c${i % 5}`,
+  y: Math.sin(i) + Math.sin(i * i) > 0 ? 'yes' : 'no',
+}));
+
+test('a small batch starts no thread, survives invalid rows, and lets the event loop run', async () => {
+  const options = { threads: 1 };
+  const models = [
+    await new Boosting(options).fit(rows, 'y'),
+    await new Logistic(options).fit(rows, 'y'),
+    await new Neighbours(options).fit(rows, 'y'),
+  ];
+  const expected = await Promise.all(models.map((model) => model.predictProbabilities(rows)));
+  await close();
+  let [threads, turns] = [0, 0];
+  process.on('worker', () => threads++);
+  for (const [i, model] of models.entries()) {
+    setImmediate(() => turns++);
+    assert.instance(
+      await model.predict([{ other: 1 } as never]).catch((error: unknown) => error),
+      Error,
+    );
+    const batches = [rows.slice(0, 1), rows.slice(1, 65), rows.slice(65)];
+    const found = await Promise.all(batches.map((batch) => model.predictProbabilities(batch)));
+    assert.equal([found.flat(), threads, turns], [expected[i], 0, i + 1]);
+  }
+});
+
+test.run();
