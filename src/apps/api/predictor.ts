@@ -7,7 +7,6 @@ import { openModel, type Ranged, type RowModel } from '../../models/anywhere/row
 import { createEncoder, hasNamedFeatures } from '../../models/anywhere/samples.ts';
 import { storeDenseRow } from '../../models/explain/sample.ts';
 import { assert } from '../../base/assert.ts';
-import { limits } from '../../base/limits.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { type Labelling, type Samples, type ColumnOffset } from '../../engine/dataset/dataset.ts';
@@ -43,6 +42,7 @@ import {
   type OneRow,
 } from './single-image.ts';
 import { countMatrixRows, type Numbers } from './matrix.ts';
+import { createBatchEncoder, isSmallBatch } from './small-batch.ts';
 import { isMatrix } from './rows.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import { createRowCheck, type RowChecks } from './strict.ts';
@@ -75,21 +75,13 @@ function dropDateLabel(fitted: Fitted): Fitted {
   return { ...fitted, facts: { ...fitted.facts, schema } };
 }
 
-/** True if a prediction takes a few milliseconds at most. Convolutions use each parameter many times, and never qualify. */
-function isSmallBatch({ model, tensors }: Fitted, X: InputData['X']): boolean {
-  const rows = Array.isArray(X) ? X.length : isMatrix(X) ? countMatrixRows(X) : Infinity;
-  const parameters = tensors.reduce((sum, { values }) => sum + values.length, 0);
-  return (
-    model !== 'cnn' && rows <= limits.inlineRowsMax && rows * parameters <= limits.inlineWorkMax
-  );
-}
-
 export class Predictor<P> {
   readonly fitted: Fitted;
   /** The single-row model, its `strict` check and its encoder. All are created on first use. */
   #rowModel: RowModel | undefined;
   #check: ReturnType<typeof createRowCheck>;
   #encode: ReturnType<typeof createEncoder> | undefined;
+  #encodeBatch: ReturnType<typeof createBatchEncoder> | undefined;
   readonly #spec: PredictorSpec<P>;
   readonly #options: FitOptions;
   readonly #model: Model<Samples>;
@@ -354,9 +346,11 @@ export class Predictor<P> {
       !isInline && {
         createSpillPolicy: (session: Session) => this.#createSpillPolicy(session, command),
       };
+    const encoded =
+      isInline && !inputOptions.check && (this.#encodeBatch ??= createBatchEncoder(like))(input.X);
     return withCachedInput(
       call,
-      input,
+      encoded ? { X: encoded } : input,
       { ...inputOptions, ...spilling, labels, like, coded: this.#model.coded === true },
       (session, { data }) => body(session, copyModelToHost(session.host, this.fitted), data),
     );

@@ -19,7 +19,8 @@ const RELAXED_PROBE = Uint8Array.of(
  * Node 20 has relaxed SIMD behind a flag, which host processes start with. Flags cannot be set later: V8 does not
  * allow it, and newer versions abort.
  */
-const hasRelaxedSimd = () => WebAssembly.validate(RELAXED_PROBE);
+const hasRelaxedSimd = () => (isProbeValid ??= WebAssembly.validate(RELAXED_PROBE));
+let isProbeValid: boolean | undefined;
 
 /** Some variants are missing in an installation from git, and in bundled programs. */
 const hasVariant = (variant: KernelVariant) => hasPackageFile(variantPath(variant));

@@ -154,7 +154,8 @@ export function runLocal(
   request: Omit<RunOptions, 'partitions'> & { readonly partitions?: number },
 ): Promise<RunResult> {
   const data = request.data.kind === 'samples' ? localSamples(request.data) : request.data;
-  const { partitions = Math.max(session.host.threads, localPartitions) } = request;
+  const useful = Math.min(localPartitions, data.kind === 'samples' ? data.rows : Infinity);
+  const { partitions = Math.max(session.host.threads, useful) } = request;
   return start(session, program, { ...request, data, partitions }, true);
 }
 

@@ -4,7 +4,10 @@ import * as assert from 'uvu/assert';
 import { Boosting, close, Logistic, Neighbours } from '../../../src/index.ts';
 
 const rows = Array.from({ length: 100 }, (_, i) => ({
-  x: Math.sin(i),
+  x: i % 9 === 0 ? null : Math.sin(i),
+  isNew: i % 3 === 0,
+  // The last batch has a cell that must be parsed.
+  size: i === 99 ? '4.5' : i % 7,
   city: `c${i % 5}`,
   y: Math.sin(i) + Math.sin(i * i) > 0 ? 'yes' : 'no',
 }));
