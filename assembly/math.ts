@@ -29,6 +29,9 @@ export function exp4(x: v128): v128 {
   return f32x4.mul(p, scale);
 }
 
+/** V8 builds a vector constant anew at each use, which takes longer than loading it. */
+const LOG_CONSTANTS: usize = memory.data<f32>([0.70710678, 1, 2.0 / 9, 2.0 / 7, 2.0 / 5, 2.0 / 3, 2, 0.6931471805599453]);
+
 /**
  * ln x for four positive normal f32 lanes. x = m·2^e with m in [√½, √2); ln m = 2·artanh(s) with s = (m − 1)/(m + 1),
  * as a series up to s⁹. The error is about 1e-7 · max(1, |ln x|).
@@ -37,18 +40,17 @@ export function exp4(x: v128): v128 {
 @inline
 export function log4(x: v128): v128 {
   // Subtracting the bits of √½ makes the exponent change at √½ instead of at 1.
-  const shifted = i32x4.sub(x, i32x4.splat(0x3f3504f3));
-  const exponent = i32x4.shr_s(shifted, 23);
-  const m = i32x4.add(v128.and(shifted, i32x4.splat(0x007fffff)), i32x4.splat(0x3f3504f3));
-  const s = f32x4.div(f32x4.sub(m, f32x4.splat(1)), f32x4.add(m, f32x4.splat(1)));
+  const root = v128.load32_splat(LOG_CONSTANTS), one = v128.load32_splat(LOG_CONSTANTS, 4);
+  const exponent = i32x4.shr_s(i32x4.sub(x, root), 23), m = i32x4.sub(x, i32x4.shl(exponent, 23));
+  const s = f32x4.div(f32x4.sub(m, one), f32x4.add(m, one));
   const q = f32x4.mul(s, s);
-  let p = f32x4.splat(2.0 / 9);
-  p = f32x4.add(f32x4.mul(p, q), f32x4.splat(2.0 / 7));
-  p = f32x4.add(f32x4.mul(p, q), f32x4.splat(2.0 / 5));
-  p = f32x4.add(f32x4.mul(p, q), f32x4.splat(2.0 / 3));
-  p = f32x4.add(f32x4.mul(p, q), f32x4.splat(2));
+  let p = v128.load32_splat(LOG_CONSTANTS, 8);
+  p = f32x4.add(f32x4.mul(p, q), v128.load32_splat(LOG_CONSTANTS, 12));
+  p = f32x4.add(f32x4.mul(p, q), v128.load32_splat(LOG_CONSTANTS, 16));
+  p = f32x4.add(f32x4.mul(p, q), v128.load32_splat(LOG_CONSTANTS, 20));
+  p = f32x4.add(f32x4.mul(p, q), v128.load32_splat(LOG_CONSTANTS, 24));
   const e = f32x4.convert_i32x4_s(exponent);
-  return f32x4.add(f32x4.mul(e, f32x4.splat(0.6931471805599453)), f32x4.mul(s, p));
+  return f32x4.add(f32x4.mul(e, v128.load32_splat(LOG_CONSTANTS, 28)), f32x4.mul(s, p));
 }
 
 /** Series for artanh(s) / s, where q = s² and |s| ≤ 0.1716. */

@@ -2,7 +2,7 @@
 // Copied from commit eda83ea8, which has the comments.
 import { subtract$1, divide$1, STORAGE_U8$1, unpackF32$1, STORAGE_F32$1, log64$1, hsum64$1, madd$1, hsum$1, columnsOf$1, valuesOf$1, addWhole$1, addPicked$1, low64$1, high64$1, QUOTE$1, NUMBER$1, DONE$1, readNumber$1, BAD_NUMBER$1, fits$1, LARGE_NUMBER$1, isBlank$1, skipLine$1, refuse$1, skipBlanks$1, MANY_FIELDS$1, EMPTY_FIELD$1, finish$1 } from './1e4a981';
 import { TO_FRONT$1, exp64x2$2, lastMask$1, softmaxOf$1, dot$2, log4$1, newtonStep$1, negativeEntropy$1, quoteEnd$1, unescaped$2, nameOf$2, timeShare$2, monthNamed$3, yearFirst$2, yearLast$3, compact$2, isComment$1 } from './6108e216';
-import { rowColumns$1, rowValues$1, largest$1, total$1, log1p64$1, scale$2, addOuter$1, scores64$1, exp64$1, dotRow$1, addRow$2, HUBER$1, valueAt$1, TILE$1, STRIP$1, packRest$1, packColumns$1, packRows$1, DEPTH$1, ROWS$1, multiplyStrips$1, gemm_pack$1, NUMBERS$1, labelOf$1, scoreOf$1, aimOf$1, otherAimOf$1, addTo$1, exp4$2, scoreOf$2, ROUNDING$1, skipPadding$1, BLANK$1, separates$1, FROM$1, TO$1, mix$1, COMMA$1, digits$1, integerAt$1, dayEnd$1, daysOf$1, keepDays$1, DAY_NAME$1, usualDate$1, blanksAt$1, digitsAt$1, byteAt$1, COMPACT$1, numbered$1, ENTRY_BYTES$1, ids_slots$1, COLON$1, fieldEnd$2, isMissing$1, idBytes$1, keyOf$1, distinct$1, between$1, field$1, ROWS$2, uniform$1, RANDOM$1, CLASSES$1, place$1, WEIGHT$1, SQUARES$1, TOP$1, CODES$1, BINS$2, CELLS$1, MISSING$1, DIRECTORY$1, WEIGHTS$1, STACK$1, OPEN$3, NODE_COUNT$1, WORD_COUNT$1, ORDER$1, COLUMNS$1, isCategory$1, ranksOf$1 } from './8faefe0';
+import { rowColumns$1, rowValues$1, largest$1, total$1, log1p64$1, scale$2, addOuter$1, scores64$1, exp64$1, dotRow$1, addRow$2, HUBER$1, valueAt$1, TILE$1, STRIP$1, packRest$1, packColumns$1, packRows$1, DEPTH$1, ROWS$1, multiplyStrips$1, gemm_pack$1, NUMBERS$1, labelOf$1, scoreOf$1, aimOf$1, otherAimOf$1, addTo$1, exp4$2, scoreOf$2, ROUNDING$1, dot$1, skipPadding$1, BLANK$1, separates$1, FROM$1, TO$1, mix$1, COMMA$1, digits$1, integerAt$1, dayEnd$1, daysOf$1, keepDays$1, DAY_NAME$1, usualDate$1, blanksAt$1, digitsAt$1, byteAt$1, COMPACT$1, numbered$1, ENTRY_BYTES$1, ids_slots$1, COLON$1, fieldEnd$2, isMissing$1, idBytes$1, keyOf$1, distinct$1, between$1, field$1, ROWS$2, uniform$1, RANDOM$1, CLASSES$1, place$1, WEIGHT$1, SQUARES$1, TOP$1, CODES$1, BINS$2, CELLS$1, MISSING$1, DIRECTORY$1, WEIGHTS$1, STACK$1, OPEN$3, NODE_COUNT$1, WORD_COUNT$1, ORDER$1, COLUMNS$1, isCategory$1, ranksOf$1 } from './8faefe0';
 import { scores$3, addGradient$3, add$3, LOGISTIC$3, exp$1, BLOCK$1, KNOWN_SLOTS$1, KNOWN$1, nextPart$2, yearDigits$1, yearAt$1, WEEKDAY$1, ANY_FORM$1 } from './2076bdf8';
 export function f64_round_step_3(n: i32, x: usize, step: usize): void {
   for (let i: usize = 0; i < <usize>n << 3; i += 8) {
@@ -17,6 +17,65 @@ export function f64_reaching_3(n: i32, limit: f64, x: usize): i32 {
 }
 export function f64_slots_3(n: i32, x: usize, out: usize): void {
   for (let i: usize = 0; i < <usize>n << 2; i += 4) store<i32>(out + i, <i32>load<f64>(x + (i << 1)) - 1);
+}
+export function basis_cross_8(
+  d: i32, m: i32, aBytes: i32, A: usize, n: i32, bBytes: i32, B: usize, out: usize,
+): void {
+  const a = <usize>aBytes, b = <usize>bBytes, rowBytes = <usize>n << 3;
+  memory.fill(out, 0, <usize>m * rowBytes);
+  let left = d;
+  for (; left >= 4; left -= 4, A += 4 * a, B += 4 * b) {
+    let row = out;
+    for (let i: usize = 0; i < <usize>m << 3; i += 8, row += rowBytes) {
+      const w = v128.load64_splat(A + i), x = v128.load64_splat(A + a + i);
+      const y = v128.load64_splat(A + 2 * a + i), z = v128.load64_splat(A + 3 * a + i);
+      for (let c: usize = 0; c < rowBytes; c += 16) {
+        const one = f64x2.add(f64x2.mul(w, v128.load(B + c)), f64x2.mul(x, v128.load(B + b + c)));
+        const two = f64x2.add(f64x2.mul(y, v128.load(B + 2 * b + c)), f64x2.mul(z, v128.load(B + 3 * b + c)));
+        v128.store(row + c, f64x2.add(v128.load(row + c), f64x2.add(one, two)));
+      }
+    }
+  }
+  for (; left > 0; left--, A += a, B += b) {
+    let row = out;
+    for (let i: usize = 0; i < <usize>m << 3; i += 8, row += rowBytes) {
+      const x = v128.load64_splat(A + i);
+      for (let c: usize = 0; c < rowBytes; c += 16) {
+        v128.store(row + c, f64x2.add(v128.load(row + c), f64x2.mul(x, v128.load(B + c))));
+      }
+    }
+  }
+}
+export function basis_times_10(
+  d: i32, m: i32, aBytes: i32, A: usize, n: i32, U: usize, add: i32, cBytes: i32, C: usize, work: usize,
+): void {
+  const rowBytes = <usize>n << 3, last = work + (<usize>m << 3);
+  for (; d > 0; d--, A += aBytes, C += cBytes) {
+    memory.copy(work, A, <usize>m << 3);
+    let c: usize = 0;
+    for (; c + 64 <= rowBytes; c += 64) {
+      let e = f64x2.splat(0), f = e, g = e, h = e, u = U + c;
+      if (add) e = v128.load(C + c), f = v128.load(C + c, 16), g = v128.load(C + c, 32), h = v128.load(C + c, 48);
+      for (let at = work; at < last; at += 8, u += rowBytes) {
+        const x = v128.load64_splat(at);
+        e = f64x2.add(e, f64x2.mul(x, v128.load(u)));
+        f = f64x2.add(f, f64x2.mul(x, v128.load(u, 16)));
+        g = f64x2.add(g, f64x2.mul(x, v128.load(u, 32)));
+        h = f64x2.add(h, f64x2.mul(x, v128.load(u, 48)));
+      }
+      v128.store(C + c, e);
+      v128.store(C + c, f, 16);
+      v128.store(C + c, g, 32);
+      v128.store(C + c, h, 48);
+    }
+    for (; c < rowBytes; c += 16) {
+      let e = add ? v128.load(C + c) : f64x2.splat(0), u = U + c;
+      for (let at = work; at < last; at += 8, u += rowBytes) {
+        e = f64x2.add(e, f64x2.mul(v128.load64_splat(at), v128.load(u)));
+      }
+      v128.store(C + c, e);
+    }
+  }
 }
 export function gram_correlate_5(n: i32, centred: i32, ridge: f64, slack: f64, G: usize): void {
   const bytes = <usize>(n + 1) << 3;
@@ -2822,6 +2881,52 @@ export function kmeans_assign_dense_19(
     const to = sums + 8 + (<usize>load<i32>(nearest + at) * <usize>(d + 1) << 3);
     addDense$3(storage, d, scale, c, load<usize>(directory + (at << 2)), to);
   }
+}
+export const MIN_PRODUCT$1: f32 = 1e-30;
+export function divergence_rows_16(
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, width: i32, H: usize, totals: usize,
+  l1: f32, l2: f32, steps: i32, weights: usize, W: usize, N: usize, sizes: usize, work: usize,
+): f64 {
+  const bytes = <usize>width << 2, pairs = work + bytes;
+  let total: f64 = 0;
+  for (let i: usize = 0; i < <usize>count; i++, W += bytes, directory += 16) {
+    const c: f64 = weights ? load<f64>(weights + (i << 3)) : 1;
+    const n = <usize>openRow$3(storage, directory, d, scale, pairs) << 2;
+    const columns = rowColumns$1(storage, directory, pairs), values = rowValues$1(storage, directory, d, pairs);
+    for (let step = 0; step < steps; step++) {
+      memory.fill(work, 0, bytes);
+      for (let j: usize = 0; j < n; j += 4) {
+        const h = H + <usize>load<u32>(columns + j) * bytes, x = load<f32>(values + j);
+        const ratio = f32x4.splat(x == x ? x / max(dot$1(bytes, W, h), MIN_PRODUCT$1) : 1);
+        for (let at: usize = 0; at < bytes; at += 16) {
+          v128.store(work + at, madd$1(ratio, v128.load(h + at), v128.load(work + at)));
+        }
+      }
+      for (let t: usize = 0; t < bytes; t += 4) {
+        const w = load<f32>(W + t), denominator = load<f32>(totals + t) + l1 + l2 * w;
+        store<f32>(W + t, denominator > 0 ? w * load<f32>(work + t) / denominator : 0);
+      }
+    }
+    for (let j: usize = 0; j < n; j += 4) {
+      const offset = <usize>load<u32>(columns + j) * bytes, x = load<f32>(values + j);
+      const y = max(dot$1(bytes, W, H + offset), MIN_PRODUCT$1), isKnown = x == x;
+      if (isKnown) total += c * (<f64>x * log64$1(<f64>x / <f64>y) - <f64>x);
+      else total -= c * <f64>y;
+      const ratio = f64x2.splat(isKnown ? c * (<f64>x / <f64>y) : c);
+      let cell = N + 2 * offset;
+      for (let at: usize = 0; at < bytes; at += 16, cell += 32) {
+        const w = v128.load(W + at);
+        v128.store(cell, f64x2.add(v128.load(cell), f64x2.mul(ratio, low64$1(w))));
+        v128.store(cell, f64x2.add(v128.load(cell, 16), f64x2.mul(ratio, high64$1(w))), 16);
+      }
+    }
+    for (let t: usize = 0; t < bytes; t += 4) {
+      const code = <f64>load<f32>(W + t), w = c * code, cell = sizes + 2 * t;
+      total += w * (<f64>load<f32>(totals + t) + <f64>l1 + 0.5 * <f64>l2 * code);
+      store<f64>(cell, load<f64>(cell) + w);
+    }
+  }
+  return total;
 }
 export const OUTPUT_FULL$1: i32 = 21;
 export function quotedEnd$2(p: usize, delimiter: u32, state: usize): usize {

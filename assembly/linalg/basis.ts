@@ -1,70 +1,33 @@
-// Products of tall matrices, such as bases of a subspace, with each other and with small matrices. A tall matrix has d
-// rows of n f64, with n even. `aBytes`, `bBytes` and `cBytes` are row strides, multiples of 16.
+// Conversions of tall matrices, such as bases of a subspace. A tall matrix has d rows of n f64. `aBytes` and `cBytes`
+// are row strides.
+import { f32_scale } from './vector';
 
-/** out (m × n) ← Aᵀ B */
-export function basis_cross(
-  d: i32, m: i32, aBytes: i32, A: usize, n: i32, bBytes: i32, B: usize, out: usize,
-): void {
-  const a = <usize>aBytes, b = <usize>bBytes, rowBytes = <usize>n << 3;
-  memory.fill(out, 0, <usize>m * rowBytes);
-  let left = d;
-  for (; left >= 4; left -= 4, A += 4 * a, B += 4 * b) {
-    let row = out;
-    for (let i: usize = 0; i < <usize>m << 3; i += 8, row += rowBytes) {
-      const w = v128.load64_splat(A + i), x = v128.load64_splat(A + a + i);
-      const y = v128.load64_splat(A + 2 * a + i), z = v128.load64_splat(A + 3 * a + i);
-      for (let c: usize = 0; c < rowBytes; c += 16) {
-        const one = f64x2.add(f64x2.mul(w, v128.load(B + c)), f64x2.mul(x, v128.load(B + b + c)));
-        const two = f64x2.add(f64x2.mul(y, v128.load(B + 2 * b + c)), f64x2.mul(z, v128.load(B + 3 * b + c)));
-        v128.store(row + c, f64x2.add(v128.load(row + c), f64x2.add(one, two)));
-      }
-    }
+/** C ← A. C may be A itself with another stride, or earlier columns of A. */
+export function basis_copy(d: i32, n: i32, aBytes: i32, A: usize, cBytes: i32, C: usize): void {
+  const bytes = <usize>n << 3;
+  if (C == A && cBytes > aBytes) {
+    for (let j = d - 1; j > 0; j--) memory.copy(C + j * cBytes, A + j * aBytes, bytes);
+    return;
   }
-  for (; left > 0; left--, A += a, B += b) {
-    let row = out;
-    for (let i: usize = 0; i < <usize>m << 3; i += 8, row += rowBytes) {
-      const x = v128.load64_splat(A + i);
-      for (let c: usize = 0; c < rowBytes; c += 16) {
-        v128.store(row + c, f64x2.add(v128.load(row + c), f64x2.mul(x, v128.load(B + c))));
-      }
-    }
-  }
-}
-
-/** C ← A U, or C + A U if `add` is set. U is m × n. C may be A itself. work: 8 m bytes. */
-export function basis_times(
-  d: i32, m: i32, aBytes: i32, A: usize, n: i32, U: usize, add: i32, cBytes: i32, C: usize, work: usize,
-): void {
-  const rowBytes = <usize>n << 3, last = work + (<usize>m << 3);
   for (; d > 0; d--, A += aBytes, C += cBytes) {
-    memory.copy(work, A, <usize>m << 3);
     let c: usize = 0;
-    for (; c + 64 <= rowBytes; c += 64) {
-      let e = f64x2.splat(0), f = e, g = e, h = e, u = U + c;
-      if (add) e = v128.load(C + c), f = v128.load(C + c, 16), g = v128.load(C + c, 32), h = v128.load(C + c, 48);
-      for (let at = work; at < last; at += 8, u += rowBytes) {
-        const x = v128.load64_splat(at);
-        e = f64x2.add(e, f64x2.mul(x, v128.load(u)));
-        f = f64x2.add(f, f64x2.mul(x, v128.load(u, 16)));
-        g = f64x2.add(g, f64x2.mul(x, v128.load(u, 32)));
-        h = f64x2.add(h, f64x2.mul(x, v128.load(u, 48)));
-      }
-      v128.store(C + c, e);
-      v128.store(C + c, f, 16);
-      v128.store(C + c, g, 32);
-      v128.store(C + c, h, 48);
-    }
-    for (; c < rowBytes; c += 16) {
-      let e = add ? v128.load(C + c) : f64x2.splat(0), u = U + c;
-      for (let at = work; at < last; at += 8, u += rowBytes) {
-        e = f64x2.add(e, f64x2.mul(v128.load64_splat(at), v128.load(u)));
-      }
-      v128.store(C + c, e);
+    for (; c + 16 <= bytes; c += 16) v128.store(C + c, v128.load(A + c));
+    if (c < bytes) store<f64>(C + c, load<f64>(A + c));
+  }
+}
+
+/** C (n × d) ← Aᵀ, in tiles that stay in the L1 cache. */
+export function basis_transpose(d: i32, n: i32, aBytes: i32, A: usize, cBytes: i32, C: usize): void {
+  for (let first = 0; first < n; first += 32) {
+    const bytes = <usize>min(32, n - first) << 3;
+    for (let j = 0; j < d; j++) {
+      let from = A + j * aBytes + (first << 3), to = C + first * cBytes + (j << 3);
+      for (const end = from + bytes; from < end; from += 8, to += cBytes) store<f64>(to, load<f64>(from));
     }
   }
 }
 
-/** Row j of C ← s_j times row j of A; s: d f64. C may be A itself. */
+/** Row j of C ← s_j times row j of A; s: d f64; n is even. C may be A itself. */
 export function basis_scale(d: i32, n: i32, s: usize, aBytes: i32, A: usize, cBytes: i32, C: usize): void {
   for (; d > 0; d--, s += 8, A += aBytes, C += cBytes) {
     const by = v128.load64_splat(s);
@@ -80,17 +43,22 @@ export function basis_floats(d: i32, n: i32, s: usize, aBytes: i32, A: usize, C:
   }
 }
 
+/** C (n × d f32) ← Aᵀ */
+function narrowRows(d: i32, n: i32, aBytes: i32, A: usize, cBytes: i32, C: usize): void {
+  for (; n > 0; n--, A += 8, C += cBytes) {
+    for (let j = 0; j < d; j++) store<f32>(C + (j << 2), <f32>load<f64>(A + j * aBytes));
+  }
+}
+
+/** The f32 of largest magnitude. Among near ties the first wins, so that rounding cannot flip the sign. */
+function findLargest(n: i32, x: usize): f32 {
+  let largest: f32 = 0;
+  for (; n > 0; n--, x += 4) if (abs(load<f32>(x)) > abs(largest) * 1.0001) largest = load<f32>(x);
+  return largest;
+}
+
 /** Writes the columns of A as rows of `to` (n × d f32), each signed so that its largest magnitude is positive. */
 export function basis_columns(d: i32, n: i32, aBytes: i32, A: usize, to: usize): void {
-  for (; n > 0; n--, A += 8) {
-    let largest: f64 = 0, at = A;
-    for (let j = 0; j < d; j++, at += aBytes) {
-      const x = load<f64>(at);
-      // Among near ties the first entry wins, so that rounding cannot flip the sign.
-      if (abs(x) > abs(largest) * 1.0001) largest = x;
-    }
-    const sign: f64 = largest < 0 ? -1 : 1;
-    at = A;
-    for (let j = 0; j < d; j++, at += aBytes, to += 4) store<f32>(to, <f32>(sign * load<f64>(at)));
-  }
+  for (let first = 0; first < d; first += 64) narrowRows(min(64, d - first), n, aBytes, A + first * aBytes, d << 2, to + (first << 2));
+  for (; n > 0; n--, to += <usize>d << 2) if (findLargest(d, to) < 0) f32_scale(d, -1, to);
 }

@@ -6,7 +6,9 @@
 //
 //   sums   tiles of 8 × 8 f64, for the panels (p, q) with p ≤ q: (0, 0), (0, 1), …, (1, 1), (1, 2), …
 import { loadValues4, STORAGE_U8 } from '../data';
-import { createRounder, multiplyPanels, quantizationStep, quantizedBytes } from './quantized';
+import { f32_gemm_strided } from './gemm-strided';
+import { f64_add_floats } from './products';
+import { clearPadding, createRounder, multiplyPanels, quantizationStep, quantizedBytes } from './quantized';
 
 const TILE_BYTES: usize = 512;
 /** Added to the size of a panel, which is often a power of 2: all panels would compete for the same cache sets. */
@@ -131,6 +133,40 @@ export function covariance_add(
         multiplyPanels(bytes, a, a + bytes, a + 2 * bytes, a + 3 * bytes, 1, panels + q * stride, 32, out);
       }
       addTile(work, steps + (p << 6), steps + (q << 6), sums);
+    }
+  }
+}
+
+/** Rows whose products are summed in f32. */
+const FLOAT_ROWS: i32 = 128;
+
+/** Writes √w y of each row to Y, whose rows are `bytes` apart. */
+function centreRows(
+  storage: i32, count: i32, directory: usize, d: i32, origin: usize, factors: usize, weights: usize, bytes: i32, Y: usize,
+): void {
+  for (let i = 0; i < count; i++, Y += bytes, directory += 16) {
+    const x = load<usize>(directory), root = rootWeight(i, count, weights);
+    for (let j: usize = 0; j < <usize>d << 2; j += 16) {
+      v128.store(Y + j, f32x4.mul(root, centre4(storage, x, j >> 2, v128.load(origin + j), v128.load(factors + j))));
+    }
+    clearPadding(d, Y);
+  }
+}
+
+/** covariance_add by f32 products, which take twice as long but need no quantization. */
+export function covariance_add_floats(
+  storage: i32, count: i32, directory: usize, d: i32, origin: usize, factors: usize, weights: usize, sums: usize, work: usize,
+): void {
+  // An odd number of tiles in a row keeps the rows in different cache sets.
+  const width = d + 7 & -8, bytes = (width | 8) << 2, Y = work + 256;
+  for (let first = 0; first < count; first += FLOAT_ROWS) {
+    const rows = min(FLOAT_ROWS, count - first);
+    centreRows(storage, rows, directory + (first << 4), d, origin, factors, weights ? weights + (first << 3) : 0, bytes, Y);
+    for (let p = 0, tile = sums; p < d; p += 8) {
+      for (let q = p, m = min(8, d - p); q < d; q += 8, tile += TILE_BYTES) {
+        f32_gemm_strided(0, m, 8, rows, 4, bytes, Y + (p << 2), bytes, Y + (q << 2), 32, work);
+        f64_add_floats(m << 3, work, tile);
+      }
     }
   }
 }

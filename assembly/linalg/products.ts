@@ -7,11 +7,11 @@
 // width is a multiple of 8. Dense rows are converted to floats, and gemm.ts multiplies them. Sparse rows are
 // multiplied here.
 import { openRow, rowValues, loadValues4 } from '../data';
-import { high64, hsum, low64, madd } from '../simd';
+import { high64, hsum, low64, madd, madd64 } from '../simd';
 
 /**
  * Writes scale · x − origin for `count` dense rows x to `to`, as f32. Each row, and `origin`, is padded to a multiple
- * of 4 values.
+ * of 4 values. `origin` may be 0 for none.
  */
 export function rows_floats(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, origin: usize, to: usize,
@@ -20,44 +20,89 @@ export function rows_floats(
   for (const end = to + <usize>count * bytes; to < end; to += bytes, directory += 16) {
     const x = load<usize>(directory);
     for (let j: usize = 0; j < bytes; j += 16) {
-      v128.store(to + j, f32x4.sub(f32x4.mul(by, loadValues4(storage, x, j >>> 2)), v128.load(origin + j)));
+      const values = f32x4.mul(by, loadValues4(storage, x, j >>> 2));
+      v128.store(to + j, origin ? f32x4.sub(values, v128.load(origin + j)) : values);
     }
   }
 }
 
-/** Z ← X V for sparse rows. */
+/** The distance in bytes between `count` dense rows, or 0 if it is not constant. */
+export function rows_stride(count: i32, directory: usize): i32 {
+  const first = load<i32>(directory), stride = count > 1 ? load<i32>(directory, 16) - first : 0;
+  for (let i = 2; i < count; i++) if (load<i32>(directory + (i << 4)) != first + i * stride) return 0;
+  return stride;
+}
+
+/** y_j ← a s_j² x_j for d f32; s is f64, because its square may be out of the range of f32. */
+export function row_scale_twice(d: i32, a: f64, s: usize, x: usize, y: usize): void {
+  for (const by = f64x2.splat(a); d > 0; d -= 2, s += 16, x += 8, y += 8) {
+    const scales = v128.load(s), factors = f64x2.mul(by, f64x2.mul(scales, scales));
+    const pair = f32x4.demote_f64x2_zero(f64x2.mul(factors, low64(v128.load64_zero(x))));
+    if (d > 1) v128.store64_lane(y, pair, 0);
+    else v128.store32_lane(y, pair, 0);
+  }
+}
+
+/** Copies the lower triangle of A (n × n f32) to the upper one. */
+export function f32_mirror(n: i32, aBytes: i32, A: usize): void {
+  for (let i = 1; i < n; i++) {
+    for (let j = 0; j < i; j++) store<f32>(A + j * aBytes + (i << 2), load<f32>(A + i * aBytes + (j << 2)));
+  }
+}
+
+/** `vectors` SIMD vectors of x V, for the sparse row x of a directory entry. */
+// @ts-ignore: decorator
+@inline
+function multiplySparse(vectors: i32, entry: usize, rowBytes: usize, V: usize, z: usize): void {
+  const columns = load<usize>(entry), values = load<usize>(entry, 4), last = load<usize>(entry, 8) << 2;
+  let a = f32x4.splat(0), b = a, c = a, d = a;
+  for (let j: usize = 0; j < last; j += 4) {
+    const row = V + load<usize>(columns + j) * rowBytes, x = v128.load32_splat(values + j);
+    a = madd(x, v128.load(row), a);
+    if (vectors > 1) b = madd(x, v128.load(row, 16), b);
+    if (vectors > 2) c = madd(x, v128.load(row, 32), c), d = madd(x, v128.load(row, 48), d);
+  }
+  v128.store(z, a);
+  if (vectors > 1) v128.store(z, b, 16);
+  if (vectors > 2) v128.store(z, c, 32), v128.store(z, d, 48);
+}
+
+/** Z ← X V for sparse rows. width is a multiple of 4. */
 export function sparse_times(count: i32, directory: usize, width: i32, V: usize, Z: usize): void {
   const rowBytes = <usize>width << 2;
   for (const end = Z + <usize>count * rowBytes; Z < end; Z += rowBytes, directory += 16) {
-    const columns = load<usize>(directory), values = load<usize>(directory, 4);
-    const last = <usize>load<i32>(directory, 8) << 2;
-    for (let c: usize = 0; c < rowBytes; c += 32) {
-      let low = f32x4.splat(0), high = low;
-      for (let j: usize = 0; j < last; j += 4) {
-        const row = V + c + <usize>load<u32>(columns + j) * rowBytes, x = v128.load32_splat(values + j);
-        low = madd(x, v128.load(row), low);
-        high = madd(x, v128.load(row, 16), high);
-      }
-      v128.store(Z + c, low);
-      v128.store(Z + c, high, 16);
-    }
+    let c: usize = 0;
+    for (; c + 64 <= rowBytes; c += 64) multiplySparse(4, directory, rowBytes, V + c, Z + c);
+    if (width & 8) multiplySparse(2, directory, rowBytes, V + c, Z + c), c += 32;
+    if (width & 4) multiplySparse(1, directory, rowBytes, V + c, Z + c);
   }
 }
 
-/** G ← G + Xᵀ Z for sparse rows. */
+/** Adds x zᵀ to G, for 4 or 8 elements of z, which stay in registers. */
+// @ts-ignore: decorator
+@inline
+function addOuter(elements: i32, entry: usize, z: usize, gBytes: usize, G: usize): void {
+  const columns = load<usize>(entry), values = load<usize>(entry, 4), last = load<usize>(entry, 8) << 2;
+  const low = v128.load(z), high = elements > 4 ? v128.load(z, 16) : low;
+  if (!v128.any_true(v128.or(low, high))) return;
+  const a = low64(low), b = high64(low), c = low64(high), d = high64(high);
+  for (let j: usize = 0; j < last; j += 4) {
+    const cell = G + load<usize>(columns + j) * gBytes, x = low64(v128.load32_splat(values + j));
+    v128.store(cell, madd64(x, a, v128.load(cell)));
+    v128.store(cell, madd64(x, b, v128.load(cell, 16)), 16);
+    if (elements == 4) continue;
+    v128.store(cell, madd64(x, c, v128.load(cell, 32)), 32);
+    v128.store(cell, madd64(x, d, v128.load(cell, 48)), 48);
+  }
+}
+
+/** G ← G + Xᵀ Z for sparse rows. width is a multiple of 4. */
 export function sparse_outer(count: i32, directory: usize, width: i32, Z: usize, G: usize): void {
   const rowBytes = <usize>width << 2;
   for (const end = Z + <usize>count * rowBytes; Z < end; Z += rowBytes, directory += 16) {
-    const columns = load<usize>(directory), values = load<usize>(directory, 4);
-    for (let j: usize = 0; j < <usize>load<i32>(directory, 8) << 2; j += 4) {
-      const x = f64x2.splat(<f64>load<f32>(values + j));
-      let cell = G + 2 * <usize>load<u32>(columns + j) * rowBytes;
-      for (let c: usize = 0; c < rowBytes; c += 16, cell += 32) {
-        const z = v128.load(Z + c);
-        v128.store(cell, f64x2.add(v128.load(cell), f64x2.mul(x, low64(z))));
-        v128.store(cell, f64x2.add(v128.load(cell, 16), f64x2.mul(x, high64(z))), 16);
-      }
-    }
+    let c: usize = 0;
+    for (; c + 32 <= rowBytes; c += 32) addOuter(8, directory, Z + c, 2 * rowBytes, G + 2 * c);
+    if (width & 4) addOuter(4, directory, Z + c, 2 * rowBytes, G + 2 * c);
   }
 }
 

@@ -6,8 +6,10 @@
 // Rows of A, W and G have `width` f32, a multiple of 8, which are 0 after the first k. Sums over rows multiply each
 // row's term by its weight: `weights` has an f64 for each row, or is 0 if all weights are 1.
 import { gemm, gemm_pack } from '../linalg/gemm';
-import { high64, low64, madd } from '../simd';
-import { descendGroups, GRADIENTS, groupBytes, GROUPS, LANES } from './codes-lanes';
+import { f32_gemm_strided } from '../linalg/gemm-strided';
+import { f32_mirror, f64_add_floats } from '../linalg/products';
+import { high64, hsum, low64, madd } from '../simd';
+import { descendLanes, LANES } from './codes-lanes';
 
 // @ts-ignore: decorator
 @inline
@@ -55,10 +57,10 @@ export function bestCode(free: f32, curvature: f32, nonnegative: i32, l1: f32): 
 }
 
 /**
- * Largest k for which four rows descend together, one per lane (measured). With a larger k, most codes of a row are 0,
+ * Largest k for which rows descend together, one per lane (measured). With a larger k, most codes of a row are 0,
  * and a single row is faster because it skips them.
  */
-const MAX_LANE_K: i32 = 32;
+const MAX_LANE_K: i32 = 64;
 
 /**
  * Lowers the objective of each row of W by at most `sweeps` sweeps of coordinate descent. Stops early when a sweep's
@@ -71,14 +73,10 @@ export function codes_descend(
 ): f64 {
   const bytes = <usize>width << 2, g = work;
   let total: f64 = 0, i: usize = 0;
-  while (k <= MAX_LANE_K && i + LANES <= <usize>count) {
-    const groups = min(GROUPS, (<usize>count - i) / LANES), stride = groupBytes(bytes);
-    descendGroups(groups, k, bytes, G, nonnegative, l1, l2, sweeps, tolerance, A, W, work);
-    for (let first = work + GRADIENTS; first < work + groups * stride; first += stride) {
-      for (let rowGradient = first; rowGradient < first + LANES * bytes; rowGradient += bytes, W += bytes, A += bytes, i++) {
-        total += rowWeight(weights, i) * computeObjective(k, l1, l2, A, W, rowGradient);
-      }
-    }
+  for (; k <= MAX_LANE_K && i < <usize>count; W += <usize>LANES * bytes, A += <usize>LANES * bytes) {
+    const rows = min(LANES, count - <i32>i);
+    descendLanes(rows, k, bytes, G, nonnegative, l1, l2, sweeps, tolerance, A, W, work);
+    for (let row = 0; row < rows; row++, i++) total += rowWeight(weights, i) * load<f64>(work + (row << 3));
   }
   for (; i < <usize>count; i++, W += bytes, A += bytes) {
     computeGradient(k, bytes, G, A, W, g);
@@ -173,6 +171,55 @@ export function codes_gram(count: i32, k: i32, width: i32, weights: usize, W: us
         v128.store(cell, f64x2.add(v128.load(cell), f64x2.mul(factor, low64(w))));
         v128.store(cell, f64x2.add(v128.load(cell, 16), f64x2.mul(factor, high64(w))), 16);
       }
+    }
+  }
+}
+
+/** Rows whose products are summed in f32. */
+const MOMENT_ROWS: i32 = 128;
+
+/** codes_gram by matrix products in f32. Z: the rows of W times their weights. work: 4 min(width, 64)² bytes. */
+export function codes_moments(count: i32, k: i32, width: i32, weights: usize, W: usize, Z: usize, S: usize, work: usize): void {
+  if (k > MAX_LANE_K) return codes_gram(count, k, width, weights, W, S);
+  const bytes = width << 2;
+  memory.fill(work, 0, k * bytes);
+  for (; count > 0; count -= MOMENT_ROWS, W += MOMENT_ROWS * bytes, Z += MOMENT_ROWS * bytes) {
+    for (let t = 0; t < k; t += 4) {
+      f32_gemm_strided(0, 4, t + 4, min(count, MOMENT_ROWS), 4, bytes, W + (t << 2), bytes, Z, bytes, work + t * bytes);
+    }
+    f32_mirror(k, bytes, work);
+    f64_add_floats(k * width, work, S);
+  }
+}
+
+/** (x, previous) ← (max(x + momentum (x − previous), 0), x) for n f32, a multiple of 4. */
+export function codes_extrapolate(n: i32, momentum: f32, x: usize, previous: usize): void {
+  const by = f32x4.splat(momentum);
+  for (const end = x + (<usize>n << 2); x < end; x += 16, previous += 16) {
+    const now = v128.load(x);
+    v128.store(x, f32x4.pmax(madd(by, f32x4.sub(now, v128.load(previous)), now), f32x4.splat(0)));
+    v128.store(previous, now);
+  }
+}
+
+/**
+ * codes_extrapolate for multiplicative steps, which never leave 0 and take long to leave its neighbourhood. A positive
+ * element is at most halved. It gets at least the share `rising` of its row's sum if it has grown, and `falling` if not.
+ */
+export function codes_extrapolate_positive(
+  count: i32, width: i32, momentum: f32, rising: f32, falling: f32, x: usize, previous: usize,
+): void {
+  const by = f32x4.splat(momentum), half = f32x4.splat(0.5), zero = f32x4.splat(0);
+  for (; count > 0; count--) {
+    const end = x + (<usize>width << 2);
+    let sums = zero;
+    for (let at = x; at < end; at += 16) sums = f32x4.add(sums, v128.load(at));
+    const sum = hsum(sums), high = f32x4.splat(rising * sum), low = f32x4.splat(falling * sum);
+    for (; x < end; x += 16, previous += 16) {
+      const now = v128.load(x), change = f32x4.sub(now, v128.load(previous));
+      const floor = f32x4.pmax(f32x4.mul(half, now), v128.bitselect(high, low, f32x4.gt(now, f32x4.pmax(v128.load(previous), f32x4.add(low, low)))));
+      v128.store(x, v128.and(f32x4.pmax(madd(by, change, now), floor), f32x4.gt(now, zero)));
+      v128.store(previous, now);
     }
   }
 }

@@ -39,7 +39,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'standardize-columns': async () =>
     (await import('./linear/shared/scaled-rows.ts')).standardizeColumns,
   covariance: async () => (await import('./factors/pca/covariance.ts')).covarianceProgram,
-  subspace: async () => (await import('./factors/pca/subspace.ts')).subspaceProgram,
+  lanczos: async () => (await import('./factors/pca/lanczos/program.ts')).lanczosProgram,
   'topics-read': async () => (await import('./topics/shared/inference.ts')).inferenceProgram,
   'trees-bins': async () => (await import('./trees/bins.ts')).treesBins,
   'trees-score': async () => (await import('./trees/score.ts')).treesScore,

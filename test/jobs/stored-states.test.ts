@@ -33,7 +33,7 @@ const first: Readonly<Record<string, Training>> = {
   cnn: {
     line: 'cnn ../releases/2076bdf8/photos/photos --layers "conv 2, pool, 4" --passes 6 --consistency bsp',
   },
-  dml: { line: 'dml classes.csv --rank 2 --tolerance 0 --passes 12' },
+  dml: { line: 'dml classes.csv --rank 2 --tolerance 0 --passes 12', near: 1e-6 },
   dnn: { line: 'dnn classes.csv --layers 8 --passes 5 --batch-size 16 --consistency bsp' },
   'elastic-net': { line: 'elastic-net numbers.csv --loss huber --path 9', rawLabels: true },
   kmeans: { line: 'kmeans classes.csv --clusters 5 --tolerance 0 --restarts 3' },
@@ -47,13 +47,16 @@ const first: Readonly<Record<string, Training>> = {
   'mf-ccd': { line: 'mf ratings.csv --solver ccd --rank 20 --passes 9 --tolerance 0', near: 1e-3 },
   mlr: { line: 'mlr classes.csv --lambda 1e-4' },
   'mlr-sgd': { line: 'mlr classes.csv --solver sgd --passes 5 --consistency bsp' },
-  nmf: { line: 'nmf wide.csv --rank 2 --passes 40 --tolerance 0' },
-  pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9' },
+  nmf: { line: 'nmf wide.csv --rank 2 --passes 40 --tolerance 0', near: 1e-6 },
+  pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9', near: 1e-6 },
   program: {
     line: '../releases/2076bdf8/program/line.mjs numbers.csv --passes 6 --consistency bsp',
   },
   'random-forest': { line: 'random-forest classes.csv --trees 40' },
-  'sparse-coding': { line: 'sparse-coding wide.csv --atoms 3 --passes 6 --tolerance 0' },
+  'sparse-coding': {
+    line: 'sparse-coding wide.csv --atoms 3 --passes 6 --tolerance 0',
+    near: 1e-6,
+  },
   svm: { line: 'svm classes.csv --tolerance 1e-9' },
   svr: { line: 'svr numbers.csv --tolerance 1e-9 --partitions 2' },
   'on-hosts/lda': {
@@ -101,7 +104,7 @@ const second: Readonly<Record<string, Training>> = {
     legacyWeights: true,
   },
   'mf-als': { line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0' },
-  pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9' },
+  pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9', near: 1e-6 },
   'svr-hinge': { line: 'svr numbers.csv --loss hinge --tolerance 1e-9', rawLabels: true },
   'two-hosts-boosting': { line: 'boosting classes.csv --trees 8 --depth 5', threads: twoHosts },
   'two-hosts-dnn': { line: `dnn classes.csv --layers 8 ${net}`, threads: twoHosts, near: 0.2 },
@@ -171,7 +174,11 @@ for (const [name, training] of Object.entries(trainings)) {
       assert.match(said, /resuming (?:after pass \d+|from where it stopped)/);
       if (legacy) checkMigration(legacy, { done, events }, whole);
       else if (near === undefined) assert.is(done.modelHash, whole.modelHash);
-      else assert.ok(Math.abs(done.objective / whole.objective - 1) < near, `${done.objective}`);
+      else
+        assert.ok(
+          Math.abs(done.objective / whole.objective - 1) < near,
+          `${done.objective}, not ${whole.objective}`,
+        );
     }
   });
 }

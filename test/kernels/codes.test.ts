@@ -3,9 +3,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, noise, onEveryBuild } from '../helpers/lab.ts';
 import { descentWorkBytes, scaleWorkBytes } from '../../src/models/core/work-sizes.ts';
-import { listRowPairs, placeRows, randomRows, storages } from '../helpers/samples.ts';
+import { listRowPairs, placeRows, randomRows } from '../helpers/samples.ts';
 
-// Rows for four groups of four at once, for two groups, and three that go alone.
+// Rows for a full group of lanes, and for a partial one.
 const [count, k, width] = [27, 5, 8];
 const cells = (values: (i: number, t: number) => number, rows = count) =>
   Float32Array.from({ length: rows * width }, (_, at) => {
@@ -135,6 +135,9 @@ onEveryBuild('codes_scale: a step lowers it; codes_gram: S + WᵀW', (lab) => {
     return sum;
   });
   allClose(lab.f64(S, width * width), want, 1e-12, 'S');
+  const rounded = lab.output(before);
+  lab.kernels.codes_moments(count, k, width, 0, W, W, rounded, work);
+  allClose(lab.f64(rounded, width * width), want, count * 2 ** -24 * Math.max(...want), 'S in f32');
   lab.check('scale');
 });
 
@@ -276,57 +279,91 @@ onEveryBuild('codes: a row of weight 2 counts as two rows in every sum', (lab) =
 
 const columns = 21;
 const rows = randomRows({ count, columns, classes: 2, seed: 4 });
-for (const storage of storages) {
-  onEveryBuild(`divergence_rows: the divergence, and steps that lower it, ${storage}`, (lab) => {
-    const { code, directory, scale } = placeRows(lab, rows, storage);
-    const values = cells((j, t) => 0.1 + ((j * 7 + t * 3) % 10) / 10, columns);
-    const H = lab.output(values);
-    const W = lab.output(cells(() => 0.3));
-    const work = lab.output(width * 4 + 2 * (columns + 16) * 4);
-    let last = Infinity;
-    for (let pass = 0; pass < 4; pass++) {
-      const h = lab.f32(H, columns * width);
-      const sums = new Float32Array(width);
-      h.forEach((x, at) => (sums[at % width]! += x));
-      const [N, weights] = [new Float64Array(columns * width), new Float64Array(width)].map((x) =>
-        lab.output(x),
-      ) as [number, number];
-      const total = lab.kernels.divergence_rows(
-        code,
-        count,
-        directory,
-        columns,
-        scale,
-        width,
-        H,
-        lab.input(sums),
-        0,
-        0,
-        2,
-        0,
-        W,
-        N,
-        weights,
-        work,
-      );
-      const w = lab.f32(W, count * width);
-      let want = 0;
-      for (let i = 0; i < count; i++) {
-        const x = new Map(listRowPairs(rows, i));
-        for (let j = 0; j < columns; j++) {
-          let y = 0;
-          for (let t = 0; t < k; t++) y += w[i * width + t]! * h[j * width + t]!;
-          const own = x.get(j) ?? 0;
-          want += own > 0 ? own * Math.log(own / y) - own + y : y;
-        }
+onEveryBuild('divergence_sparse: the divergence, and steps that lower it', (lab) => {
+  const { directory } = placeRows(lab, rows, 'csr');
+  const values = cells((j, t) => 0.1 + ((j * 7 + t * 3) % 10) / 10, columns);
+  const H = lab.output(values);
+  const W = lab.output(cells(() => 0.3));
+  const work = lab.output(4 * (columns + 4) * (width + 1));
+  let last = Infinity;
+  for (let pass = 0; pass < 4; pass++) {
+    const h = lab.f32(H, columns * width);
+    const sums = new Float32Array(width);
+    h.forEach((x, at) => (sums[at % width]! += x));
+    const [N, weights] = [new Float64Array(columns * width), new Float64Array(width)].map((x) =>
+      lab.output(x),
+    ) as [number, number];
+    const total = lab.kernels.divergence_sparse(
+      count,
+      directory,
+      k,
+      width,
+      H,
+      lab.input(sums),
+      0,
+      0,
+      2,
+      0,
+      W,
+      N,
+      weights,
+      work,
+    );
+    const w = lab.f32(W, count * width);
+    let want = 0;
+    for (let i = 0; i < count; i++) {
+      const x = new Map(listRowPairs(rows, i));
+      for (let j = 0; j < columns; j++) {
+        let y = 0;
+        for (let t = 0; t < k; t++) y += w[i * width + t]! * h[j * width + t]!;
+        const own = x.get(j) ?? 0;
+        want += own > 0 ? own * Math.log(own / y) - own + y : y;
       }
-      close(total, want, 1e-4, `pass ${pass}`);
-      assert.ok(total < last, `pass ${pass}: ${total}, before ${last}`);
-      last = total;
-      lab.kernels.divergence_columns(columns, width, 0, 0, N, weights, H);
     }
-    lab.check(storage);
-  });
-}
+    close(total, want, 1e-4, `pass ${pass}`);
+    assert.ok(total < last, `pass ${pass}: ${total}, before ${last}`);
+    last = total;
+    lab.kernels.divergence_columns(columns, width, 0, 0, N, weights, H);
+  }
+  lab.check('sparse divergence');
+});
+
+onEveryBuild(
+  'codes_extrapolate: along the last change, down to 0 or to a positive floor',
+  (lab) => {
+    const [now, before] = [
+      Float32Array.of(8, 6, 1.5, 0.5, 0, 0, 0, 0),
+      Float32Array.of(4, 20, 1, 2, 1, 0, 0, 0),
+    ];
+    const [x, y, p, q] = [lab.output(now), lab.output(now), lab.output(before), lab.output(before)];
+    lab.kernels.codes_extrapolate(8, 0.5, x, p);
+    lab.kernels.codes_extrapolate_positive(1, 8, 0.5, 1 / 8, 1 / 32, y, q);
+    assert.equal([...lab.f32(x, 5)], [10, 0, 1.75, 0, 0]);
+    assert.equal([...lab.f32(y, 5)], [10, 3, 2, 0.5, 0]);
+    for (const saved of [p, q]) assert.equal([...lab.f32(saved, 8)], [...now]);
+    lab.check('extrapolated');
+  },
+);
+
+onEveryBuild(
+  'divergence_dense, divergence_ratios, divergence_codes: with zeros and missing values',
+  (lab) => {
+    const X = lab.input(Float32Array.of(6, 0, NaN, 0, 1, 2, 0, 0));
+    const Y = lab.output(Float32Array.of(2, 3, 5, 0, 4, 2, 0, 0));
+    const want = 6 * Math.log(3) - 4 + 3 + 2 * (Math.log(1 / 4) + 3);
+    close(
+      lab.kernels.divergence_dense(2, 16, lab.input(Float64Array.of(1, 2)), X, Y),
+      want,
+      2 ** -21 * want,
+      'divergence',
+    );
+    lab.kernels.divergence_ratios(8, X, Y);
+    assert.equal([...lab.f32(Y, 8)], [3, 0, 1, 0, 0.25, 1, 0, 0]);
+    const W = lab.output(Float32Array.of(2, 2, 1, 0));
+    lab.kernels.divergence_codes(1, 4, lab.input(Float32Array.of(3, 1, 1, 0)), 1, 2, Y, W);
+    assert.equal([...lab.f32(W, 4)], [0.75, 0, 0.25, 0]);
+    lab.check('dense divergence');
+  },
+);
 
 test.run();

@@ -5,14 +5,16 @@ import { createPrng } from '../../src/base/prng.ts';
 import { covarianceCells, covarianceWorkBytes } from '../../src/models/core/work-sizes.ts';
 import { close, onEveryBuild } from '../helpers/lab.ts';
 
-for (const [isBytes, isWeighted] of [
+for (const [isBytes, isWeighted, usesFloats] of [
   [true, false],
   [true, true],
   [false, false],
   [false, true],
+  [true, true, true],
+  [false, false, true],
 ]) {
   const name = `${isBytes ? 'bytes' : 'floats far from 0'}${isWeighted ? ', weighted' : ''}`;
-  onEveryBuild(`covariance: ${name}`, (lab) => {
+  onEveryBuild(`covariance${usesFloats ? ' in f32' : ''}: ${name}`, (lab) => {
     const prng = createPrng(7);
     for (const [count, d] of [[1, 1] as const, [13, 8] as const, [512, 19] as const]) {
       lab.reset();
@@ -42,7 +44,8 @@ for (const [isBytes, isWeighted] of [
         isWeighted ? lab.input(w) : 0,
       ] as const;
       const work = lab.output(covarianceWorkBytes(d));
-      for (let call = 0; call < 2; call++) lab.kernels.covariance_add(...rows, sums, work);
+      const add = usesFloats ? lab.kernels.covariance_add_floats : lab.kernels.covariance_add;
+      for (let call = 0; call < 2; call++) add(...rows, sums, work);
       assert.ok(lab.f64(sums, covarianceCells(d)).every(Number.isFinite), 'the padding is finite');
       const [scales, means] = [(j: number) => j + 1, (j: number) => j / 2].map((value) =>
         lab.input(Float64Array.from({ length: d }, (_, j) => value(j))),
@@ -59,7 +62,8 @@ for (const [isBytes, isWeighted] of [
       for (let i = 0; i < d; i++) {
         for (let j = i; j < d; j++) {
           // Each of two columns is off by at most √count / 2 in a norm of 32,000; the errors are uncorrelated.
-          const share = isBytes && !isWeighted ? 0 : i === j ? 1e-6 : Math.sqrt(count) / 32_000;
+          const quantized = isBytes && !isWeighted ? 0 : i === j ? 1e-6 : Math.sqrt(count) / 32_000;
+          const share = usesFloats ? (128 + 6) * 2 ** -24 : quantized;
           const scale = (i + 1) * (j + 1);
           const bound = scale * (share * Math.sqrt(product(i, i) * product(j, j)) + 1e-12);
           close(

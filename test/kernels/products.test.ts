@@ -1,4 +1,4 @@
-// assembly/linalg/products.ts, basis.ts and eigen.ts against float64.
+// assembly/linalg/products.ts, gemm-strided.ts, basis.ts and eigen.ts against float64.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -10,11 +10,12 @@ import {
   createTestPrng,
   same,
 } from '../helpers/lab.ts';
+import { gemmWorkBytes, panelBytes } from '../../src/models/core/work-sizes.ts';
 import { listRowPairs, placeRows, randomRows } from '../helpers/samples.ts';
 import { eigenpairs } from '../oracle/eigen.ts';
 import { gamma } from '../oracle/rounding.ts';
 
-const [count, columns, width] = [9, 21, 16];
+const [count, columns, width] = [9, 21, 28];
 const rows = randomRows({ count, columns, classes: 2, seed: 4 });
 const X = Array.from({ length: count }, (_, i) => {
   const row = new Float64Array(columns);
@@ -120,8 +121,8 @@ onEveryBuild('basis: Aᵀ B, A U, rows scaled; any number of rows', (lab) => {
     lab.reset();
     const [A, B, U] = [noise(d * 12, 1), noise(d * 12, 2), noise(m * n, 3)];
     const [a, b] = [lab.input(A), lab.output(B)];
-    const [out, work] = [lab.output(m * n * 8), lab.output(m * 8)];
-    lab.kernels.basis_cross(d, m, 96, a, n, 96, b, out);
+    const out = lab.output(m * n * 8);
+    lab.kernels.f64_gemm_strided(0, m, n, d, 8, 96, a, 96, b, n * 8, out);
     const cross = Array.from({ length: m * n }, (_, at) => {
       const [i, t] = [Math.floor(at / n), at % n];
       return Array.from({ length: d }, (_, j) => A[j * 12 + i]! * B[j * 12 + t]!);
@@ -134,7 +135,7 @@ onEveryBuild('basis: Aᵀ B, A U, rows scaled; any number of rows', (lab) => {
     );
     for (const add of [0, 1]) {
       const C = lab.output(B);
-      lab.kernels.basis_times(d, m, 96, a, n, lab.input(U), add, 96, C, work);
+      lab.kernels.f64_gemm_strided(add, d, n, m, 96, 8, a, n * 8, lab.input(U), 96, C);
       const want = B.map((old, at) => {
         const [j, t] = [Math.floor(at / 12), at % 12];
         if (t >= n) return old;
@@ -214,6 +215,75 @@ onEveryBuild('symmetric_eigen: ends with numbers that are none', (lab) => {
   const at = lab.output(Float64Array.of(1, NaN, NaN, 2));
   lab.kernels.symmetric_eigen(2, at, lab.output(16), lab.output(32));
   assert.ok(lab.f64(at, 4).some(Number.isNaN));
+});
+
+onEveryBuild('f32_gemm_strided: the bits of gemm, also for a transposed A', (lab) => {
+  for (const [m, n, k] of [
+    [1, 4, 1],
+    [6, 12, 7],
+    [7, 16, 515],
+  ] as const) {
+    for (const flag of [0, 1]) {
+      lab.reset();
+      const draw = (length: number) => floats(length, createTestPrng(length));
+      const [A, B, panels] = [
+        lab.input(draw(m * k)),
+        lab.input(draw(k * n)),
+        lab.output(panelBytes(k, n)),
+      ];
+      const [got, want] = [lab.output(draw(m * n)), lab.output(draw(m * n))];
+      const [across, along] = flag ? [4, m * 4] : [k * 4, 4];
+      lab.kernels.gemm_pack(0, k, n, n * 4, B, panels);
+      lab.kernels.gemm(
+        flag,
+        flag,
+        m,
+        n,
+        k,
+        flag ? along : across,
+        A,
+        panels,
+        n * 4,
+        want,
+        lab.output(gemmWorkBytes),
+      );
+      lab.kernels.f32_gemm_strided(flag, m, n, k, across, along, A, n * 4, B, n * 4, got);
+      same(lab.f32(got, m * n), lab.f32(want, m * n), `${m} × ${n} × ${k}`);
+      lab.check('strided');
+    }
+  }
+});
+
+onEveryBuild('basis_copy changes the stride in place; basis_transpose', (lab) => {
+  const [d, n, values] = [3, 35, noise(3 * 40, 1)];
+  const [A, C] = [lab.output(values), lab.output(d * n * 8)];
+  lab.kernels.basis_copy(d, n, n * 8, A, 320, A);
+  lab.kernels.basis_transpose(d, n, 320, A, d * 8, C);
+  lab.kernels.basis_copy(d, n, 320, A, n * 8, A);
+  const rows = values.subarray(0, d * n);
+  allClose(lab.f64(A, d * n), rows, 0, 'copied');
+  allClose(
+    lab.f64(C, d * n),
+    rows.map((_, at) => rows[(at % d) * n + Math.floor(at / d)]!),
+    0,
+    'transposed',
+  );
+  lab.check('basis');
+});
+
+onEveryBuild('rows_stride, row_scale_twice, f32_mirror', (lab) => {
+  const directory = lab.input(Int32Array.from([64, 96, 128, 192].flatMap((at) => [at, 0, 0, 0])));
+  assert.equal(
+    [1, 3, 4].map((length) => lab.kernels.rows_stride(length, directory)),
+    [0, 32, 0],
+  );
+  const [s, x] = [Float64Array.of(2, 3, 2 ** -100), Float32Array.of(1, -1, 2 ** 100)];
+  const [y, A] = [lab.output(12), lab.output(Float32Array.of(1, 2, 3, 4))];
+  lab.kernels.row_scale_twice(3, 2, lab.input(s), lab.input(x), y);
+  assert.equal([...lab.f32(y, 3)], [8, -18, 2 ** -99]);
+  lab.kernels.f32_mirror(2, 8, A);
+  assert.equal([...lab.f32(A, 4)], [1, 3, 3, 4]);
+  lab.check('small kernels');
 });
 
 test.run();

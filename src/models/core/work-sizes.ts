@@ -19,7 +19,7 @@ export function softmaxWorkBytes(d: number, classes: number): number {
 export const scaleWorkBytes = (width: number): number =>
   64 * 4 * width + panelBytes(width, width) + gemmWorkBytes;
 
-/** Work memory of codes_descend for rows of `width` codes: four groups of assembly/models/codes-lanes.ts. */
+/** Work memory of codes_descend for rows of `width` codes: see assembly/models/codes-lanes.ts. */
 export const descentWorkBytes = (width: number): number => 4 * (48 + 32 * width);
 
 /** Bytes for the sums of gram_dense and gram_sparse, for `rows` rows and `columns` new columns of the result. */

@@ -1,19 +1,18 @@
 // Computes Z = X V and Xᵀ Z for rows X in any storage. It works on one block of rows at a time, sized to fit into a
 // core's cache:
 //
-//   forEachRowBlock(ctx, rows, workspace, ({ count, z, times, collect }) => {
-//     times(matrix);      z: count × width f32 ← X V
-//     …                   what a model computes from z
-//     collect();          sums: d × width f64 ← sums + Xᵀ z
+//   forEachRowBlock(ctx, rows, workspace, ({ count, z, multiply, addTransposedProduct }) => {
+//     multiply(factor);          z: count × width f32 ← X V
+//     …                          what a model computes from z
+//     addTransposedProduct();    sums: d × width f64 ← sums + Xᵀ z
 //   });
 //
 // assembly/linalg/products.ts has the formulas. For dense rows, the rows of a call are added up in f32.
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { align } from '../../engine/memory/address.ts';
+import { align, readAddress } from '../../engine/memory/address.ts';
 import { gemmWorkBytes, panelBytes } from '../core/work-sizes.ts';
 import type { Context } from '../../engine/program/program.ts';
 import { storageCode } from '../core/parallel/rows.ts';
-import { call } from '../core/parallel/call.ts';
 import { f32 } from '../core/solver/buffers.ts';
 import type { Chunk } from '../core/solver/partition.ts';
 
@@ -29,10 +28,19 @@ const blockFloats = 1 << 17;
 /** Maximum number of rows in a chunk. */
 const rowsPerCall = 512;
 
+/** Up to this width, packing dense rows for gemm costs more than it saves. Both kernels give the same bits. */
+const maxStridedWidth = 16;
+const usesPanels = ({ storage }: DataShape, width: number) =>
+  storage !== 'csr' && width > maxStridedWidth;
+
 function rowsPerBlock({ storage, columns }: DataShape): number {
   if (storage === 'csr') return rowsPerCall;
-  return Math.min(256, Math.max(4, 4 * Math.floor(blockFloats / (4 * columns))));
+  return Math.min(rowsPerCall, Math.max(16, 4 * Math.floor(blockFloats / (4 * columns))));
 }
+
+/** Bytes of a block's `x`. */
+export const denseBlockBytes = (data: DataShape): number =>
+  data.storage === 'csr' ? 0 : rowsPerBlock(data) * paddedLength(data.columns) * 4;
 
 /** Byte offsets in the private memory of a thread. */
 function computeLayout(data: DataShape, width: number) {
@@ -47,7 +55,7 @@ function computeLayout(data: DataShape, width: number) {
   return {
     rows,
     z: reserve(rows * width * 4),
-    x: reserve(dense * rows * paddedLength(data.columns) * 4),
+    x: reserve(denseBlockBytes(data)),
     panels: reserve(dense * panelBytes(rows, width)),
     gemm: reserve(dense * gemmWorkBytes),
     sums: reserve(dense * data.columns * width * 4),
@@ -62,17 +70,17 @@ export const productBytes = (data: DataShape, width: number): number =>
 type FactorMatrix = { readonly V: Float32Array; readonly panels: Float32Array };
 
 /** The elements of a factor that `multiply` reads. */
-export const factorExtents = ({ storage, columns }: DataShape, width: number) =>
-  storage === 'csr'
-    ? { V: columns * width, panels: 0 }
-    : { V: 0, panels: panelBytes(columns, width) / 4 };
+export const factorExtents = (data: DataShape, width: number) =>
+  usesPanels(data, width)
+    ? { V: 0, panels: panelBytes(data.columns, width) / 4 }
+    : { V: data.columns * width, panels: 0 };
 
 export const factorBuffers = (data: DataShape, width: number) => ({
   V: f32(data.columns * width),
   panels: f32(factorExtents(data, width).panels),
 });
 
-/** Packs V into `panels` if the rows are dense. */
+/** Packs V into `panels` if `multiply` reads those. */
 export function packFactor(
   {
     kernels,
@@ -81,7 +89,7 @@ export function packFactor(
   }: KernelContext & { readonly data: DataShape; readonly buffers: FactorMatrix },
   width: number,
 ): void {
-  if (data.storage !== 'csr')
+  if (usesPanels(data, width))
     kernels.gemm_pack(0, data.columns, width, width * 4, V.byteOffset, panels.byteOffset);
 }
 
@@ -92,69 +100,28 @@ export type RowBlock = {
   /** Addresses. `x`: the block's rows as f32, padded to a multiple of 4 (dense data only). `z`: the product X V. */
   readonly x: number;
   readonly z: number;
-  multiply(factor: FactorMatrix): void;
+  /** Bytes of a row of `x`. */
+  readonly rowBytes: number;
+  /** `rows`, here and below: the address of a matrix like `x` that takes its place. */
+  multiply(factor: FactorMatrix, rows?: number): void;
   /** Adds Xᵀ z to the sums. `z`: address of rows of `width` f32 each; default: the block's own `z`. */
-  addTransposedProduct(z?: number): void;
-  /** For dense rows: x ← x + z Vᵀ, with the packed form of Vᵀ. */
-  add(panels: number): void;
+  addTransposedProduct(z?: number, rows?: number): void;
 };
 
 export type Workspace = {
   readonly width: number;
   /** Address of the thread's scratch memory, of size `productBytes`. */
   readonly work: number;
-  /** Address of the origin, which is subtracted from dense rows: one f32 per column, padded with up to 3 zeros. */
+  /**
+   * Address of the origin, which is subtracted from dense rows: one f32 per column, padded with up to 3 zeros.
+   * 0: none. `x` may then be the data itself, and is read-only.
+   */
   readonly origin: number;
   readonly sums: number;
 };
 
-/** The two products of a block of dense rows. `gemm`: address of the kernel's work memory. */
-function denseProducts(
-  ctx: KernelContext,
-  {
-    count,
-    d,
-    width,
-    x,
-    z,
-    gemm,
-  }: Readonly<Record<'count' | 'd' | 'width' | 'x' | 'z' | 'gemm', number>>,
-): Pick<RowBlock, 'multiply' | 'add'> {
-  const [zBytes, xBytes] = [width * 4, paddedLength(d) * 4];
-  return {
-    multiply: ({ panels: packed }) =>
-      call(ctx, 'gemm', {
-        transposed: 0,
-        add: 0,
-        m: count,
-        n: width,
-        k: d,
-        aBytes: xBytes,
-        A: x,
-        panels: packed.byteOffset,
-        cBytes: zBytes,
-        C: z,
-        work: gemm,
-      }),
-    add: (packed) =>
-      call(ctx, 'gemm', {
-        transposed: 0,
-        add: 1,
-        m: count,
-        n: d,
-        k: width,
-        aBytes: zBytes,
-        A: z,
-        panels: packed,
-        cBytes: xBytes,
-        C: x,
-        work: gemm,
-      }),
-  };
-}
-
 export function forEachRowBlock(
-  ctx: KernelContext & Pick<Context<unknown>, 'poll'>,
+  ctx: KernelContext & Pick<Context<unknown>, 'poll' | 'arena'>,
   { storage, count: rowCount, directory: rowIndex, d, scale }: Chunk,
   { width, work, origin, sums }: Workspace,
   visit: (block: RowBlock) => void,
@@ -162,9 +129,11 @@ export function forEachRowBlock(
   const { kernels } = ctx;
   const [zBytes, xBytes] = [width * 4, paddedLength(d) * 4];
   const isSparse = storage === storageCode.csr;
-  const layout = computeLayout({ storage: isSparse ? 'csr' : 'f32', columns: d }, width);
-  const [z, x, panels] = [work + layout.z, work + layout.x, work + layout.panels];
-  const [gemm, floats] = [work + layout.gemm, work + layout.sums];
+  const data = { storage: isSparse ? 'csr' : 'f32', columns: d } as const;
+  const [layout, isPacked] = [computeLayout(data, width), usesPanels(data, width)];
+  const [z, copy, panels] = [work + layout.z, work + layout.x, work + layout.panels];
+  const [gemm, sum] = [work + layout.gemm, work + layout.sums];
+  const isPlain = origin === 0 && scale === 1 && storage === storageCode.f32;
   let collected = 0;
   for (let first = 0; first < rowCount; first += layout.rows) {
     const count = Math.min(layout.rows, rowCount - first);
@@ -173,41 +142,64 @@ export function forEachRowBlock(
       visit({
         first,
         count,
-        x,
+        x: 0,
         z,
+        rowBytes: 0,
         multiply: ({ V }) => kernels.sparse_times(count, entries, width, V.byteOffset, z),
         addTransposedProduct: (from = z) => kernels.sparse_outer(count, entries, width, from, sums),
-        add: () => undefined,
       });
       continue;
     }
     ctx.poll();
-    kernels.rows_floats(storage, count, entries, d, scale, origin, x);
+    const isInPlace = isPlain && kernels.rows_stride(count, entries) === xBytes;
+    const x = isInPlace ? readAddress(ctx.arena, entries) : copy;
+    if (!isInPlace) kernels.rows_floats(storage, count, entries, d, scale, origin, x);
     visit({
       first,
       count,
       x,
       z,
-      ...denseProducts(ctx, { count, d, width, x, z, gemm }),
-      addTransposedProduct(from = z) {
-        kernels.gemm_pack(0, count, width, zBytes, from, panels);
+      rowBytes: xBytes,
+      multiply({ V, panels: packed }, rows = x) {
+        if (isPacked)
+          kernels.gemm(0, 0, count, width, d, xBytes, rows, packed.byteOffset, zBytes, z, gemm);
+        else
+          kernels.f32_gemm_strided(
+            0,
+            count,
+            width,
+            d,
+            xBytes,
+            4,
+            rows,
+            zBytes,
+            V.byteOffset,
+            zBytes,
+            z,
+          );
+      },
+      addTransposedProduct(from = z, rows = x) {
         const add = collected === 0 ? 0 : 1;
-        call(ctx, 'gemm', {
-          transposed: 1,
-          add,
-          m: d,
-          n: width,
-          k: count,
-          aBytes: xBytes,
-          A: x,
-          panels,
-          cBytes: zBytes,
-          C: floats,
-          work: gemm,
-        });
+        if (isPacked) {
+          kernels.gemm_pack(0, count, width, zBytes, from, panels);
+          kernels.gemm(1, add, d, width, count, xBytes, rows, panels, zBytes, sum, gemm);
+        } else
+          kernels.f32_gemm_strided(
+            add,
+            d,
+            width,
+            count,
+            4,
+            xBytes,
+            rows,
+            zBytes,
+            from,
+            zBytes,
+            sum,
+          );
         collected += count;
       },
     });
   }
-  if (collected > 0) kernels.f64_add_floats(d * width, floats, sums);
+  if (collected > 0) kernels.f64_add_floats(d * width, sum, sums);
 }

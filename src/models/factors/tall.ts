@@ -1,8 +1,7 @@
 // Products of tall f64 matrices (d rows, few columns) with small matrices, for use in a schedule. See
-// assembly/linalg/basis.ts and eigen.ts.
+// assembly/linalg/gemm-strided.ts and eigen.ts.
 import type { Context } from '../../engine/program/program.ts';
 import { align } from '../../engine/memory/address.ts';
-import { call } from '../core/parallel/call.ts';
 
 /** Address of a matrix, and its row stride in bytes. */
 export type TallMatrix = { readonly at: number; readonly rowBytes: number };
@@ -14,11 +13,18 @@ export type Eigen = {
   readonly vectors: CellReader;
 };
 
+export const viewTall = (array: Float64Array, columns: number): TallMatrix => ({ at: array.byteOffset, rowBytes: columns * 8 });
+
+export const skipColumns = ({ at, rowBytes }: TallMatrix, columns: number): TallMatrix => ({ at: at + columns * 8, rowBytes });
+
+/** Rows that `multiply` computes at once. */
+const blockRows = 64;
+
 const roundUpToEven = (count: number) => align(count, 2);
 
 /** Bytes of work memory for products of matrices with up to `maxColumns` columns. */
 export const tallWorkBytes = (maxColumns: number): number =>
-  (roundUpToEven(maxColumns) * (maxColumns + 4) + 64) * 8;
+  (roundUpToEven(maxColumns) * (maxColumns + blockRows) + 64) * 8;
 
 export function createTallOps(
   { arena: { f64 }, kernels }: Pick<Context<unknown>, 'arena' | 'kernels'>,
@@ -33,16 +39,7 @@ export function createTallOps(
     /** Aᵀ B, where A has m columns and B has n. */
     cross(A: TallMatrix, m: number, B: TallMatrix, n: number): CellReader {
       const columns = roundUpToEven(n);
-      call({ kernels }, 'basis_cross', {
-        d,
-        m,
-        aBytes: A.rowBytes,
-        A: A.at,
-        n: columns,
-        bBytes: B.rowBytes,
-        B: B.at,
-        out: work,
-      });
+      kernels.f64_gemm_strided(0, m, columns, d, 8, A.rowBytes, A.at, B.rowBytes, B.at, columns * 8, work);
       const cells = f64.slice(work / 8, work / 8 + m * columns);
       return (i, j) => cells[i * columns + j]!;
     },
@@ -59,19 +56,17 @@ export function createTallOps(
       for (let i = 0; i < m; i++) {
         for (let j = 0; j < columns; j++) f64[work / 8 + i * columns + j] = j < n ? U(i, j) : 0;
       }
-      call({ kernels }, 'basis_times', {
-        d,
-        m,
-        aBytes: A.rowBytes,
-        A: A.at,
-        n: columns,
-        U: work,
-        add: add ? 1 : 0,
-        cBytes: to.rowBytes,
-        C: to.at,
-        work: auxiliary,
-      });
+      const { rowBytes } = to;
+      const isInPlace = A.at === to.at;
+      const across = isInPlace ? m * 8 : A.rowBytes;
+      for (let first = 0; first < d; first += blockRows) {
+        const rows = Math.min(blockRows, d - first);
+        const [from, C] = [isInPlace ? auxiliary : A.at + first * across, to.at + first * rowBytes];
+        if (isInPlace) kernels.basis_copy(rows, m, rowBytes, C, across, from);
+        kernels.f64_gemm_strided(Number(add), rows, columns, m, across, 8, from, columns * 8, work, rowBytes, C);
+      }
     },
+    copy: (A: TallMatrix, n: number, to: TallMatrix) => kernels.basis_copy(d, n, A.rowBytes, A.at, to.rowBytes, to.at),
     eigen(n: number, matrix: CellReader): Eigen {
       for (let i = 0; i < n; i++) {
         for (let j = 0; j < n; j++) f64[work / 8 + i * n + j] = matrix(i, j);

@@ -79,7 +79,7 @@ test('a share of the variance takes one pass too; weights count like repeated ro
 });
 
 test('directions far below the largest are refined by more passes', async () => {
-  const X = drawRows((x, j) => (j === 0 ? 3000.5 * x : x));
+  const X = drawRows((x, j) => (j === 0 ? 300_000.5 * x : x));
   const model = await new Pca({ components: 3, threads: 2 }).fit(X);
   assert.ok(model.summary.passes > 1 && model.summary.converged);
   const pairs = eigenpairs(covariance(X));

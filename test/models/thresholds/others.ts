@@ -7,10 +7,15 @@ import { chooseRowPartitions } from '../../../src/models/core/parallel/single-ho
 import { minPilotRatings } from '../../../src/models/factors/mf/rows/layout.ts';
 import {
   maxColumnsPerDirection,
+  maxFloatColumns,
   minDirections,
   minRows,
 } from '../../../src/models/factors/pca/covariance.ts';
 import { maxTreeColumns } from '../../../src/models/neighbours/program.ts';
+import {
+  maxGramRowsPerDirection,
+  minColumnsPerRow,
+} from '../../../src/models/factors/pca/lanczos/solver.ts';
 import { minHoldoutRows, minTrialRows } from '../../../src/models/nets/options.ts';
 import { maxDenseColumns } from '../../../src/models/nets/train.ts';
 import { drawBytes, drawDense, drawPadded, drawRatings, drawSparse } from './problems.ts';
@@ -70,13 +75,13 @@ export const otherThresholds: readonly Threshold[] = [
       measureLoss('svr', 'rmse', drawDense({ rows: 100, unit: 1 / 32, columns, classes: 0 })),
   },
   {
-    name: 'pca, rows: subspace iteration or the covariance matrix',
+    name: 'pca, rows: Lanczos or the covariance matrix',
     limit: minRows,
     measure: (rows) =>
       measureLoss('pca --components 3', 'explained', drawDense({ rows, classes: 4 })),
   },
   {
-    name: 'pca, columns: the covariance matrix or subspace iteration',
+    name: 'pca, columns: the covariance matrix or Lanczos',
     limit: maxColumnsPerDirection * minDirections,
     measure: (columns) =>
       measureLoss(
@@ -85,6 +90,29 @@ export const otherThresholds: readonly Threshold[] = [
         drawDense({ rows: minRows, columns, classes: 4 }),
       ),
     isLong: true,
+  },
+  {
+    name: 'pca, columns: a covariance matrix from floats or from integers',
+    limit: maxFloatColumns,
+    measure: (columns) =>
+      measureLoss(
+        'pca --components 3',
+        'explained',
+        drawDense({ rows: minRows, columns, classes: 4 }),
+      ),
+    isLong: true,
+  },
+  {
+    name: 'pca, columns: Lanczos on the columns or on the rows',
+    limit: 100 * minColumnsPerRow,
+    measure: (columns) =>
+      measureLoss('pca --components 3', 'distance', drawDense({ rows: 100, columns, classes: 4 })),
+  },
+  {
+    name: 'pca, rows of wide data: with or without a Gram matrix',
+    limit: maxGramRowsPerDirection * minDirections,
+    measure: (rows) =>
+      measureLoss('pca --components 3', 'distance', drawDense({ rows, columns: 400, classes: 4 })),
   },
   {
     name: 'mf with ALS, ratings: without or with a pilot run',

@@ -39,6 +39,14 @@ export const linalgCosts: Costs = {
   gemm: ({ m, n, k }) => {
     return { bytes: 4 * (m * k + k * n + m * n), operations: 2 * m * n * k };
   },
+  f32_gemm_strided: ({ m, n, k }) => ({
+    bytes: 4 * (m * k + k * n + m * n),
+    operations: 2 * m * n * k,
+  }),
+  f64_gemm_strided: ({ m, n, k }) => ({
+    bytes: 8 * (m * k + k * n + m * n),
+    operations: 2 * m * n * k,
+  }),
 
   cholesky: ({ n }) => ({ bytes: 8 * n * n, operations: n ** 3 / 3 }),
   cholesky_solve_vector: ({ n }) => ({ bytes: 8 * n * n, operations: 2 * n * n }),

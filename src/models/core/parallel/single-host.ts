@@ -60,3 +60,13 @@ export function chooseRowPartitions(
     bytes: 32 * data.columns,
   });
 }
+
+/**
+ * Partitions of the rows; undefined for the default. Each clears and adds a vector in every product, which should take
+ * little time beside its rows. `denseEntries`: so many dense entries cost as much as a sparse one.
+ */
+export function countSumPartitions(data: Samples, denseEntries: number): number | undefined {
+  const entries = countEntries(data) / (data.storage === 'csr' ? 1 : denseEntries);
+  const affordable = Math.max(2 ** 16, entries) / (4 * data.columns);
+  return affordable >= 16 ? undefined : 2 ** Math.max(1, Math.floor(Math.log2(affordable)));
+}

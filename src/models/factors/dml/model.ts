@@ -31,7 +31,8 @@ import { computeNearestAccuracy } from '../../neighbours/search.ts';
 import { pickSampleRows } from '../../core/row-sample.ts';
 import { takeSamples } from '../../core/subset.ts';
 import { project } from '../project.ts';
-import { resolveDirectionCount, subspaceProgram } from '../pca/subspace.ts';
+import { resolveDirectionCount } from '../pca/directions.ts';
+import { lanczosProgram } from '../pca/lanczos/program.ts';
 import { drawPairs, readPairs } from './pairs.ts';
 import { findPreconditioner, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
@@ -86,9 +87,6 @@ async function computePrincipalAxes(
     readonly partitions: number;
   },
 ): Promise<number> {
-  const { arena } = session.host;
-  const origin = arena.allocate((data.columns + 4) * 4);
-  arena.f32.fill(0, origin / 4, origin / 4 + data.columns + 4);
   const pcaOptions = {
     components: rank,
     initialVectors: 0,
@@ -96,10 +94,10 @@ async function computePrincipalAxes(
     tolerance: 0.1,
     scales,
     means,
-    origin,
+    origin: 0,
   };
   return bufferAddress(
-    await run(session, subspaceProgram, { data, partitions, options: pcaOptions }),
+    await run(session, lanczosProgram, { data, partitions, options: pcaOptions }),
     'vectors',
   );
 }

@@ -1,7 +1,9 @@
 // The scheduler's work on H: initialises it, computes the arrays that a pass over the rows needs, and updates it.
+import { align } from '../../../engine/memory/address.ts';
+import { viewRecord } from '../../core/solver/buffers.ts';
 import { call } from '../../core/parallel/call.ts';
 import { packFactor } from '../products.ts';
-import { solverLimits, locateSums } from './layout.ts';
+import { chooseSweeps, locateSums } from './layout.ts';
 import type { Driver } from './solver.ts';
 
 /** Converts the drawn rows to atoms. */
@@ -79,7 +81,8 @@ export function createColumnUpdater(ctx: Driver) {
     prepare(isFinal: boolean): number {
       let [total, squares] = [0, 0];
       scratch.fill(0, 0, width * width);
-      kernels.codes_gram(d, k, width, 0, V, work);
+      if (isFinal) kernels.codes_gram(d, k, width, 0, V, work);
+      else kernels.codes_moments(d, k, width, 0, V, V, work, work + width * width * 8);
       for (let t = 0; t < k; t++) squares += scratch[t * width + t]!;
       kernels.basis_floats(width, width, ones, width * 8, work, gram);
       // Computes each vector's sum, Σ_j h_j. `rows_shift` subtracts a shift before it sums, so pass it zeros.
@@ -87,8 +90,9 @@ export function createColumnUpdater(ctx: Driver) {
       kernels.rows_shift(d, width, totals.fill(0).byteOffset, 0, V, work);
       for (let t = 0; t < k; t++) total += totals[t] = scratch[t]!;
       packFactor(ctx, width);
-      if (isFinal && data.storage !== 'csr') {
-        kernels.gemm_pack(1, width, d, width * 4, V, buffers.transposed.byteOffset);
+      for (let t = 0; t < k && (isFinal || isDivergence) && data.storage !== 'csr'; t++) {
+        const row = viewRecord(buffers.transposed, t, align(d, 4)).fill(0, d);
+        kernels.factor_rows(1, d, width, V + t * 4, row.byteOffset);
       }
       return (l2 / 2) * squares + l1 * total;
     },
@@ -117,7 +121,7 @@ export function createColumnUpdater(ctx: Driver) {
         nonnegative,
         l1,
         l2,
-        ...solverLimits.training,
+        ...chooseSweeps(ctx.shape, 'vectors'),
         weights: 0,
         A,
         W: V,

@@ -1,10 +1,16 @@
 // Codes of some rows for given vectors.
 import { align } from '../../../engine/memory/address.ts';
-import { call } from '../../core/parallel/call.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
 import { selectBatch, type Batch } from '../../core/solver/partition.ts';
-import { factorExtents, forEachRowBlock } from '../products.ts';
-import { encodingLimits, locateSums, solverLimits, type FactorizeShape } from './layout.ts';
+import { denseBlockBytes, factorExtents, forEachRowBlock, type RowBlock } from '../products.ts';
+import {
+  chooseSweeps,
+  encodingLimits,
+  locateSums,
+  solverLimits,
+  type FactorizeShape,
+} from './layout.ts';
+import { extrapolate, type Momentum } from './momentum.ts';
 import { solver, type Encoder } from './solver.ts';
 import { addSparseLossSums } from './sparse-loss.ts';
 
@@ -34,109 +40,189 @@ function updateCodes(
   const { k, width } = shape;
   const { l1, l2, coder, nonzeros } = options;
   const nonnegative = options.signed ? 0 : 1;
-  const args = {
+  const G = ctx.buffers.gram.byteOffset;
+  if (coder === 'omp') kernels.codes_pursue(count, k, width, G, nonnegative, nonzeros, z, w, work);
+  else if (coder === 'threshold') kernels.codes_threshold(count * width, nonnegative, l1, z, w);
+  if (options.solver !== 'coordinate' && !isFinal)
+    return kernels.codes_scale(count, k, width, G, l1, l2, weights, z, w, work);
+  const limits = isFinal ? solverLimits.final : chooseSweeps(shape, 'codes');
+  // Omp and threshold have computed the codes already: here they are only evaluated.
+  const sweeps = coder === 'lasso' ? limits.sweeps : 0;
+  const problem = [
     count,
     k,
     width,
-    G: ctx.buffers.gram.byteOffset,
+    G,
     nonnegative,
     l1,
     l2,
+    sweeps,
+    limits.tolerance,
     weights,
-    A: z,
-    W: w,
-    work: work + width * 8,
-  };
-  if (coder === 'omp') call(ctx, 'codes_pursue', { ...args, most: nonzeros });
-  else if (coder === 'threshold') kernels.codes_threshold(count * width, nonnegative, l1, z, w);
-  if (options.solver !== 'coordinate' && !isFinal) return call(ctx, 'codes_scale', args);
-  const { training, final, newton } = solverLimits;
-  if (isFinal && coder === 'lasso') {
-    return call(ctx, 'codes_settle', { ...args, ...final, most: Math.min(k, newton) });
-  }
-  // Omp and threshold have computed the codes already: here they are only evaluated.
-  const sweeps = coder === 'lasso' ? training.sweeps : 0;
-  return call(ctx, 'codes_descend', { ...args, ...training, sweeps });
+  ] as const;
+  return isFinal && coder === 'lasso'
+    ? kernels.codes_settle(...problem, Math.min(k, solverLimits.newton), z, w, work)
+    : kernels.codes_descend(...problem, z, w, work);
 }
 
 export type PassArgs = Batch & {
   /** Initial value of every w. If undefined, w continues from the previous pass. */
   readonly begin: number | undefined;
   readonly isFinal: boolean;
+  /** Applied to the codes before they are updated. */
+  readonly momentum?: Momentum | undefined;
   /** True if H has not changed since the previous pass. */
   readonly isRepeat?: boolean;
   /** True if the data has missing values. */
   readonly gaps: boolean;
 };
 
+/** A block of rows with the addresses of their codes and weights, of a scratch matrix like x, and the sums of the pass. */
+type CodedBlock = Readonly<Record<'w' | 'weights' | 'y', number>> & {
+  readonly block: RowBlock;
+  readonly term: Float64Array;
+};
+
+/** Writes the codes times their row weights to z, and adds them to Σ w. */
+function applyWeights(
+  { arena, kernels, work, shape: { width } }: Encoder,
+  { block: { count, z }, w, weights, term }: CodedBlock,
+): number {
+  arena.wipe(work.byteOffset, width * 4);
+  arena.copy(z, w, count * width * 4);
+  kernels.rows_shift(
+    count,
+    width,
+    work.byteOffset,
+    weights,
+    z,
+    locateSums(term.byteOffset, width).sizes,
+  );
+  return z;
+}
+
+function computePenalty(
+  { kernels, shape, options: { l1, l2 } }: Encoder,
+  count: number,
+  { w, weights }: Pick<CodedBlock, 'w' | 'weights'>,
+): number {
+  return l1 + l2 > 0 ? kernels.codes_penalty(count, shape.width, l1, l2, weights, w) : 0;
+}
+
+/** y ← W H */
+function reconstruct(
+  { kernels, buffers, shape: { k, width } }: Encoder,
+  { block: { count, rowBytes }, w, y }: CodedBlock,
+): void {
+  const H = buffers.transposed.byteOffset;
+  kernels.f32_gemm_strided(0, count, rowBytes / 4, k, width * 4, 4, w, rowBytes, H, rowBytes, y);
+}
+
+function encodeSquared(ctx: Encoder, coded: CodedBlock, { isFinal, gaps }: PassArgs): void {
+  const { kernels, buffers } = ctx;
+  const { d, k, width, data } = ctx.shape;
+  const { block, w, weights, y, term } = coded;
+  const { count, x, z } = block;
+  const [work, length] = [ctx.work.byteOffset, align(d, 4)];
+  const { moments } = locateSums(term.byteOffset, width);
+  if (gaps) {
+    kernels.rows_complete(count, d, x, width, w, buffers.V.byteOffset);
+    if (!isFinal) term[0]! += sumWeightedSquares(ctx, { count, length, x, weights }) / 2;
+  }
+  block.multiply(buffers);
+  const value = updateCodes(ctx, { count, weights, z, w, work }, isFinal);
+  const weighted = weights === 0 && !isFinal ? w : applyWeights(ctx, coded);
+  if (!isFinal) {
+    term[0]! += value;
+    kernels.codes_moments(count, k, width, weights, w, weighted, moments, work);
+    return block.addTransposedProduct(weighted);
+  }
+  term[1]! += computePenalty(ctx, count, coded);
+  if (data.storage === 'csr') return addSparseLossSums(ctx, block, { w, weights, moments });
+  // Computes the residuals directly, which avoids cancellation when they are small.
+  reconstruct(ctx, coded);
+  kernels.f32_axpy(count * length, -1, x, y);
+  term[0]! += sumWeightedSquares(ctx, { count, length, x: y, weights }) / 2;
+}
+
+const countSteps = ({ isFinal }: PassArgs) => (isFinal ? encodingLimits.steps : 1);
+
+/** Multiplicative steps on dense rows. The ratios X / (W H) take the place of X in both products. */
+function encodeDivergence(ctx: Encoder, coded: CodedBlock, args: PassArgs): void {
+  const { kernels, buffers, options, shape } = ctx;
+  const { block, w, weights, y, term } = coded;
+  const { count, x, z, rowBytes } = block;
+  const cells = (count * rowBytes) / 4;
+  reconstruct(ctx, coded);
+  for (let step = countSteps(args); step > 0; step--) {
+    kernels.divergence_ratios(cells, x, y);
+    block.multiply(buffers, y);
+    kernels.divergence_codes(
+      count,
+      shape.width,
+      buffers.totals.byteOffset,
+      options.l1,
+      options.l2,
+      z,
+      w,
+    );
+    reconstruct(ctx, coded);
+  }
+  const penalty = computePenalty(ctx, count, coded);
+  term[0]! += kernels.divergence_dense(count, rowBytes, weights, x, y) + penalty;
+  term[1]! += penalty;
+  kernels.divergence_ratios(cells, x, y);
+  block.addTransposedProduct(applyWeights(ctx, coded), y);
+}
+
 function encodePartition(
   ctx: Encoder,
   rows: typeof solver.Partition & { readonly term: Float64Array },
-  { begin, isFinal, gaps: hasMissing, ...batch }: PassArgs,
+  args: PassArgs,
 ): void {
-  const { arena, kernels, options, shape } = ctx;
-  const { d, k, width, isDivergence, coding, data } = shape;
-  const { l1, l2 } = options;
-  const { V, totals } = ctx.buffers;
-  const work = ctx.work.byteOffset;
-  const { sizes, moments, products } = locateSums(rows.term.byteOffset, width);
-  const add = (value: number) => (rows.term[0]! += value);
-  const penalize = (count: number, weights: number, w: number) =>
-    (rows.term[1]! += kernels.codes_penalty(count, width, l1, l2, weights, w));
-  /** Writes the codes times their row weights to z, and adds them to `sizes`. */
-  const applyWeights = (count: number, weights: number, w: number, z: number) => {
-    arena.f32.fill(0, work / 4, work / 4 + width);
-    arena.copy(z, w, count * width * 4);
-    kernels.rows_shift(count, width, work, weights, z, sizes);
-    return z;
-  };
-  const productWork = work + width * 8 + coding;
-  const blockOptions = {
+  const { k, width, isDivergence, coding, data } = ctx.shape;
+  const { l1, l2 } = ctx.options;
+  const { V, totals, origin, w: codes } = ctx.buffers;
+  const [{ term }, { begin, momentum, gaps }] = [rows, args];
+  const { sizes, products } = locateSums(term.byteOffset, width);
+  const y = ctx.work.byteOffset + width * 8 + coding;
+  // Missing values are imputed in a copy of the rows, which an origin of zeros provides.
+  const workspace = {
     width,
-    work: productWork,
-    origin: ctx.buffers.origin.byteOffset,
+    work: y + denseBlockBytes(data),
+    origin: gaps ? origin.byteOffset : 0,
     sums: products,
   };
   const encodeChunk: Parameters<typeof rows.scan>[0] = (chunk) => {
-    const { row, w: codeRows, weights: rowWeights } = chunk;
-    const end = row + chunk.count;
-    if (begin !== undefined) ctx.buffers.w.fill(0, row * width, end * width);
-    for (let i = row; i < end && begin !== undefined && begin > 0; i++)
-      ctx.buffers.w.fill(begin, i * width, i * width + k);
-    if (isDivergence) {
-      const steps = isFinal ? encodingLimits.steps : 1;
-      const operands = { width, H: V, totals, l1, l2, steps, W: codeRows, N: products, sizes };
-      add(callKernel(ctx, 'divergence_rows', operands, chunk));
-      penalize(chunk.count, rowWeights, codeRows);
+    const { row, count } = chunk;
+    if (begin !== undefined) ctx.arena.wipe(chunk.w, count * width * 4);
+    for (let i = row; i < row + count && begin !== undefined && begin > 0; i++)
+      codes.fill(begin, i * width, i * width + k);
+    extrapolate(ctx, momentum, { length: count * width, at: chunk.w, previous: chunk.previousW });
+    if (isDivergence && data.storage === 'csr') {
+      const operands = {
+        k,
+        width,
+        H: V,
+        totals,
+        l1,
+        l2,
+        steps: countSteps(args),
+        W: chunk.w,
+        N: products,
+        sizes,
+      };
+      term[0]! += callKernel(ctx, 'divergence_sparse', operands, chunk);
+      term[1]! += computePenalty(ctx, count, chunk);
       return;
     }
-    forEachRowBlock(ctx, chunk, blockOptions, (block) => {
-      const { first, count, x, z } = block;
-      const w = codeRows + first * width * 4;
-      const weights = rowWeights === 0 ? 0 : rowWeights + first * 8;
-      if (hasMissing) {
-        kernels.rows_complete(count, d, x, width, w, V.byteOffset);
-        if (!isFinal) add(sumWeightedSquares(ctx, { count, length: align(d, 4), x, weights }) / 2);
-      }
-      block.multiply(ctx.buffers);
-      const value = updateCodes(ctx, { count, weights, z, w, work }, isFinal);
-      if (!isFinal) {
-        add(value);
-        kernels.codes_gram(count, k, width, weights, w, moments);
-        block.addTransposedProduct(weights === 0 ? w : applyWeights(count, weights, w, z));
-        return;
-      }
-      applyWeights(count, weights, w, z);
-      penalize(count, weights, w);
-      if (data.storage === 'csr') return addSparseLossSums(ctx, block, { w, weights, moments });
-      // Computes the residuals directly, which avoids cancellation when they are small.
-      arena.copy(z, w, count * width * 4);
-      kernels.f32_scale(count * width, -1, z);
-      block.add(ctx.buffers.transposed.byteOffset);
-      add(sumWeightedSquares(ctx, { count, length: align(d, 4), x, weights }) / 2);
+    forEachRowBlock(ctx, chunk, workspace, (block) => {
+      const w = chunk.w + block.first * width * 4;
+      const weights = chunk.weights && chunk.weights + block.first * 8;
+      (isDivergence ? encodeDivergence : encodeSquared)(ctx, { block, w, weights, y, term }, args);
     });
   };
-  rows.scan(encodeChunk, selectBatch(rows, batch));
+  rows.scan(encodeChunk, selectBatch(rows, args));
 }
 
 function listExtents(
@@ -147,7 +233,7 @@ function listExtents(
   return {
     ...factorExtents(data, width),
     ...((isDivergence || gaps) && { V: d * width }),
-    ...(!isFinal && { transposed: 0 }),
+    ...(!isFinal && !isDivergence && { transposed: 0 }),
   };
 }
 

@@ -33,16 +33,20 @@ export type FactorizeOptions = {
 };
 
 /**
- * Maximum sweeps and convergence tolerance for a row's codes: `training` during training, `final` for the final codes.
- * `newton`: maximum number of nonzero codes in one Newton step.
+ * Maximum sweeps and convergence tolerance for a row's codes: `training` during training, `extrapolated` if that has
+ * momentum, and `final` for the final codes. `newton`: maximum number of nonzero codes in one Newton step.
  */
 export const solverLimits = {
   training: { sweeps: 10, tolerance: 0.01 },
+  extrapolated: { sweeps: 2, tolerance: 0.01 },
   final: { sweeps: 2000, tolerance: 1e-10 },
   newton: 64,
 } as const;
-/** Limits for iterating on the codes with H fixed. `steps`: multiplicative steps per pass, for the divergence. */
-export const encodingLimits = { passes: 300, steps: 20, tolerance: 1e-7 };
+/**
+ * Limits for iterating on the codes with H fixed. `steps`: multiplicative steps per pass, for the divergence. After
+ * training they stop at its tolerance, up to `trainedTolerance`.
+ */
+export const encodingLimits = { passes: 300, steps: 20, tolerance: 1e-7, trainedTolerance: 1e-5 };
 
 export function computeFactorizeShape({ data, options }: Setup<FactorizeOptions>) {
   const { columns: d, rows: n, storage } = data as Samples;
@@ -54,12 +58,34 @@ export function computeFactorizeShape({ data, options }: Setup<FactorizeOptions>
     coder === 'omp' ? 8 * (maxNonzeros + 2) * maxNonzeros + 4 * (width + maxNonzeros) : 0;
   const newtonSize = Math.min(k, solverLimits.newton);
   const newton = (8 * newtonSize + 12) * newtonSize + 4 * width;
+  const gathered = isDivergence && storage === 'csr' ? 4 * (d + 4) * (width + 1) : 0;
+  const moments = 4 * Math.min(width, 64) ** 2;
   /** Bytes of work memory for the methods that compute codes, besides the gradient of a row. */
-  const coding = align(Math.max(scaling, pursuit, newton, descentWorkBytes(width)), 64);
+  const coding = align(
+    Math.max(scaling, pursuit, newton, descentWorkBytes(width), moments, gathered),
+    64,
+  );
+  const hasMomentum = !atoms && options.passes !== 0;
   const isDrawn = atoms && first === 0;
-  return { d, n, k, width, isDivergence, isDrawn, coding, data: { storage, columns: d } };
+  return {
+    d,
+    n,
+    k,
+    width,
+    isDivergence,
+    isDrawn,
+    hasMomentum,
+    coding,
+    data: { storage, columns: d },
+  };
 }
 export type FactorizeShape = ReturnType<typeof computeFactorizeShape>;
+
+/** The sweeps of the larger factor dominate a pass, and momentum makes up for fewer of them. */
+export const chooseSweeps = ({ n, d, hasMomentum }: FactorizeShape, factor: 'codes' | 'vectors') =>
+  hasMomentum && factor === (n > d ? 'codes' : 'vectors')
+    ? solverLimits.extrapolated
+    : solverLimits.training;
 
 /** Number of f64 cells in the row-weighted sums of a pass: objective, penalty of w, Σ w, Σ w wᵀ, Σ x wᵀ. */
 export const countSumCells = ({ d, width }: Pick<FactorizeShape, 'd' | 'width'>) =>

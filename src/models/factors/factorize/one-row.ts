@@ -194,7 +194,7 @@ function runMatchingPursuit(
   return signed ? w : w.map((code) => Math.max(code, 0));
 }
 
-/** A multiplicative step for the divergence, like divergence_rows of assembly/models/divergence.ts. */
+/** A multiplicative step for the divergence, like divergence_sparse of assembly/models/divergence.ts. */
 function takeMultiplicativeStep(
   factors: Factors,
   { l1, l2 }: CodingOptions,

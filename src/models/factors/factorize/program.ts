@@ -7,7 +7,7 @@
 //
 // With the Kullback-Leibler divergence both are multiplicative steps. H is stored by columns, d × width f32. Missing
 // numbers are replaced by their approximation, so that a pass never increases the loss of the known numbers (Zhang et
-// al. 2006).
+// al. 2006). Non-negative factors are extrapolated between passes: see momentum.ts.
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
 import { copyDrawnRows, pickDraws, type Draws } from '../../core/solver/draw-rows.ts';
@@ -16,6 +16,7 @@ import { clear } from '../../core/solver/vectors.ts';
 import { initializeFactors, makeAtoms, createColumnUpdater } from './columns.ts';
 import { encodeRows, type PassArgs } from './encode.ts';
 import { encodingLimits, type FactorizeOptions } from './layout.ts';
+import { computeMomentum, extrapolate, type Momentum } from './momentum.ts';
 import { solver, type Driver } from './solver.ts';
 import { computeSparseLoss } from './sparse-loss.ts';
 
@@ -26,6 +27,8 @@ type State = {
   fall: number;
   /** True if the last pass lowered the objective by no more than the `leastGain` threshold. */
   isSmall?: boolean;
+  /** Passes since the momentum was last restarted. Checkpoints of releases without momentum lack it. */
+  streak?: number;
   /** The value of the option `leastGain` when the run began. Checkpoints of version 0.1.0 lack it. */
   readonly leastGain?: number;
 };
@@ -78,9 +81,10 @@ const drawAtoms = solver.task('draw', {}, (ctx, rows, draws: Draws) =>
   copyDrawnRows(ctx, rows, { draws, values: ctx.buffers.sizes, into: ctx.buffers.drawn }),
 );
 
-const gatherCodes = solver.task('gather', {}, (ctx, { first, last }) =>
-  ctx.shareArray(ctx.buffers.w.subarray(first * ctx.shape.width, last * ctx.shape.width)),
-);
+const gatherCodes = solver.task('gather', {}, (ctx, { first, last }) => {
+  for (const codes of [ctx.buffers.w, ctx.buffers.previousW])
+    ctx.shareArray(codes.subarray(first * ctx.shape.width, last * ctx.shape.width));
+});
 
 /** Computes the rows' codes for the final H, whose penalty is `cost`; reports and returns the objective. */
 function* computeFinalCodes(
@@ -92,6 +96,10 @@ function* computeFinalCodes(
   const { cost, gaps: hasMissing, squares } = args;
   let { begin } = args;
   const maxIterations = isDivergence || hasMissing ? encodingLimits.passes : 1;
+  const tolerance = Math.max(
+    encodingLimits.tolerance,
+    Math.min(ctx.options.tolerance, encodingLimits.trainedTolerance),
+  );
   let [previousObjective, objective] = [Infinity, 0];
   for (let iteration = 0; iteration < maxIterations; iteration++) {
     yield* encodeRows(ctx, { isRepeat: iteration > 0, begin, isFinal: true, gaps: hasMissing });
@@ -106,10 +114,7 @@ function* computeFinalCodes(
         : value;
     objective = loss + penalty + cost;
     results.set([loss, squares, ...weights], 3);
-    if (
-      iteration > 0 &&
-      previousObjective - objective <= encodingLimits.tolerance * Math.abs(previousObjective)
-    )
+    if (iteration > 0 && previousObjective - objective <= tolerance * Math.abs(previousObjective))
       break;
     previousObjective = objective;
   }
@@ -135,19 +140,21 @@ function* initializeColumns(ctx: Driver, mean: number): Steps<void> {
   initializeFactors(ctx, mean);
 }
 
+/** `constant`: the part of the objective that the passes leave out. `initialCode` needs a prepared H. */
+type Update = Readonly<Record<'constant' | 'squares' | 'parts', number>> & {
+  readonly H: ReturnType<typeof createColumnUpdater>;
+  readonly gaps: boolean;
+  readonly initialCode: () => number | undefined;
+};
+
 /** Updates the codes and then H, for each mini-batch of a pass. Returns the objective. */
-function* updateFactors(
+function* updateInBatches(
   ctx: Driver,
-  H: ReturnType<typeof createColumnUpdater>,
-  {
-    base,
-    parts,
-    begin,
-    gaps,
-  }: Readonly<Record<'base' | 'parts', number>> & Pick<PassArgs, 'begin' | 'gaps'>,
+  { H, constant, parts, initialCode, gaps }: Update,
 ): Steps<number> {
   const { sums, kept } = ctx.buffers;
-  let objective = base;
+  let objective = constant + H.prepare(false);
+  const begin = initialCode();
   for (let part = 0; part < parts; part++) {
     if (part > 0) H.prepare(false);
     yield* encodeRows(ctx, { begin, isFinal: false, gaps, part, parts });
@@ -157,6 +164,38 @@ function* updateFactors(
       ctx.kernels.f64_xpay(sums.length, 1 - 1 / parts, sums.byteOffset, kept.byteOffset);
     H.update(parts > 1 ? kept : sums);
   }
+  return objective;
+}
+
+/**
+ * Updates the codes and then H, from extrapolated factors. If that gains too little to go on, the momentum restarts with
+ * a plain update. So the objective never rises, and only a plain update ends the training. Returns the objective.
+ */
+function* updateWithMomentum(
+  ctx: Driver,
+  state: State,
+  { H, constant, squares, initialCode, gaps }: Update,
+): Steps<number> {
+  const { V, previousV, sums } = ctx.buffers;
+  function* encode(momentum: Momentum): Steps<number> {
+    extrapolate(ctx, momentum, {
+      length: V.length,
+      at: V.byteOffset,
+      previous: previousV.byteOffset,
+    });
+    const base = constant + H.prepare(false);
+    yield* encodeRows(ctx, { begin: initialCode(), isFinal: false, gaps, momentum });
+    return Math.max(0, base + sums[0]!);
+  }
+  let { streak = 0 } = state;
+  let objective = yield* encode(computeMomentum(streak));
+  const trial = { ...state };
+  recordPass(trial, objective, { parts: 1, squares });
+  if (streak > 0 && hasConverged(trial, ctx.options.tolerance))
+    [objective, streak] = [yield* encode('undo'), 0];
+  // The first pass leaves arbitrary initial codes, which is no direction to follow.
+  state.streak = state.pass > 0 ? streak + 1 : 0;
+  H.update(sums);
   return objective;
 }
 
@@ -171,8 +210,8 @@ function writeResults(ctx: Driver, objective: number, state: Omit<State, 'value'
 
 export const factorizeRows = solver.program(['parts', 'results'], function* (ctx) {
   const { options, data } = ctx;
-  const { d, n, isDivergence } = ctx.shape;
-  const { V, w, kept, sums, origin } = ctx.buffers;
+  const { d, n, isDivergence, hasMomentum } = ctx.shape;
+  const { V, w, previousV, previousW, kept, sums, origin } = ctx.buffers;
   const { passes, signed, tolerance, leastGain } = options;
   clear(ctx, origin);
   yield* measureData(ctx);
@@ -197,21 +236,34 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
   const end = yield* walkPasses<FactorizeOptions, TaskCall, unknown, State>(ctx, {
     *begin() {
       yield* initializeColumns(ctx, mean);
-      clear(ctx, kept);
+      if (parts > 1) clear(ctx, kept);
       return { pass: 0, value: Infinity, fall: 1, leastGain };
     },
     *pass(state) {
       const { pass } = state;
       if (pass >= passes || hasConverged(state, tolerance) || ctx.ending) return true;
-      const base = constant + H.prepare(false);
-      const begin = initialCodeForPass(pass);
-      const batches = { base, parts, begin, gaps: hasMissing };
-      const objective = yield* updateFactors(ctx, H, batches);
+      const update = {
+        H,
+        constant,
+        squares,
+        parts,
+        gaps: hasMissing,
+        initialCode: () => initialCodeForPass(pass),
+      };
+      const objective = yield* hasMomentum
+        ? updateWithMomentum(ctx, state, update)
+        : updateInBatches(ctx, update);
       recordPass(state, objective, { parts, squares });
       ctx.report({ pass: state.pass, objective });
       return false;
     },
-    keeps: () => ({ V: V.byteLength, w: w.byteLength, kept: parts > 1 ? kept.byteLength : 0 }),
+    keeps: () => ({
+      V: V.byteLength,
+      w: w.byteLength,
+      previousV: previousV.byteLength,
+      previousW: previousW.byteLength,
+      kept: parts > 1 ? kept.byteLength : 0,
+    }),
     gather: () => gatherCodes(ctx),
   });
 

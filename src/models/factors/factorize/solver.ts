@@ -1,21 +1,23 @@
 // The buffers of a factorization (program.ts).
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { align } from '../../../engine/memory/address.ts';
 import { unpackBytes } from '../../core/parallel/rows.ts';
 import { f32, f64 } from '../../core/solver/buffers.ts';
 import { Solver } from '../../core/solver/solver.ts';
 import { scaleWorkBytes } from '../../core/work-sizes.ts';
-import { factorBuffers, factorExtents, productBytes } from '../products.ts';
+import { denseBlockBytes, factorBuffers, productBytes } from '../products.ts';
 import { computeFactorizeShape, countSumCells } from './layout.ts';
 
 export const solver = new Solver({
   name: 'factorize-rows',
   shape: computeFactorizeShape,
-  buffers: ({ d, k, width, data }) => ({
-    // H by columns, its packed transpose, H Hᵀ, and the sum of each vector.
+  buffers: ({ d, k, width, hasMomentum, data }) => ({
+    // H by columns, by rows, H Hᵀ, and the sum of each vector.
     ...factorBuffers(data, width),
-    transposed: f32(data.storage === 'csr' ? 0 : factorExtents(data, width).panels + 16 * width),
+    transposed: f32(data.storage === 'csr' ? 0 : k * align(d, 4)),
     gram: f32(width * width),
     totals: f32(width),
+    previousV: f32(hasMomentum ? d * width : 0),
     origin: f32(d + 4),
     unitScales: f32(d),
     ones: f64(d + width),
@@ -29,13 +31,17 @@ export const solver = new Solver({
   }),
   constants: ['origin', 'unitScales'],
   local: ({ d, k, isDrawn }) => ({ drawn: f32(isDrawn ? k * d : 0) }),
-  perRow: ({ width, isDrawn }) => ({
+  perRow: ({ width, isDrawn, hasMomentum }) => ({
     w: f32(width),
+    previousW: f32(hasMomentum ? width : 0),
     norms: f64(Number(isDrawn)),
     sizes: f32(Number(isDrawn)),
   }),
   workBytes: ({ data, width, coding }) =>
-    unpackBytes(data as Samples, width * 12 + coding + productBytes(data, width)),
+    unpackBytes(
+      data as Samples,
+      width * 12 + coding + denseBlockBytes(data) + productBytes(data, width),
+    ),
 });
 
 export type Driver = typeof solver.Driver;

@@ -8,11 +8,10 @@
 // and Gallopoulos 2008). Both sections of each vector are used, so half as many vectors suffice (Atif et al. 2019). A
 // warm start begins with the model's parts.
 import { createPrng } from '../../../base/prng.ts';
-import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
-import { chooseRowPartitions } from '../../core/parallel/single-host.ts';
+import { chooseFactorPartitions, estimatePartitions, resolvePartitions } from '../partitions.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { estimateBufferBytes } from '../../core/size-estimate.ts';
@@ -27,7 +26,7 @@ import {
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
 import { bufferAddress, viewBufferF64, countEntries, resolveLimits, run } from '../../core/run.ts';
 import { checkConvergence } from '../factorize/convergence.ts';
-import { subspaceBytes, subspaceProgram } from '../pca/subspace.ts';
+import { lanczosBytes, lanczosProgram } from '../pca/lanczos/program.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
 import { defineCoding, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
@@ -92,7 +91,7 @@ async function initializeNndsvd(
     return at;
   };
   const zeros = allocateFilled(0);
-  const runResult = await run(session, subspaceProgram, {
+  const runResult = await run(session, lanczosProgram, {
     data,
     partitions,
     options: {
@@ -175,7 +174,8 @@ function seedNewColumns(
 
 async function trainRows(session: Session, request: Request): Promise<FitResult> {
   const { data, options: modelOptions, seed, from } = request;
-  const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
+  const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
+  const partitions = resolvePartitions(session, request);
   const { rank, loss, lambda, l1Ratio, solver } = modelOptions;
   if (from !== undefined) checkShape(from, 'rank', rank);
   const fresh = from === undefined;
@@ -229,12 +229,14 @@ export const nmf = defineModel({
     solver: loss === 'kullback-leibler' && 'with --loss kullback-leibler',
   }),
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
-  cutBy: chooseRowPartitions,
+  cutBy: chooseFactorPartitions,
   needs(sizeEstimate, { rank, loss, solver, start }) {
-    const partitions = defaultPartitionCount({ threads: [sizeEstimate.threads] });
+    const partitions = estimatePartitions(sizeEstimate);
     const options = { ...nmfOptions, rank, loss, solver, first: 1 };
     const initBytes =
-      start === 'random' ? 0 : subspaceBytes(sizeEstimate, { components: rank, partitions });
+      start === 'random'
+        ? 0
+        : lanczosBytes(sizeEstimate, { components: Math.floor(rank / 2) + 1, partitions });
     return initBytes + estimateBufferBytes(factorizeRows, sizeEstimate, { options, partitions });
   },
   state(stored) {

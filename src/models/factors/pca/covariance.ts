@@ -2,13 +2,13 @@
 //
 //   C = Σ_i w_i y_i y_iᵀ / (n − 1)        y = s (x − m)
 //
-// Rows are centred before they are multiplied, so large offsets cost no accuracy. The products are 16-bit integers
-// (assembly/linalg/covariance.ts), exact for bytes. `gap` estimates ‖C v − θ v‖ / θ from their rounding. It is large only
-// for a direction with a tiny share of the variance; subspace.ts can then refine the result.
+// Rows are centred before they are multiplied, so large offsets cost no accuracy. The products are f32 or 16-bit
+// integers (assembly/linalg/covariance.ts), exact for bytes. `gap` estimates ‖C v − θ v‖ / θ from their rounding. It is
+// large only for a direction with a tiny share of the variance; Lanczos can then refine the result.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import { covarianceCells, covarianceWorkBytes } from '../../core/work-sizes.ts';
-import { callKernel, f32, f64, i32 } from '../../core/solver/buffers.ts';
+import { f32, f64, i32 } from '../../core/solver/buffers.ts';
 import { Solver } from '../../core/solver/solver.ts';
 
 export type CovarianceOptions = {
@@ -26,11 +26,11 @@ export type CovarianceOptions = {
 
 /** With more columns, the matrix of each partition takes too much memory, and its eigenvalues too long. */
 const maxColumns = 1024;
-/** With fewer rows, the passes of subspace.ts cost little, and too few rounding errors would average out. */
+/** With fewer rows, the passes of Lanczos cost little, and too few rounding errors would average out. */
 export const [minRows, minRowsPerColumn] = [10_000, 10];
-/** One covariance product is faster than the usual passes of subspace.ts up to this many columns per direction. */
+/** One covariance product is faster than the usual passes of Lanczos up to this many columns per direction. */
 export const maxColumnsPerDirection = 64;
-/** Directions that subspace.ts multiplies at least. */
+/** Directions that Lanczos multiplies at least. */
 export const minDirections = 8;
 
 /** Rounding error of a quantized column, as a share of its norm, and the number of rows that are quantized together. */
@@ -52,6 +52,14 @@ export const suitsCovariance = (
 
 const hasExactProducts = ({ storage, weights }: Samples) =>
   storage === 'u8' && weights === undefined;
+
+/** Up to this many columns, quantizing floats saves little time, and its error often requires a refinement. */
+export const maxFloatColumns = 384;
+/** Rounding error of a sum of f32 products, as a share of the columns' norms. */
+const floatError = 1e-7;
+
+const hasFloatProducts = (data: Samples) =>
+  !hasExactProducts(data) && data.columns <= maxFloatColumns;
 
 export type ColumnStats = Readonly<Record<'means' | 'deviations' | 'scales', Float64Array>>;
 
@@ -103,7 +111,12 @@ const sumProducts = solver.task(
   { sums: 'sums', sparse: true },
   (ctx, { scan, term }) => {
     const { origin, factors } = ctx.options;
-    scan((chunk) => callKernel(ctx, 'covariance_add', { origin, factors, sums: term }, chunk));
+    const add = hasFloatProducts(ctx.data)
+      ? ctx.kernels.covariance_add_floats
+      : ctx.kernels.covariance_add;
+    scan(({ storage, count, directory, d, weights, work }) =>
+      add(storage, count, directory, d, origin, factors, weights, term.byteOffset, work),
+    );
   },
 );
 
@@ -127,8 +140,10 @@ function estimateGap(
 ): number {
   const { data } = ctx;
   const total = columnVariances.reduce((sum, variance) => sum + variance, 0);
-  const error = hasExactProducts(data) ? 0 : quantizationError;
-  const noise = error * Math.sqrt((total * blockRows) / data.rows);
+  const integerError = hasExactProducts(data)
+    ? 0
+    : quantizationError * Math.sqrt(blockRows / data.rows);
+  const noise = (hasFloatProducts(data) ? floatError : integerError) * Math.sqrt(total);
   const { vectors } = ctx.buffers;
   const gaps = values.map((value, t) => {
     const first = t * data.columns;

@@ -1,5 +1,6 @@
 // Finds the principal directions: from the covariance matrix if the data is tall and dense (covariance.ts), otherwise by
-// block Lanczos (subspace.ts), which also refines a result of the covariance matrix that misses the tolerance.
+// Lanczos iterations (lanczos/), which also refine a result of the covariance matrix that misses the tolerance.
+import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
@@ -11,13 +12,15 @@ import {
   suitsCovariance,
   type ColumnStats,
 } from './covariance.ts';
-import { subspaceBytes, subspaceProgram, type SubspaceOptions } from './subspace.ts';
+import { migrateCheckpoint } from './lanczos/migrate.ts';
+import { lanczosBytes, lanczosProgram } from './lanczos/program.ts';
+import type { LanczosOptions } from './lanczos/solver.ts';
 
 export const [defaultComponents, maxComponents] = [10, 10_000];
 /** Number of components that estimates of time and memory assume for a share of the variance, such as 95%. */
 export const assumedComponents = 100;
 
-type SearchOptions = Omit<SubspaceOptions, 'components'> & {
+type SearchOptions = Omit<LanczosOptions, 'components'> & {
   readonly seed: number;
   readonly partitions: number;
 };
@@ -28,8 +31,9 @@ async function runLanczos(
   data: Samples,
   { components, seed, partitions, ...options }: SearchOptions & { readonly components: number },
 ) {
-  const programOptions = { ...options, components };
-  const runResult = await run(session, subspaceProgram, {
+  const migrated = await migrateCheckpoint(session, { columns: data.columns, components });
+  const programOptions = { ...options, ...migrated, components };
+  const runResult = await run(session, lanczosProgram, {
     data,
     seed,
     partitions,
@@ -116,9 +120,8 @@ export async function findDirections(session: Session, data: Samples, request: D
     const found = direct.variances.length;
     if (found > 0) {
       if (direct.gap <= tolerance || passes === 1) return direct;
-      const start = { initialVectors: bufferAddress(direct.done, 'vectors'), passes: passes - 1 };
-      const refined = await runLanczos(session, data, { ...search, ...start, components: found });
-      return { ...refined, count: refined.count + 1 };
+      const start = { initialVectors: bufferAddress(direct.done, 'vectors'), initialPasses: 1 };
+      return runLanczos(session, data, { ...search, ...start, components: found });
     }
   }
   return isShare
@@ -131,8 +134,23 @@ export function directionBytes(
   estimate: SizeEstimate,
   { components, partitions }: Readonly<Record<'components' | 'partitions', number>>,
 ): number {
-  const lanczos = subspaceBytes(estimate, { components, partitions });
+  const lanczos = lanczosBytes(estimate, { components, partitions });
   if (!suitsCovariance(estimate.data, { components, tolerance: 1 })) return lanczos;
   const options = { components };
   return lanczos + estimateBufferBytes(covarianceProgram, estimate, { options, partitions });
+}
+
+/** The requested number of directions, or the default. @throws ERR_CONFIG if it exceeds the number of columns */
+export function resolveDirectionCount(
+  { rows, columns }: Samples,
+  {
+    option,
+    requested,
+    usual,
+  }: { readonly option: string; readonly requested: number | undefined; readonly usual: number },
+): number {
+  if (requested === undefined) return Math.min(usual, columns);
+  if (requested <= columns) return requested;
+  const rule = `--${option} must be at most the number of columns, ${columns}`;
+  throw new SystemError('ERR_CONFIG', `${rule}, got ${requested} (${rows} rows)`);
 }

@@ -4,12 +4,11 @@
 //
 // A row becomes z = Vᵀ y; with --whiten each component is divided by its standard deviation. A warm start begins with
 // the model's components.
-import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findTensor, viewFloats } from '../../core/axes.ts';
 import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
-import { chooseRowPartitions } from '../../core/parallel/single-host.ts';
+import { chooseFactorPartitions, estimatePartitions, resolvePartitions } from '../partitions.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import {
@@ -38,8 +37,8 @@ import {
   directionBytes,
   findDirections,
   maxComponents,
+  resolveDirectionCount,
 } from './directions.ts';
-import { resolveDirectionCount } from './subspace.ts';
 import { createWhitenFacts, computeWhiteningFactors, type WhitenFacts } from './whiten.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
@@ -64,7 +63,9 @@ type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 /** Writes the column scales and means to the arena, and computes the total variance. */
 async function prepareColumns(session: Session, { data, from, options: { standardize } }: Request) {
   const { arena } = session.host;
+  const mark = arena.mark();
   const { means, deviations } = await computeMeanAndStdDev(session, data);
+  arena.release(mark);
   const remedy = '--standardize puts all features on the same scale';
   if (!standardize && from === undefined) warnIfScalesDiffer(session, data, { deviations, remedy });
   const scales = from
@@ -76,13 +77,14 @@ async function prepareColumns(session: Session, { data, from, options: { standar
     arena,
     means.map((mean, j) => scales[j]! * Math.sqrt(mean ** 2 + deviations[j]! ** 2)),
   );
-  // Dense numbers are centred before they are multiplied. Bytes and sparse rows are not, so that zeros stay 0.
-  const origin = data.storage === 'f32' ? means : new Float64Array(data.columns);
+  // Floats with large offsets are centred before they are multiplied. Other rows are read in place, and zeros stay 0.
+  const hasOffsets =
+    data.storage === 'f32' && means.some((mean, j) => Math.abs(mean) > 4 * deviations[j]!);
   const addresses = {
     magnitudes,
     scales: allocateFloats(arena, scales),
     means: allocateFloats(arena, means),
-    origin: allocateFloats(arena, origin),
+    origin: hasOffsets ? allocateFloats(arena, means) : 0,
   };
   return { total, columnVariances, places: addresses, stats: { means, deviations, scales } };
 }
@@ -132,7 +134,8 @@ function residualVariance(
 
 async function train(session: Session, request: Request): Promise<FitResult> {
   const { data, options: modelOptions, seed, from } = request;
-  const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
+  const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
+  const partitions = resolvePartitions(session, request);
   const requested = modelOptions.components ?? (from?.facts['components'] as number | undefined);
   const isShare = requested !== undefined && requested < 1;
   const componentCount = isShare
@@ -245,11 +248,11 @@ export const pca = defineModel({
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
   startsAnew: ({ components = 1 }) =>
     components < 1 ? 'the number of --components depends on the data' : undefined,
-  cutBy: chooseRowPartitions,
+  cutBy: chooseFactorPartitions,
   needs(sizeEstimate, { components: requested = defaultComponents }) {
     const components =
       requested < 1 ? Math.min(assumedComponents, sizeEstimate.data.columns) : requested;
-    const partitions = defaultPartitionCount({ threads: [sizeEstimate.threads] });
+    const partitions = estimatePartitions(sizeEstimate);
     return momentBytes(sizeEstimate) + directionBytes(sizeEstimate, { components, partitions });
   },
   state(stored) {

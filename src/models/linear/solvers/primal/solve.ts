@@ -4,6 +4,7 @@ import { sumBy, upTo } from '../../../../base/lists.ts';
 import { defaultPartitionCount } from '../../../../base/world.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Session } from '../../../core/model.ts';
+import { countSumPartitions } from '../../../core/parallel/single-host.ts';
 import { bufferAddress, countEntries, run } from '../../../core/run.ts';
 import {
   countTreeVectors,
@@ -31,15 +32,10 @@ export const shardedColumns = { min: 1 << 14, always: 1 << 20 } as const;
 export const canShardVectors = ({ storage, columns, spill }: Samples): boolean =>
   storage === 'csr' && columns >= shardedColumns.min && spill === undefined;
 
-/**
- * Partitions of the rows; undefined for the default. Each clears and adds a vector in every product, which should take
- * little time beside its rows.
- */
+/** Partitions of the rows; undefined for the default. */
 export function countPrimalPartitions(data: Samples): number | undefined {
   if (canShardVectors(data) && data.columns >= shardedColumns.always) return undefined;
-  const affordable =
-    Math.max(2 ** 16, countEntries(data) / (data.storage === 'csr' ? 1 : 32)) / (4 * data.columns);
-  return affordable >= 16 ? undefined : 2 ** Math.max(1, Math.floor(Math.log2(affordable)));
+  return countSumPartitions(data, 32);
 }
 
 /**

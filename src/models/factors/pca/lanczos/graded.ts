@@ -1,5 +1,5 @@
 // Eigenvectors of a small symmetric matrix whose eigenvalues span more orders of magnitude than float64 resolves at once.
-import type { Eigen, createTallOps } from '../tall.ts';
+import type { Eigen, createTallOps } from '../../tall.ts';
 
 /** Eigenvalues below this share of the largest have lost half their digits, and are computed again without it. */
 const resolution = 1e-8;

@@ -1,0 +1,118 @@
+// The options, buffers and state of the Lanczos solver (program.ts).
+import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import type { Setup } from '../../../../engine/program/program.ts';
+import { f32, f64, u8 } from '../../../core/solver/buffers.ts';
+import { Solver } from '../../../core/solver/solver.ts';
+import { factorBuffers, paddedWidth, productBytes } from '../../products.ts';
+import { tallWorkBytes } from '../../tall.ts';
+
+export type LanczosOptions = {
+  readonly components: number;
+  /** Addresses of d f32 each: the scales s, the means m, and the origin, which is subtracted from dense rows, or 0. */
+  readonly scales: number;
+  readonly means: number;
+  readonly origin: number;
+  /** Address of the initial vectors, components × d f32. 0 means a random start. */
+  readonly initialVectors: number;
+  /** Passes that the initial vectors have taken on the same data. They count towards `passes`. */
+  readonly initialPasses?: number;
+  readonly passes: number;
+  readonly tolerance: number;
+  /** Missing numbers (NaN) of dense rows count as 0. */
+  readonly gaps?: boolean;
+  /** Address of d f64, the root mean square of each scaled column. Without it small eigenvalues stay inexact. */
+  readonly magnitudes?: number;
+};
+
+/** Extra directions, which make the last requested ones converge sooner. */
+const oversampling = 4;
+/**
+ * Blocks widen by the kernels' narrowest width for this many directions. Narrower blocks need fewer products in total,
+ * but more scans of the data.
+ */
+const directionsPerWidth = 64;
+/** The row side scans the data twice per product, so its vectors must be this many times shorter. */
+export const minColumnsPerRow = 2;
+/** The Gram matrix costs half a product per row, and saves those of several passes. */
+export const maxGramRowsPerDirection = 24;
+/** Rows whose columns of the Gram matrix are computed in one scan. */
+export const gramBatch = 64;
+
+function computeShape({ data, options: { components: k } }: Setup<LanczosOptions>) {
+  const { columns: d, rows: n, storage } = data as Samples;
+  const blockSize =
+    (storage === 'csr' ? 4 : 8) * Math.ceil((k + oversampling) / directionsPerWidth);
+  const passSize = blockSize * Math.ceil((k + oversampling) / blockSize);
+  const hasRowSide = passSize < n && minColumnsPerRow * n <= d;
+  const hasGram = hasRowSide && storage !== 'csr' && n <= maxGramRowsPerDirection * passSize;
+  const restartSize = passSize + Math.max(16, paddedWidth(passSize / 4));
+  return {
+    d,
+    n,
+    k,
+    blockSize,
+    passSize,
+    restartSize,
+    hasRowSide,
+    hasGram,
+    data: { storage, columns: d },
+  };
+}
+type Shape = ReturnType<typeof computeShape>;
+
+/** Vectors that a basis has room for. A wide band needs several passes between restarts. */
+export const countCapacity = ({ d, passSize, restartSize }: Shape, band: number): number =>
+  Math.min(paddedWidth(d + 1), restartSize + Math.max(passSize, 3 * band) + band);
+
+export const solver = new Solver({
+  name: 'lanczos',
+  shape: computeShape,
+  buffers(shape) {
+    const { d, n, k, blockSize, passSize, hasRowSide, hasGram, data } = shape;
+    const capacity = countCapacity(shape, passSize);
+    return {
+      ...factorBuffers(data, blockSize),
+      shift: f32(blockSize),
+      sums: f64((d + 1) * blockSize),
+      scales: f64(d),
+      means: f64(d),
+      ones: f64(hasRowSide ? n : 0),
+      rowBlock: f32(hasRowSide ? n * blockSize : 0),
+      batchPanels: f32(hasGram ? gramBatch * d : 0),
+      rowBasis: f64(hasRowSide ? n * capacity : 0),
+      columnBasis: f64(d * capacity),
+      projected: f64(capacity * capacity),
+      block: f64(d * blockSize),
+      small: u8(tallWorkBytes(capacity + blockSize)),
+      vectors: f32(k * d),
+      values: f64(k + 2),
+    };
+  },
+  local: ({ d, n, hasGram }) => ({
+    gram: f32(hasGram ? n * n : 0),
+    batch: f32(hasGram ? gramBatch * d : 0),
+  }),
+  constants: ['scales'],
+  workBytes: ({ data, blockSize, hasGram }) =>
+    productBytes(data, Math.max(blockSize, hasGram ? gramBatch : 0)),
+});
+export type Driver = typeof solver.Driver;
+
+export type State = {
+  pass: number;
+  gap: number;
+  /** Seed of the next random block. */
+  seed: number;
+  /** The buffer of the basis: its vectors have an element for each row, or for each column. */
+  side: 'rowBasis' | 'columnBasis';
+  /** The basis has `size` vectors, and room for `capacity`. The first `m` have been multiplied; the rest are pending. */
+  capacity: number;
+  size: number;
+  m: number;
+  /** Number of initial vectors, which stays the number of pending ones. */
+  band: number;
+  /** Number of Ritz vectors that the last thick restart has kept. */
+  kept: number;
+  /** True if the initial vectors were nearly eigenvectors. */
+  isRefining: boolean;
+};

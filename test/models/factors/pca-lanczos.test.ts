@@ -1,0 +1,99 @@
+// Lanczos reaches its tolerance in float64 on either side of the matrix, and finds all copies of a multiple eigenvalue.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import { close, Pca } from '../../../src/index.ts';
+import { pca } from '../../../src/models/factors/pca/model.ts';
+import { withFolder } from '../../helpers/command.ts';
+import { fitSamples } from '../../helpers/fit-cluster.ts';
+
+test.after(close);
+
+type Rows = readonly (readonly number[])[];
+const { uniform } = createPrng(1);
+const dot = (x: readonly number[], y: ArrayLike<number>) =>
+  x.reduce((sum, a, j) => sum + a * y[j]!, 0);
+
+/** Noise, whose flat spectrum takes several restarts. `first`: the scale of the first column. */
+const drawRows = (rows: number, columns: number, first = 1): Rows =>
+  upTo(rows).map(() =>
+    upTo(columns).map((j) => Math.fround((j === 0 ? first : 1) * Math.max(0, uniform() - 0.5))),
+  );
+
+/** The factors are orthonormal, and those with variance have ‖C v − θ v‖ ≤ 0.001 θ. */
+function checkFactors(X: Rows, factors: readonly ArrayLike<number>[]): void {
+  const means = X[0]!.map((_, j) => X.reduce((sum, row) => sum + row[j]!, 0) / X.length);
+  const Y = X.map((row) => row.map((x, j) => x - means[j]!));
+  factors.forEach((v, t) => {
+    factors.forEach((u, s) =>
+      assert.ok(Math.abs(dot(Array.from(u), v) - Number(s === t)) < 2 ** -22),
+    );
+    const z = Y.map((row) => dot(row, v));
+    const residual = means.map((_, j) =>
+      Y.reduce((sum, row, i) => sum + row[j]! * z[i]!, -dot(z, z) * v[j]!),
+    );
+    const error = Math.hypot(...residual) / dot(z, z);
+    assert.ok(t >= X.length - 1 || error <= 1e-3, `direction ${t}: ${error}`);
+  });
+}
+
+for (const [name, X, components] of [
+  ['the column side', drawRows(200, 151), 11],
+  ['the row side', drawRows(201, 403), 3],
+  ['a Gram matrix', drawRows(131, 301), 21],
+  ['a refinement after the row side', drawRows(40, 101, 2000), 5],
+  ['more components than rows', drawRows(7, 50), 13],
+] as const) {
+  test(`eigenvectors from ${name}`, async () => {
+    const model = await new Pca({ components, threads: 2 }).fit(X);
+    assert.ok(model.summary.converged);
+    checkFactors(X, model.factors);
+  });
+}
+
+test('weights count like repeated rows on the row side, with and without a Gram matrix', async () => {
+  for (const X of [drawRows(70, 150), drawRows(200, 400)]) {
+    const options = {
+      components: 3,
+      weights: String(X[0]!.length),
+      standardize: false,
+      threads: 2,
+    };
+    const { factors } = await new Pca(options).fit(X.map((row, i) => [...row, 1 + (i % 3)]));
+    checkFactors(
+      X.flatMap((row, i) => upTo(1 + (i % 3)).map(() => row)),
+      factors,
+    );
+  }
+});
+
+test('an eigenvalue with more copies than a block has vectors', async () => {
+  const scales = upTo(300).map((j) => (j < 14 ? 1 : 0.99 * 0.8 ** (j - 14)));
+  const X = scales.flatMap((scale, j) =>
+    [scale, -scale].map((x) => scales.map((_, i) => (i === j ? x : 0))),
+  );
+  const { factors } = await new Pca({ components: 12, threads: 2 }).fit(X);
+  for (const v of factors) assert.ok(Math.hypot(...v.slice(0, 14)) > 0.99);
+});
+
+test('the row side is bit-identical on threads and hosts, dense and sparse', async () => {
+  const X = drawRows(70, 150);
+  const formatSparse = (row: readonly number[]) =>
+    ['0', ...row.flatMap((x, j) => (x > 0.4 ? [`${j + 1}:${x}`] : []))].join(' ');
+  await withFolder(async (folder) => {
+    for (const [name, lines] of Object.entries({
+      'rows.csv': X.map(String),
+      'rows.svm': X.map(formatSparse),
+    })) {
+      const fit = { data: join(folder, name), options: { components: 3 } };
+      writeFileSync(fit.data, `${lines.join('\n')}\n`);
+      const [one, several] = [await fitSamples(pca, [1], fit), await fitSamples(pca, [1, 2], fit)];
+      assert.is(several.hash, one.hash, name);
+    }
+  });
+});
+
+test.run();
