@@ -32,7 +32,7 @@ def shrink(job, data, size):
 
 def print_table(title, header, rows, limit):
     """`rows` yields (name, seconds, ratio, whether all runs converged)."""
-    print(f'\n## {title}\n\n| job | {header} | ratio |\n|---|---|---|')
+    print(f'## {title}\n\n| job | {header} | ratio |\n|---|---|---|')
     met = []
     for name, seconds, ratio, converged in rows:
         met.append(converged and ratio <= limit)

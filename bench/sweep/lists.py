@@ -1,0 +1,105 @@
+"""The three lists of jobs, and the ratings and corpora of the second. jobs.py has the tabular jobs."""
+import random
+
+import numpy as np
+import scipy.sparse as sp
+
+import jobs
+
+NETWORK = (2, 0.3, ['defaults', 'large', 'deep', 'tanh', 'regression', 'predict'])
+SECOND = ['mf-sgd', 'mf-als', 'lda', 'dnn']
+# list: (models, multiple of the size, threads, default number of jobs)
+LISTS = {
+    'first': (list(jobs.MODELS), 1, 1, 44),
+    'second': (SECOND, 1, 1, 24),
+    'tenfold': (list(jobs.MODELS) + SECOND, 10, 2, 15),
+}
+
+
+def draw_ratings(rng, model, scale):
+    """Rows are users, and columns items."""
+    option = rng.choice(['defaults', 'small', 'large'] + ['implicit'] * (model == 'mf-als'))
+    count, per_user, per_item = scale * jobs.log_uniform(rng, 3e5, 2e6), jobs.log_uniform(rng, 10, 200), jobs.log_uniform(rng, 20, 500)
+    return dict(option=option, data='ratings', trait=rng.choice(['plain', 'skewed', 'sorted', 'noisy']), rows=count // per_user,
+                columns=count // per_item, per_row=per_user, classes=0, seed=rng.randrange(2 ** 31))
+
+
+def draw_corpus(rng, scale):
+    """Rows are documents, and columns words."""
+    option, length = rng.choice(['defaults', 'small', 'large']), jobs.log_uniform(rng, 10, 1000)
+    return dict(option=option, data='corpus', trait=rng.choice(['plain', 'skewed', 'sorted', 'noisy']), rows=scale * 300000 // length,
+                columns=jobs.log_uniform(rng, 2000, 50000), per_row=length, classes=0, seed=rng.randrange(2 ** 31))
+
+
+def draw(name, seed, count):
+    """Takes the list's models in turn."""
+    models, scale, _, default_count = LISTS[name]
+    prefix = f'{seed}' if name == 'first' else f'{name[0]}{seed}'
+    for number in range(count or default_count):
+        rng, model = random.Random(f'{prefix}/{number}'), models[number % len(models)]
+        if model.startswith('mf'):
+            job = draw_ratings(rng, model, scale)
+        elif model == 'lda':
+            job = draw_corpus(rng, scale)
+        else:
+            job = jobs.draw_table(rng, model, jobs.MODELS.get(model, NETWORK), scale)
+        yield dict(id=f'{prefix}.{number}', model=model, **job)
+
+
+def ratings(rng, job):
+    """Stars from biases and ten factors. Users prefer one of 20 genres. Implicit jobs test observed against random pairs."""
+    users, items, trait = job['rows'], job['columns'], job['trait']
+    count, spread = users * job['per_row'], 1.8 if trait == 'skewed' else 0.9
+
+    def sample(size):
+        weights = rng.lognormal(sigma=spread, size=size)
+        return rng.choice(size, count, p=weights / weights.sum())
+    user, item = sample(users), sample(items)
+    item = np.where(rng.random(count) < 0.5, (item - item % 20 + user % 20) % items, item)
+    user, item = np.divmod(rng.permutation(np.unique(user * items + item)), items)
+    y = 3.5 + rng.normal(0, 0.4, users)[user] + rng.normal(0, 0.4, items)[item] + rng.normal(0, 1 if trait == 'noisy' else 0.5, len(user))
+    for factor in range(1, 11):
+        y += 0.4 / factor ** 0.5 * rng.normal(size=users)[user] * rng.normal(size=items)[item]
+    pairs, y, held = np.stack([user, item], 1), y.round().clip(1, 5), min(5000, len(y) // 10)
+    if job['option'] == 'implicit':
+        y[:] = 1
+        pairs[:held // 2, 1], y[:held // 2] = rng.integers(items, size=held // 2), 0
+    train = held + (np.argsort((user * items + item)[held:]) if trait == 'sorted' else np.arange(len(y) - held))
+    return pairs[train], y[train], None, pairs[:held], y[:held]
+
+
+def corpus(rng, job):
+    """Word counts. A document mixes four of 50 Zipf-distributed topics with common words."""
+    documents, words, trait = job['rows'], job['columns'], job['trait']
+    lengths = rng.lognormal(sigma=1.5 if trait == 'skewed' else 0.4, size=documents)
+    document = np.repeat(np.arange(documents), np.ceil(lengths / lengths.mean() * job['per_row']).astype(int))
+    topics = rng.integers(1, 51, size=(documents, 4))
+    if trait == 'sorted':
+        topics[:, 0].sort()
+    topic = topics[document, rng.choice(4, len(document), p=[0.5, 0.25, 0.15, 0.1])]
+    topic *= rng.random(len(document)) > (0.7 if trait == 'noisy' else 0.2)
+    word = (((words + 1.0) ** rng.random(len(document))).astype(int) - 1 + topic * 7919) % words
+    X = sp.csr_matrix((np.ones(len(word), 'f4'), (document, word)), (documents, words))
+    return X, np.zeros(documents), None, X[:1], np.zeros(1)
+
+
+def write_texts(X, path):
+    """One document per line, with made-up words."""
+    letters = str.maketrans('0123456789', 'abcdefghij')
+    words = np.array([f'w{word}'.translate(letters) for word in range(X.shape[1])], object)
+    spans = map(slice, X.indptr, X.indptr[1:])
+    path.write_text('\n'.join(' '.join(words[X.indices[span].repeat(X.data[span].astype(int))]) for span in spans))
+
+
+def movielens(rng, folder):
+    table = rng.permutation(np.loadtxt(folder / 'movielens-100k/u.data.gz', int))
+    return table[5000:, :2], table[5000:, 2], None, table[:5000, :2], table[:5000, 2]
+
+
+def build(job, folder):
+    """Like `jobs.build`. The rows of ratings are (user, item) pairs."""
+    rng = np.random.default_rng(job.get('seed', 1))
+    if job['data'] == 'movielens-100k':
+        return movielens(rng, folder)
+    generate = {'ratings': ratings, 'corpus': corpus}.get(job['data'])
+    return generate(rng, job) if generate else jobs.build(job, folder)

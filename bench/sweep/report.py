@@ -1,0 +1,52 @@
+"""Formats the comparison with the peers. A record has a job, our result and the peer's."""
+import numpy as np
+
+import jobs
+
+HEADER = '| job | ours, s | peer, s | ratio | added MB, ours / peer | loss, ours / peer | passes |\n' + '| --- ' * 7 + '|'
+
+
+def line_of(record):
+    ours, peer = record['ours'], record['peer']
+    seconds = lambda r: '>' * bool(r.get('capped') or r.get('missed')) + f"{r.get('seconds', np.nan):.2f}"
+    both = lambda key, form: ' / '.join(format(r[key], form) if key in r else '–' for r in (ours, peer))
+    state = ours.get('error') or f"{ours.get('passes', '')}" + ', not converged' * (ours.get('converged') is False)
+    ratio = ours.get('seconds', np.nan) / peer.get('seconds', np.nan)
+    cells = [jobs.name_of(record['job']), seconds(ours), f"{seconds(peer)} {peer.get('name', '')}", f'{ratio:.2f}',
+             both('megabytes', '.0f'), both('loss', '.6g') + ', worse' * has_worse_loss(record), state]
+    return '| ' + ' | '.join(cells).replace('nan', '–') + ' |'
+
+
+def our_seconds(record):
+    """A job that failed or reached its limit counts as infinitely slow."""
+    return np.inf if record['ours'].get('capped') else record['ours'].get('seconds', np.inf)
+
+
+def has_worse_loss(record):
+    ours, peer = record['ours'].get('loss'), record['peer'].get('loss')
+    return None not in (ours, peer) and not ours <= peer + (record['slack'] or 0.01) * abs(peer)
+
+
+def summary_of(records):
+    def median_row(name, limit, chosen):
+        ratios = [our_seconds(r) / r['peer']['seconds'] for r in chosen if 'seconds' in r['peer']] or [np.nan]
+        result = f'{np.median(ratios):.2f} (worst {max(ratios):.2f})'.replace('nan', '–')
+        return f'median ratio, {name}', f'at most {limit}', result, np.median(ratios) <= limit
+
+    def count_row(name, applies):
+        ids = [r['job']['id'] for r in records if applies(r)]
+        return name, '0', f"{len(ids)}: {', '.join(ids)}" if ids else '0', not ids
+
+    rows = [median_row('all jobs', 0.8, records)]
+    for model in dict.fromkeys(r['job']['model'] for r in records):
+        rows.append(median_row(model, 2.0 if model in ('pca', 'dnn') else 1.3, [r for r in records if r['job']['model'] == model]))
+    rows += [
+        count_row("above 3 times the peer's time + 0.3 s", lambda r: our_seconds(r) > 3 * r['peer'].get('seconds', np.inf) + 0.3),
+        count_row("above twice the peer's memory + 100 MB", lambda r: r['ours'].get('megabytes', 0) > 2 * r['peer'].get('megabytes', np.inf) + 100),
+        count_row("loss worse than the peer's", has_worse_loss),
+        count_row('failed or reached the limit', lambda r: our_seconds(r) == np.inf),
+        count_row('linear, not converged', lambda r: r['job']['model'] in jobs.LINEAR_MODELS and not jobs.has_converged(r['ours'])),
+        count_row('no peer', lambda r: 'seconds' not in r['peer']),
+    ]
+    lines = [f"| {name} | {target} | {result} | {'yes' if met else 'no'} |" for name, target, result, met in rows]
+    return '\n'.join([f'| {len(records)} jobs | target | result | met |', '| --- ' * 4 + '|', *lines])
