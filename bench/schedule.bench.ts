@@ -10,11 +10,9 @@
 // counted as updates. The table has the number of updates and phases after which a certificate was first below a
 // share of the objective of w = 0; `–` if none was in all passes. The claims below each table are read off these
 // numbers. PERPETUUM_BENCH_DATA names a folder with size.train.svm.gz (Debian package descriptions); without it
-// only synthetic data is used. The plot's data, every certificate of every run, is written to
-// bench/results/schedule.csv.
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+// only synthetic data is used.
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { createPrng } from '../src/base/prng.ts';
 import type { Samples } from '../src/engine/dataset/dataset.ts';
 import { readSamples, withLoaders } from '../src/jobs/input.ts';
@@ -33,7 +31,6 @@ type ScheduleOptions = {
   readonly U: number;
   readonly threshold: number;
 };
-type Line = readonly (string | number)[];
 type Certified = { readonly updates: number; readonly phases: number; readonly gap: number };
 /** `trace`: gaps as shares of the objective of w = 0. */
 type Solved = ScheduleOptions & {
@@ -50,10 +47,6 @@ type Problem = {
 
 /** The dependency threshold that the original has. */
 const filter = 0.1;
-
-const lines: Line[] = [
-  ['data', 'schedule', 'U', 'threshold', 'updates', 'phases', 'objective', 'gap'],
-];
 
 /** Blocks of columns that correlate by rho; a few of them make the target. */
 function synthesize(host: Host, rho: number): Samples {
@@ -136,12 +129,10 @@ async function solve(host: Host, problem: Problem, ask: ScheduleOptions): Promis
     audit: false,
     policy: { consistency: 'bsp', staleness: 0 },
   });
-  const { kind, U, threshold } = ask;
   const { rows, start, diverged, objective } = results.read({ host }, run);
   const certified = Array.from({ length: rows }, (_, row): Certified => {
     const found = trace.read({ host }, run, row);
     const { updates, phases, gap } = found;
-    lines.push([problem.name, kind, U, threshold, updates, phases, found.objective, gap]);
     return { updates, phases, gap: gap / start };
   });
   const solved = { ...ask, trace: certified, diverged: diverged === 1, objective };
@@ -324,9 +315,4 @@ try {
   }
 } finally {
   await host.close();
-}
-if (!smoke) {
-  const folder = fileURLToPath(new URL('../../bench/results/', import.meta.url));
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'schedule.csv'), lines.map((own) => `${own.join(',')}\n`).join(''));
 }

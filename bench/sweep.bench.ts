@@ -1,5 +1,4 @@
-// Perpetuum against scikit-learn, LightGBM and XGBoost on randomly drawn jobs. bench/sweep/README.md has the method and
-// the options.
+// Perpetuum against its peers on randomly drawn jobs. bench/sweep/README.md has the method and the options.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { smoke, table } from './bench.ts';

@@ -1,41 +1,58 @@
 // npm run bench [-- --only NAME] [--smoke]: runs each *.bench.ts in bench/, one at a time, in its own process. Prints
 // the tables and saves them, with a description of the machine, in bench/results/. Other options go to the benchmarks.
+// --no-build reuses the build of the previous run.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { arch, cpus, platform } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, parse } from 'node:path';
+import { parseArgs } from 'node:util';
+import { resultPath } from './bench-results.mjs';
 import { nodeOptions, root, setup } from './setup.mjs';
 
 setup();
-const { buildKernels } = await import('./kernels.mjs');
-const { bundleProgram, bundleTests } = await import('./bundle.mjs');
-await buildKernels();
-await bundleProgram();
-await bundleTests();
+if (!process.argv.includes('--no-build')) {
+  const { buildKernels } = await import('./kernels.mjs');
+  const { bundleProgram, bundleTests } = await import('./bundle.mjs');
+  await buildKernels();
+  await bundleProgram();
+  await bundleTests(() => false);
+}
 
 const onlyAt = process.argv.indexOf('--only');
 const only = (onlyAt > 0 && process.argv[onlyAt + 1]) || '';
 const smoke = process.argv.includes('--smoke');
 
-const options = process.argv.filter((_, i) => i > 1 && i !== onlyAt && i !== onlyAt + 1);
+const options = process.argv.filter(
+  (word, i) => word !== '--no-build' && i > 1 && i !== onlyAt && i !== onlyAt + 1,
+);
+
+/** Results and docs do not make the tree dirty. */
+function describeCommit() {
+  const git = (...args) => spawnSync('git', args, { cwd: root, encoding: 'utf8' }).stdout?.trim();
+  const changes = git('diff', '--name-only', 'HEAD', '--', ':!bench/results', ':!docs');
+  return (git('rev-parse', '--short', 'HEAD') || 'unknown') + (changes ? '-dirty' : '');
+}
+
+/** Each list of the sweep has its own results. */
+function nameResults(benchmark) {
+  if (benchmark !== 'sweep') return benchmark;
+  const known = { list: { type: 'string' }, jobs: { type: 'string' } };
+  const { jobs, list = 'first' } = parseArgs({ options: known, strict: false }).values;
+  return `sweep/${parse(jobs ?? list).name}`;
+}
 
 function describeMachine() {
-  const commit = spawnSync('git', ['describe', '--always', '--dirty', '--exclude=*'], {
-    cwd: root,
-    encoding: 'utf8',
-  });
   const compiler = spawnSync('cc', ['--version'], { encoding: 'utf8' });
   return [
     `- machine: ${cpus()[0]?.model.trim() ?? arch()}, ${cpus().length} cores, ${platform()} ${arch()}`,
     `- Node ${process.versions.node}`,
     `- C compiler: ${compiler.stdout?.split('\n')[0] || 'none'}`,
     `- date: ${new Date().toISOString().slice(0, 10)}`,
-    `- commit: ${commit.stdout?.trim() || 'unknown'}`,
+    `- commit: ${describeCommit()}`,
     ...(options.length > 0 ? [`- options: \`${options.join(' ')}\``] : []),
   ].join('\n');
 }
 
-// Before any result changes the working tree.
 const machine = describeMachine();
 const files = readdirSync(join(root, 'bench'), { recursive: true }).filter(
   (file) => file.endsWith('.bench.ts') && file.includes(only),
@@ -43,7 +60,7 @@ const files = readdirSync(join(root, 'bench'), { recursive: true }).filter(
 if (files.length === 0) console.error(`no benchmark's name has "${only}" in it`);
 let failed = files.length === 0;
 for (const file of files.sort()) {
-  const name = file.replace('.bench.ts', '');
+  const name = nameResults(file.replace('.bench.ts', ''));
   console.error(`${name} …`);
   const built = file.replace(/\.ts$/, '.js').replaceAll(/[\\/]/g, '-');
   const flags = [...nodeOptions, join(root, 'build/test', built)];
@@ -58,7 +75,7 @@ for (const file of files.sort()) {
     failed = true;
   } else if (!smoke) {
     // Results mirror the folder layout of the benchmarks.
-    const results = join(root, 'bench/results', `${name}.md`);
+    const results = resultPath(name);
     mkdirSync(dirname(results), { recursive: true });
     const head = `# ${name}\n\n${machine}\n\n`;
     writeFileSync(results, head + result.stdout.trimEnd() + '\n');

@@ -9,7 +9,7 @@ import { dashboard } from './dashboard-picture.mjs';
 import { benchmarks } from './benchmarks-picture.mjs';
 import { scaleOut } from './scale-out-picture.mjs';
 import { root } from './setup.mjs';
-import { dots, draw, lines, round, text, width } from './svg.mjs';
+import { dots, draw, lines, median, round, text, width } from './svg.mjs';
 
 const readExample = (name) => {
   const bytes = readFileSync(join(root, 'examples/data', name));
@@ -288,11 +288,6 @@ async function digits() {
   );
   return `${test.length - test.filter((row, i) => row[64] === predicted[i]).length} of ${test.length} wrong`;
 }
-
-const median = (values) => {
-  const sorted = [...values].sort((a, b) => a - b);
-  return (sorted[(sorted.length - 1) >> 1] + sorted[sorted.length >> 1]) / 2;
-};
 
 /** Time of stale reads as a share of that of bsp, by the time of a push and of a message: a square for each training. */
 function stalenessMap(file) {

@@ -21,6 +21,11 @@ const themes = [
   },
 ];
 
+export const median = (values) => {
+  const sorted = [...values].sort((a, b) => a - b);
+  return (sorted[(sorted.length - 1) >> 1] + sorted[sorted.length >> 1]) / 2;
+};
+
 const escapeXml = (text) => String(text).replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 export const round = (value) => Number(value.toFixed(1));
 export const text = (x, y, words, { fill, anchor = 'start', size = 13 }) =>

@@ -1,6 +1,6 @@
 // Every benchmark runs at its smoke size: benchmarks of a single process always, the others with the long suites.
 import { spawnSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -23,6 +23,16 @@ for (const file of benches) {
 
 test('benchmarks: there are some', () => {
   assert.ok(benches.length >= quick.length, benches.join());
+});
+
+test('benchmark results: each file names its commit', () => {
+  const folder = `${here}../../bench/results/`;
+  const unnamed = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((file) => statSync(folder + file).isFile())
+    .filter(
+      (file) => !/^- commit: [\da-f]{7,}\b(?!-dirty)/m.test(readFileSync(folder + file, 'utf8')),
+    );
+  assert.equal(unnamed, []);
 });
 
 test.run();

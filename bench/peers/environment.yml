@@ -11,3 +11,6 @@ dependencies:
   - polars=1.44
   - pandas
   - threadpoolctl
+  - shap=0.50
+  - mallet=2.0.8
+  - openjdk=21

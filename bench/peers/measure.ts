@@ -28,8 +28,6 @@ export type Seconds = {
 
 export type RunOutput = Seconds & {
   readonly coefficients: Float64Array;
-  /** For a path: the values that the coefficients are for; by default all. */
-  readonly steps?: readonly number[] | undefined;
 };
 
 export type Verdict = {
@@ -52,7 +50,7 @@ export type Program = {
 export type Case = {
   readonly name: string;
   readonly wanted: number;
-  readonly judge: (ran: Pick<RunOutput, 'coefficients' | 'steps'>) => Verdict;
+  readonly judge: (ran: Pick<RunOutput, 'coefficients'>) => Verdict;
   readonly programs: readonly Program[];
 };
 
@@ -104,8 +102,7 @@ const pickSeconds = ({ wall, load, train, cpu }: Seconds): Seconds => ({ wall, l
 function attempt(name: string, { judge }: Case, program: Program, tolerance: number) {
   const ran = program.run(tolerance, program.ours ? undefined : limitSeconds);
   if (ran === undefined) return undefined;
-  const last = ran.coefficients.subarray(-(ran.coefficients.length / (ran.steps?.length ?? 1)));
-  const nonzeros = last.reduce((sum, value) => sum + (value === 0 ? 0 : 1), 0);
+  const nonzeros = ran.coefficients.reduce((sum, value) => sum + (value === 0 ? 0 : 1), 0);
   const verdict = judge(ran);
   const words = [verdict.error, verdict.excess].map((value) => value.toExponential(1)).join(', ');
   const line = `${name} ${program.name} ${tolerance}: ${words} in ${ran.cpu.toFixed(2)} s`;

@@ -12,8 +12,8 @@ class Mallet {
 
   public static void main(String[] args) throws Exception {
     var lines = Files.readAllLines(Path.of(args[3], "texts"));
-    var model = new ParallelTopicModel(Integer.parseInt(args[0]), 10, 0.01);
     ParallelTopicModel.logger.setLevel(java.util.logging.Level.OFF);
+    var model = new ParallelTopicModel(Integer.parseInt(args[0]), 10, 0.01);
     model.setNumIterations(Integer.parseInt(args[1]));
     model.setNumThreads(Integer.parseInt(args[2]));
     model.setOptimizeInterval(0);

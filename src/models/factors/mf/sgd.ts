@@ -18,7 +18,7 @@
 //              noise: w = min(1, 2 ē²), with ē² the previous pass's mean squared error; w = 1 if --shrinkage is set
 //   biases     start at their damped means
 //
-// bench/solvers.bench.ts measures the gain from prior and biases. Four ratings of one user are one mini-batch.
+// Four ratings of one user are one mini-batch.
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
