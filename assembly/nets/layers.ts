@@ -15,12 +15,21 @@ const TANH: i32 = 2;
 const SIGMOID: i32 = 3;
 const GELU: i32 = 4;
 
+/** Reads both ends of shuffled rows in a loop so short that the cache misses overlap. `sink` keeps the loads alive. */
+function prefetchRows(count: i32, directory: usize, bytes: usize, sink: usize): void {
+  for (; count > 0 && bytes > 0; count--, directory += 16) {
+    const row = load<usize>(directory);
+    store<u8>(sink, load<u8>(row) | load<u8>(row + bytes - 1));
+  }
+}
+
 /** Writes scales · (x − means) to `to`, for `count` rows of d columns. work: 2 (d + 16) · 4 bytes. */
 export function net_rows(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, means: usize, scales: usize, toBytes: i32, to: usize,
   work: usize,
 ): void {
   const scales4 = f32x4.splat(scale), bytes = <usize>d << 2;
+  if (storage <= STORAGE_F32) prefetchRows(count, directory, storage == STORAGE_U8 ? <usize>d : bytes, to);
   for (; count > 0; count--, directory += 16, to += toBytes) {
     if (storage > STORAGE_F32) {
       const n = openRow(storage, directory, d, scale, work), columns = rowColumns(storage, directory, work);

@@ -111,6 +111,7 @@ function scoreChunk(
     const scoring = { K, width: units, link, base: loss.mean, factors: 0, scores, sums };
     predictFromScores(ctx, { row: to, count, directory }, scoring);
   }
+  if (!options.isSumsOnly) return;
   const sourceWeights = weightsAddress(ctx.data as Samples, row);
   const sampleWeights = sourceWeights === 0 ? 0 : state.costs;
   if (sourceWeights > 0) kernels.weights_narrow(count, 1, 8, sourceWeights, 16, sampleWeights + 12);
