@@ -13,6 +13,7 @@ import { checkId, createIntegerIdMap, createListedIdMap } from '../../models/fac
 import type { Id, IdMap, IdMaps } from '../../models/factors/mf/ids.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import type { Session } from '../../models/core/model.ts';
+import { isNumberArray } from './caller-arrays.ts';
 import { convertRating, type RatingArrays } from './rating-rows.ts';
 
 /** Integer ids below this limit are used directly as row indices in `tensor`. Existing programs rely on it. */
@@ -31,10 +32,27 @@ function readId(ids: ArrayLike<unknown>, k: number, side: string): Id | bigint {
   return id;
 }
 
+/** The highest of the ids [first, last). Infinity unless all are 32-bit indices in a typed array, which need no conversion. */
+function findHighestIndex(ids: ArrayLike<unknown>, first: number, last: number): number {
+  if (!isNumberArray(ids)) return Infinity;
+  let highest = 0;
+  for (let k = first; k < last; k++) {
+    const id = ids[k]!;
+    if (id >>> 0 !== id) return Infinity;
+    if (id > highest) highest = id;
+  }
+  return highest;
+}
+
 /** The distinct user ids or item ids of all ratings. `side` says which, for messages. */
 function* indexIds(ids: ArrayLike<unknown>, side: string): Steps<IdMap> {
   let highest = 0;
   yield* forEachRange(ids.length, idCost, (first, last) => {
+    const highestIndex = findHighestIndex(ids, first, last);
+    if (highestIndex < Infinity) {
+      highest = Math.max(highest, highestIndex);
+      return;
+    }
     for (let k = first; k < last; k++) {
       const id = readId(ids, k, side);
       highest = Math.max(highest, typeof id === 'number' ? id : Infinity);
@@ -53,10 +71,24 @@ function* indexIds(ids: ArrayLike<unknown>, side: string): Steps<IdMap> {
   return createListedIdMap([...idByText.values()]);
 }
 
-/** Maps ids to row indices, −1 for unknown ids. @throws ERR_CONFIG for a value that cannot be an id */
-export function mapIdsToRows(ids: ArrayLike<unknown>, known: IdMap, side: string): Int32Array {
-  const rows = new Int32Array(ids.length);
-  for (let k = 0; k < rows.length; k++) rows[k] = known.rowOf(readId(ids, k, side));
+/**
+ * Maps ids to row indices, −1 for unknown ids. Fills `rows` with those from `first` on.
+ * @throws ERR_CONFIG for a value that cannot be an id
+ */
+export function mapIdsToRows(
+  ids: ArrayLike<unknown>,
+  known: IdMap,
+  side: string,
+  { first, rows }: { first: number; rows: Int32Array } = {
+    first: 0,
+    rows: new Int32Array(ids.length),
+  },
+): Int32Array {
+  const last = first + rows.length;
+  const areRows =
+    !known.texts && known.base === 0 && findHighestIndex(ids, first, last) < known.size;
+  if (areRows) rows.set((ids as Int32Array).subarray(first, last));
+  else for (let k = first; k < last; k++) rows[k - first] = known.rowOf(readId(ids, k, side));
   return rows;
 }
 
@@ -81,25 +113,32 @@ function* copyRatings(
   const { ratings } = arrays;
   const count = arrays.users.length;
   const blocks = [];
-  let [sum, minimum, maximum] = [0, Infinity, -Infinity];
+  // In an object, because V8 allocates a number for each assignment to a captured variable.
+  const stats = { sum: 0, minimum: Infinity, maximum: -Infinity };
   for (let start = 0; start < count; start += blockRatings) {
     const size = Math.min(blockRatings, count - start);
     const [user = 0, item = 0, value = 0] = [0, 1, 2].map(() => arena.allocate(size * 4));
     yield* forEachRange(size, 2 * idCost, (first, last) => {
       const { i32, f32 } = arena;
+      for (const [side, at] of [
+        ['users', user],
+        ['items', item],
+      ] as const) {
+        const rows = i32.subarray(at / 4 + first, at / 4 + last);
+        mapIdsToRows(arrays[side], known[side], side, { first: start + first, rows });
+      }
       for (let i = first, k = start + first; i < last; i++, k++) {
-        i32[user / 4 + i] = known.users.rowOf(readId(arrays.users, k, 'users'));
-        i32[item / 4 + i] = known.items.rowOf(readId(arrays.items, k, 'items'));
         const rating = ratings === undefined ? 1 : convertRating(ratings[k], k) - labelOffset;
         f32[value / 4 + i] = rating;
-        sum += rating;
-        minimum = Math.min(minimum, rating);
-        maximum = Math.max(maximum, rating);
+        stats.sum += rating;
+        stats.minimum = Math.min(stats.minimum, rating);
+        stats.maximum = Math.max(stats.maximum, rating);
       }
     });
     blocks.push({ count: size, user, item, value });
   }
   const { users, items } = known;
+  const { sum, minimum, maximum } = stats;
   return {
     kind: 'ratings',
     count,

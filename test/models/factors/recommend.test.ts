@@ -205,6 +205,26 @@ for (const [rating, message] of wrong) {
   });
 }
 
+test('Mf: ids in typed arrays are mapped and checked like those in lists', async () => {
+  const { below } = createPrng(1);
+  const draw = (limit: number) => Array.from({ length: 3000 }, () => below(limit));
+  const lists = { users: draw(200), items: draw(100), ratings: draw(5) };
+  const typed = {
+    ...lists,
+    users: Int32Array.from(lists.users),
+    items: Float64Array.from(lists.items),
+  };
+  const estimator = new Mf({ rank: 4, passes: 2 });
+  const [expected, model] = [await estimator.fit(lists), await estimator.fit(typed)];
+  assert.equal(model.tensor('users'), expected.tensor('users'));
+  typed.users[2500] = lists.users[2500] = 200;
+  assert.equal(await model.predict(typed), await expected.predict(lists), 'an unknown user');
+  for (const id of [1.5, -1, NaN]) {
+    typed.items[2500] = id;
+    assert.match(await estimator.fit(typed).then(() => '', String), 'items[2500] must be');
+  }
+});
+
 test('recommend: many unknown users take no more memory than one', async () => {
   const model = await new Mf({ rank: 4 }).fit(ratings(5));
   await withFolder(async (folder) => {
