@@ -90,18 +90,32 @@ export function mf_choice_items(
 export function mf_choice_rows(
   n: i32, rowBytes: i32, middle: f32, unit: f32, areScores: i32, part: usize, own: usize, others: usize,
 ): void {
-  const bytes = <usize>rowBytes;
+  const bytes = <usize>rowBytes, ids = load<usize>(part, 12), values = load<usize>(part, 16);
   for (let row = 0; row < n; row++) {
     const end = <usize>load<i32>(load<usize>(part, 8) + (<usize>row << 2)) << 2;
     const y = own + <usize>row * bytes;
     memory.fill(y, 0, bytes);
-    for (let j = <usize>load<i32>(load<usize>(part, 4) + (<usize>row << 2)) << 2; j < end; j += 4) {
-      const z = others + <usize>load<u32>(load<usize>(part, 12) + j) * bytes;
-      let x = choices4(f32x4.splat((load<f32>(load<usize>(part, 16) + j) - middle) / unit));
-      if (areScores) x = f32x4.mul(x, f32x4.splat(2 / (1 + sqrt<f32>(1 + 4 * sumSquares(z, bytes)))));
-      for (let at: usize = 0; at < bytes; at += 16) v128.store(y + at, madd(x, v128.load(z + at), v128.load(y + at)));
+    for (let j = <usize>load<i32>(load<usize>(part, 4) + (<usize>row << 2)) << 2; j < end; j += 16) {
+      // The last rating fills an incomplete group of four, with x = 0.
+      const j1 = min(j + 4, end - 4), j2 = min(j + 8, end - 4), j3 = min(j + 12, end - 4);
+      const z0 = others + <usize>load<u32>(ids + j) * bytes, z1 = others + <usize>load<u32>(ids + j1) * bytes;
+      const z2 = others + <usize>load<u32>(ids + j2) * bytes, z3 = others + <usize>load<u32>(ids + j3) * bytes;
+      const v = f32x4(load<f32>(values + j), load<f32>(values + j1), load<f32>(values + j2), load<f32>(values + j3));
+      let x = maskTail(choices4(f32x4.div(f32x4.sub(v, f32x4.splat(middle)), f32x4.splat(unit))), <i32>((end - j) >>> 2));
+      if (areScores) x = f32x4.mul(x, f32x4(unscore(z0, bytes), unscore(z1, bytes), unscore(z2, bytes), unscore(z3, bytes)));
+      const x0 = v128.shuffle<f32>(x, x, 0, 0, 0, 0), x1 = v128.shuffle<f32>(x, x, 1, 1, 1, 1);
+      const x2 = v128.shuffle<f32>(x, x, 2, 2, 2, 2), x3 = v128.shuffle<f32>(x, x, 3, 3, 3, 3);
+      for (let at: usize = 0; at < bytes; at += 16) {
+        const sum = madd(x1, v128.load(z1 + at), madd(x0, v128.load(z0 + at), v128.load(y + at)));
+        v128.store(y + at, madd(x3, v128.load(z3 + at), madd(x2, v128.load(z2 + at), sum)));
+      }
     }
   }
+}
+
+/** The factor that converts a row s_i back to a_i. */
+function unscore(row: usize, bytes: usize): f32 {
+  return 2 / (1 + sqrt<f32>(1 + 4 * sumSquares(row, bytes)));
 }
 
 // @ts-ignore: decorator

@@ -16,14 +16,35 @@
 //   part    at 4 starts   8 ends   12 ids   16 values   20 √w or 0   24 residuals or 0
 //
 // `starts` and `ends` hold each row's index range in ids, values, and so on.
-import { high64, hsum, hsum64, low64, madd } from '../simd';
+import { high64, hsum64, low64 } from '../simd';
 import { dot64 } from './mf';
 import {
-  addRightHandSide, addMoments, solveByElimination, gather, gatherBlocks, solveNonNegative, subtractDots, subtractRows,
+  addMoments, solveByElimination, gather, gatherBlocks, solveNonNegative, subtractDots, subtractRows,
 } from './mf-systems';
 
 /** Largest number of ratings whose rows are gathered at once. */
 const CHUNK: i32 = 256;
+
+/** For a few vectors, this is faster than memory.copy, which calls into the runtime. */
+// @ts-ignore: decorator
+@inline
+function copyVectors(to: usize, from: usize, bytes: usize): void {
+  for (let k: usize = 0; k < bytes; k += 16) v128.store(to + k, v128.load(from + k));
+}
+
+/** Clears g, and H from its diagonal tiles to its right-hand side. */
+function clearSystem(bytes: usize, H: usize, stride: usize, g: usize): void {
+  const zero = f32x4.splat(0);
+  for (let i: usize = 0; i < bytes; i += 16, H += stride << 2) {
+    v128.store(g + i, zero);
+    for (let at = H + i; at <= H + bytes; at += 16) {
+      v128.store(at, zero);
+      v128.store(at + stride, zero);
+      v128.store(at + 2 * stride, zero);
+      v128.store(at + 3 * stride, zero);
+    }
+  }
+}
 
 /** Σ of the squares of `count` f32, in f64. */
 // @ts-ignore: decorator
@@ -66,19 +87,14 @@ function addConstantTerms(b: i32, blocks: i32, B: i32, plan: usize, ridge: f32):
   const fixed = load<i32>(plan, 16), free = load<i32>(plan, 20), base = load<usize>(plan, 56);
   const bytes = <usize>b << 2, lanes = bytes * <usize>blocks, stride = bytes + 16;
   const p = load<usize>(plan, 60), H = p + lanes, g = H + <usize>b * stride;
+  if (base) subtractDots(b, lanes, base + <usize>(B * b) * lanes, p, g);
   for (let i: usize = 0; i < bytes; i += 4) {
     const target = H + (i >>> 2) * stride;
     let gradient = load<f32>(g + i);
     const at = <usize>B * bytes + i;
     if (base) {
-      const matrixRow = base + (at >>> 2) * lanes;
-      let product = f32x4.splat(0);
-      for (let k: usize = 0; k < lanes; k += 16) {
-        product = madd(v128.load(matrixRow + k), v128.load(p + k), product);
-      }
-      gradient -= hsum(product);
-      const square = matrixRow + <usize>B * bytes;
-      for (let k: usize = 0; k < bytes; k += 16) {
+      const square = base + (at >>> 2) * lanes + <usize>B * bytes;
+      for (let k = i & ~15; k < bytes; k += 16) {
         v128.store(target + k, f32x4.add(v128.load(target + k), v128.load(square + k)));
       }
     }
@@ -130,14 +146,14 @@ export function mf_rows(
     const count = load<i32>(load<usize>(part, 8) + (<usize>row << 2)) - <i32>start;
     if (count == 0) continue;
     const address = ownRows + <usize>row * lanes;
-    memory.copy(p, address, lanes);
+    copyVectors(p, address, lanes);
     const ids = load<usize>(part, 12) + (start << 2);
     const values = load<usize>(part, 16) + (start << 2);
     const weights = weightsAt ? weightsAt + (start << 2) : 0;
     const y = residualsAt ? residualsAt + (start << 2) : Y;
     const low = applied < 0 ? 0 : from;
     const cached = <usize>count * bytes * <usize>(applied < 0 ? blocks : to - from) <= gatherBytes;
-    if (applied < 0) memory.copy(y, values, <usize>count << 2);
+    if (applied < 0) for (let j: usize = 0; j < <usize>count << 2; j += 4) store<f32>(y + j, load<f32>(values + j));
     if (applied < 0 && cached) gatherBlocks(count, bytes, blocks, ids, weights, other, p, y, X);
     else if (applied < 0) {
       for (let B = 0; B < blocks; B++) {
@@ -152,13 +168,12 @@ export function mf_rows(
     const ridge = perRating ? lambda * <f32>count : lambda;
     for (let B = from; B < to; B++) {
       const rows = other + <usize>B * bytes, pB = p + <usize>B * bytes;
-      memory.fill(H, 0, <usize>b * stride + bytes);
+      clearSystem(bytes, H, stride, g);
       for (let c = 0; c < count; c += CHUNK) {
         const size = min(CHUNK, count - c), skip = <usize>c << 2;
         const x = cached ? X + (<usize>(B - low) * <usize>count + <usize>c) * bytes : X;
         if (!cached || applied >= 0) gather(size, bytes, otherBytes, ids + skip, weights ? weights + skip : 0, rows, x);
-        addMoments(size, bytes, x, H, stride);
-        addRightHandSide(size, bytes, x, y + skip, g);
+        addMoments(size, bytes, x, H, stride, y + skip, g);
       }
       addConstantTerms(b, blocks, B, plan, ridge);
       if (nonNegative) solveNonNegative(b, H, stride, pB, d, B == 0 ? free : -1);
@@ -174,8 +189,8 @@ export function mf_rows(
         if (!cached) gather(size, bytes, otherBytes, ids + skip, weights ? weights + skip : 0, rows, x);
         subtractDots(size, bytes, x, d, y + skip);
       }
-      memory.copy(address + <usize>B * bytes, pB, bytes);
-      if (ownDeltas) memory.copy(ownDeltas + <usize>row * bytes, d, bytes);
+      copyVectors(address + <usize>B * bytes, pB, bytes);
+      if (ownDeltas) copyVectors(ownDeltas + <usize>row * bytes, d, bytes);
     }
     if (weights) {
       for (let j: usize = 0; j < <usize>count << 2; j += 4) {
@@ -197,7 +212,7 @@ export function mf_rows(
 export function mf_moments(n: i32, rowBytes: i32, rows: usize, G: usize): void {
   const bytes = <usize>rowBytes;
   memory.fill(G, 0, (bytes >>> 2) * bytes);
-  for (; n > 0; n -= CHUNK, rows += <usize>CHUNK * bytes) addMoments(min(CHUNK, n), bytes, rows, G, bytes);
+  for (; n > 0; n -= CHUNK, rows += <usize>CHUNK * bytes) addMoments(min(CHUNK, n), bytes, rows, G, bytes, 0, 0);
   for (let i: usize = 0; i < bytes; i += 4) {
     for (let j: usize = 0; j < i; j += 4) {
       store<f32>(G + (i >>> 2) * bytes + j, load<f32>(G + (j >>> 2) * bytes + i));

@@ -52,32 +52,49 @@ export function gather(
 export function gatherBlocks(
   m: i32, bytes: usize, blocks: i32, ids: usize, weights: usize, rows: usize, p: usize, y: usize, out: usize,
 ): void {
-  const lanes = bytes * <usize>blocks, step = <usize>m * bytes;
-  for (let j: usize = 0; j < <usize>m << 2; j += 4) {
-    prefetchRows(j, <usize>m << 2, ids, rows, lanes, out);
-    let row = rows + <usize>load<u32>(ids + j) * lanes, target = out, q = p;
-    const w = weights ? v128.load32_splat(weights + j) : f32x4.splat(1);
-    let sum = f32x4.splat(0);
-    for (let B = 0; B < blocks; B++) {
-      if (weights) {
-        for (let k: usize = 0; k < bytes; k += 16) {
-          const x = f32x4.mul(w, v128.load(row + k));
-          v128.store(target + k, x);
-          sum = madd(v128.load(q + k), x, sum);
-        }
-      } else {
-        for (let k: usize = 0; k < bytes; k += 16) {
-          const x = v128.load(row + k);
-          v128.store(target + k, x);
-          sum = madd(v128.load(q + k), x, sum);
-        }
+  if (weights) gatherQuads(true, m, bytes, blocks, ids, weights, rows, p, y, out);
+  else gatherQuads(false, m, bytes, blocks, ids, weights, rows, p, y, out);
+}
+
+// @ts-ignore: decorator
+@inline
+function copyScaled(isWeighted: bool, weight: v128, from: usize, to: usize): v128 {
+  const x = isWeighted ? f32x4.mul(weight, v128.load(from)) : v128.load(from);
+  v128.store(to, x);
+  return x;
+}
+
+/** gatherBlocks, four ratings at a time. The last rating fills an incomplete group. */
+// @ts-ignore: decorator
+@inline
+function gatherQuads(
+  isWeighted: bool, m: i32, bytes: usize, blocks: i32, ids: usize, weights: usize, rows: usize, p: usize, y: usize, out: usize,
+): void {
+  const lanes = bytes * <usize>blocks, gap = <usize>(m - 1) * bytes, end = <usize>m << 2, zero = f32x4.splat(0);
+  for (let j: usize = 0; j < end; j += 16, out += bytes << 2) {
+    prefetchRows(j, end, ids, rows, lanes, out);
+    const j1 = min(j + 4, end - 4), j2 = min(j + 8, end - 4), j3 = min(j + 12, end - 4);
+    const x0 = rows + <usize>load<u32>(ids + j) * lanes, x1 = rows + <usize>load<u32>(ids + j1) * lanes;
+    const x2 = rows + <usize>load<u32>(ids + j2) * lanes, x3 = rows + <usize>load<u32>(ids + j3) * lanes;
+    const w0 = isWeighted ? v128.load32_splat(weights + j) : zero, w1 = isWeighted ? v128.load32_splat(weights + j1) : zero;
+    const w2 = isWeighted ? v128.load32_splat(weights + j2) : zero, w3 = isWeighted ? v128.load32_splat(weights + j3) : zero;
+    const to1 = ((j1 - j) >>> 2) * bytes, to2 = ((j2 - j) >>> 2) * bytes, to3 = ((j3 - j) >>> 2) * bytes;
+    let a0 = zero, a1 = zero, a2 = zero, a3 = zero;
+    for (let k: usize = 0, to = out; k < lanes; to += gap) {
+      for (const blockEnd = k + bytes; k < blockEnd; k += 16, to += 16) {
+        const v = v128.load(p + k);
+        a0 = madd(v, copyScaled(isWeighted, w0, x0 + k, to), a0);
+        a1 = madd(v, copyScaled(isWeighted, w1, x1 + k, to + to1), a1);
+        a2 = madd(v, copyScaled(isWeighted, w2, x2 + k, to + to2), a2);
+        a3 = madd(v, copyScaled(isWeighted, w3, x3 + k, to + to3), a3);
       }
-      row += bytes;
-      q += bytes;
-      target += step;
     }
-    store<f32>(y + j, load<f32>(y + j) - hsum(sum));
-    out += bytes;
+    const residuals = f32x4.sub(v128.load(y + j), sums4(a0, a1, a2, a3));
+    // Stored in reverse, so that a repeated rating ends with its own lane.
+    v128.store_lane<f32>(y + j3, residuals, 3);
+    v128.store_lane<f32>(y + j2, residuals, 2);
+    v128.store_lane<f32>(y + j1, residuals, 1);
+    v128.store_lane<f32>(y + j, residuals, 0);
   }
 }
 
@@ -139,125 +156,135 @@ export function subtractRows(m: i32, bytes: usize, ids: usize, rows: usize, d: u
   }
 }
 
-/** Adds a tile of 4 × 8 elements: H[i][j] += Σ x_i x_j, with i from byte `i` and j from byte `j` of a row. */
-function tile8(m: i32, bytes: usize, x: usize, i: usize, j: usize, H: usize, stride: usize): void {
-  const h0 = H + (i >>> 2) * stride + j, h1 = h0 + stride, h2 = h1 + stride, h3 = h2 + stride;
-  let a0 = v128.load(h0), b0 = v128.load(h0, 16), a1 = v128.load(h1), b1 = v128.load(h1, 16);
-  let a2 = v128.load(h2), b2 = v128.load(h2, 16), a3 = v128.load(h3), b3 = v128.load(h3, 16);
-  for (let n = 0; n < m; n++) {
-    const u = v128.load(x + j), v = v128.load(x + j, 16);
-    let s = v128.load32_splat(x + i);
+/**
+ * Adds a tile of 4 × 4 elements at H, or 4 × 8 if `isWide`: Σ s uᵀ over the rows from x to `end`, with s at x and u
+ * `apart` bytes after it. With `hasGradient`, it also adds Σ y_j u to four numbers at g.
+ */
+// @ts-ignore: decorator
+@inline
+function addTile(
+  isWide: bool, hasGradient: bool, x: usize, end: usize, bytes: usize, apart: usize, H: usize, stride: usize, y: usize, g: usize,
+): void {
+  const h1 = H + stride, h2 = h1 + stride, h3 = h2 + stride;
+  let a0 = v128.load(H), a1 = v128.load(h1), a2 = v128.load(h2), a3 = v128.load(h3);
+  let b0 = isWide ? v128.load(H, 16) : a0, b1 = isWide ? v128.load(h1, 16) : a0;
+  let b2 = isWide ? v128.load(h2, 16) : a0, b3 = isWide ? v128.load(h3, 16) : a0;
+  let gradient = hasGradient ? v128.load(g) : a0;
+  do {
+    const u = v128.load(x + apart), v = isWide ? v128.load(x + apart, 16) : u;
+    let s = v128.load32_splat(x);
     a0 = madd(s, u, a0);
-    b0 = madd(s, v, b0);
-    s = v128.load32_splat(x + i, 4);
+    if (isWide) b0 = madd(s, v, b0);
+    s = v128.load32_splat(x, 4);
     a1 = madd(s, u, a1);
-    b1 = madd(s, v, b1);
-    s = v128.load32_splat(x + i, 8);
+    if (isWide) b1 = madd(s, v, b1);
+    s = v128.load32_splat(x, 8);
     a2 = madd(s, u, a2);
-    b2 = madd(s, v, b2);
-    s = v128.load32_splat(x + i, 12);
+    if (isWide) b2 = madd(s, v, b2);
+    s = v128.load32_splat(x, 12);
     a3 = madd(s, u, a3);
-    b3 = madd(s, v, b3);
+    if (isWide) b3 = madd(s, v, b3);
+    if (hasGradient) gradient = madd(v128.load32_splat(y), u, gradient);
     x += bytes;
-  }
-  v128.store(h0, a0);
-  v128.store(h0, b0, 16);
+    y += 4;
+  } while (x < end);
+  v128.store(H, a0);
   v128.store(h1, a1);
-  v128.store(h1, b1, 16);
   v128.store(h2, a2);
-  v128.store(h2, b2, 16);
   v128.store(h3, a3);
+  if (hasGradient) v128.store(g, gradient);
+  if (!isWide) return;
+  v128.store(H, b0, 16);
+  v128.store(h1, b1, 16);
+  v128.store(h2, b2, 16);
   v128.store(h3, b3, 16);
 }
 
-/** Like tile8, for a tile of 4 × 4 elements. */
-function tile4(m: i32, bytes: usize, x: usize, i: usize, j: usize, H: usize, stride: usize): void {
-  const h0 = H + (i >>> 2) * stride + j, h1 = h0 + stride, h2 = h1 + stride, h3 = h2 + stride;
-  let a0 = v128.load(h0), a1 = v128.load(h1), a2 = v128.load(h2), a3 = v128.load(h3);
-  for (let n = 0; n < m; n++) {
-    const u = v128.load(x + j);
-    a0 = madd(v128.load32_splat(x + i), u, a0);
-    a1 = madd(v128.load32_splat(x + i, 4), u, a1);
-    a2 = madd(v128.load32_splat(x + i, 8), u, a2);
-    a3 = madd(v128.load32_splat(x + i, 12), u, a3);
-    x += bytes;
-  }
-  v128.store(h0, a0);
-  v128.store(h1, a1);
-  v128.store(h2, a2);
-  v128.store(h3, a3);
-}
-
-/** H += Σ x xᵀ over m rows, for the tiles on and to the right of the diagonal. */
-export function addMoments(m: i32, bytes: usize, x: usize, H: usize, stride: usize): void {
-  for (let i: usize = 0; i < bytes; i += 16) {
-    let j = i;
-    for (; j + 32 <= bytes; j += 32) tile8(m, bytes, x, i, j, H, stride);
-    if (j < bytes) tile4(m, bytes, x, i, j, H, stride);
-  }
-}
-
-/** g += Σ y_j x_j over m rows. */
-export function addRightHandSide(m: i32, bytes: usize, x: usize, y: usize, g: usize): void {
-  let k: usize = 0;
-  for (; k + 32 <= bytes; k += 32) {
-    let a = v128.load(g + k), b = v128.load(g + k, 16);
-    let row = x + k;
-    for (let j: usize = 0; j < <usize>m << 2; j += 4) {
-      const v = v128.load32_splat(y + j);
-      a = madd(v, v128.load(row), a);
-      b = madd(v, v128.load(row, 16), b);
-      row += bytes;
+/** H += Σ x xᵀ over m ≥ 1 rows, for the tiles on and to the right of the diagonal; and g += Σ y_j x_j, unless g is 0. */
+export function addMoments(m: i32, bytes: usize, x: usize, H: usize, stride: usize, y: usize, g: usize): void {
+  const end = x + <usize>m * bytes;
+  for (let i: usize = 0; i < bytes; i += 16, x += 16, H += (stride << 2) + 16) {
+    let apart = (bytes - i) & 16;
+    if (apart && g) addTile(false, true, x, end, bytes, 0, H, stride, y, g + i);
+    else if (apart) addTile(false, false, x, end, bytes, 0, H, stride, 0, 0);
+    else if (g) {
+      addTile(true, true, x, end, bytes, 0, H, stride, y, g + i);
+      apart = 32;
     }
-    v128.store(g + k, a);
-    v128.store(g + k, b, 16);
+    for (; i + apart < bytes; apart += 32) addTile(true, false, x, end, bytes, apart, H + apart, stride, 0, 0);
   }
-  if (k == bytes) return;
-  let a = v128.load(g + k);
-  let row = x + k;
-  for (let j: usize = 0; j < <usize>m << 2; j += 4) {
-    a = madd(v128.load32_splat(y + j), v128.load(row), a);
-    row += bytes;
-  }
-  v128.store(g + k, a);
+}
+
+/** −1 / pivot in all lanes; 0 unless the pivot exceeds the number at `limit`. */
+// @ts-ignore: decorator
+@inline
+function invertPivot(pivot: v128, limit: usize, minusOne: v128): v128 {
+  return v128.and(f32x4.div(minusOne, pivot), f32x4.gt(pivot, v128.load32_splat(limit)));
+}
+
+// @ts-ignore: decorator
+@inline
+function splatLane(v: v128, lane: i32): v128 {
+  if (lane == 0) return v128.shuffle<f32>(v, v, 0, 0, 0, 0);
+  if (lane == 1) return v128.shuffle<f32>(v, v, 1, 1, 1, 1);
+  return lane == 2 ? v128.shuffle<f32>(v, v, 2, 2, 2, 2) : v128.shuffle<f32>(v, v, 3, 3, 3, 3);
 }
 
 /**
- * d ← H⁻¹ g for b lanes, by Gaussian elimination. g is column b of H. Overwrites H's upper triangle. A lane whose pivot
- * is within rounding error of 0 gets d = 0.
+ * Gaussian elimination with four pivots. r0: the first pivot's address; `width`: bytes from there to the right-hand
+ * side. Replaces the four limits at `diagonal` by the results of `invertPivot`.
+ */
+// @ts-ignore: decorator
+@inline
+function eliminatePanel(r0: usize, width: usize, stride: usize, diagonal: usize): void {
+  const r1 = r0 + stride, r2 = r1 + stride, r3 = r2 + stride, minusOne = f32x4.splat(-1);
+  const u0 = v128.load(r0), n0 = invertPivot(splatLane(u0, 0), diagonal, minusOne);
+  const l10 = f32x4.mul(splatLane(u0, 1), n0), l20 = f32x4.mul(splatLane(u0, 2), n0), l30 = f32x4.mul(splatLane(u0, 3), n0);
+  const u1 = madd(l10, u0, v128.load(r1)), n1 = invertPivot(splatLane(u1, 1), diagonal + 4, minusOne);
+  const l21 = f32x4.mul(splatLane(u1, 2), n1), l31 = f32x4.mul(splatLane(u1, 3), n1);
+  const u2 = madd(l21, u1, madd(l20, u0, v128.load(r2))), n2 = invertPivot(splatLane(u2, 2), diagonal + 8, minusOne);
+  const l32 = f32x4.mul(splatLane(u2, 3), n2);
+  for (let j: usize = 0; j <= width; j += 16) {
+    const v0 = v128.load(r0 + j), v1 = madd(l10, v0, v128.load(r1 + j));
+    const v2 = madd(l21, v1, madd(l20, v0, v128.load(r2 + j)));
+    v128.store(r1 + j, v1);
+    v128.store(r2 + j, v2);
+    v128.store(r3 + j, madd(l32, v2, madd(l31, v1, madd(l30, v0, v128.load(r3 + j)))));
+  }
+  const n3 = invertPivot(v128.load32_splat(r3, 12), diagonal + 12, minusOne);
+  v128.store_lane<f32>(diagonal, n0, 0);
+  v128.store_lane<f32>(diagonal + 4, n1, 0);
+  v128.store_lane<f32>(diagonal + 8, n2, 0);
+  v128.store_lane<f32>(diagonal + 12, n3, 0);
+  for (let i: usize = 16, row = r3 + stride; i < width; i += 8, row += stride << 1) {
+    const a0 = f32x4.mul(v128.load32_splat(r0 + i), n0), b0 = f32x4.mul(v128.load32_splat(r0 + i, 4), n0);
+    const a1 = f32x4.mul(v128.load32_splat(r1 + i), n1), b1 = f32x4.mul(v128.load32_splat(r1 + i, 4), n1);
+    const a2 = f32x4.mul(v128.load32_splat(r2 + i), n2), b2 = f32x4.mul(v128.load32_splat(r2 + i, 4), n2);
+    const a3 = f32x4.mul(v128.load32_splat(r3 + i), n3), b3 = f32x4.mul(v128.load32_splat(r3 + i, 4), n3);
+    for (let j = i & ~15; j <= width; j += 16) {
+      const v0 = v128.load(r0 + j), v1 = v128.load(r1 + j), v2 = v128.load(r2 + j), v3 = v128.load(r3 + j);
+      const a = row + j, b = a + stride;
+      v128.store(a, madd(a3, v3, madd(a2, v2, madd(a1, v1, madd(a0, v0, v128.load(a))))));
+      v128.store(b, madd(b3, v3, madd(b2, v2, madd(b1, v1, madd(b0, v0, v128.load(b))))));
+    }
+  }
+}
+
+/**
+ * d ← H⁻¹ g for b lanes, by blocked Gaussian elimination. g is column b of H. Overwrites H's upper triangle. A lane whose
+ * pivot is within rounding error of 0 gets d = 0.
  */
 export function solveByElimination(b: i32, H: usize, stride: usize, d: usize, diagonal: usize): void {
-  const bytes = <usize>b << 2;
-  for (let k: usize = 0; k < bytes; k += 4) {
-    store<f32>(diagonal + k, load<f32>(H + (k >>> 2) * stride + k));
-  }
-  for (let k: usize = 0; k < bytes; k += 4) {
-    const row = H + (k >>> 2) * stride;
-    const pivot = load<f32>(row + k);
-    if (!(pivot > <f32>2e-6 * load<f32>(diagonal + k))) {
-      store<f32>(row + k, 0);
-      continue;
-    }
-    const inverse = <f32>1 / pivot;
-    for (let i = k + 4; i < bytes; i += 4) {
-      const factor = load<f32>(row + i) * inverse;
-      const f = f32x4.splat(-factor);
-      const target = H + (i >>> 2) * stride;
-      for (let j = i & ~15; j < bytes; j += 16) {
-        v128.store(target + j, madd(f, v128.load(row + j), v128.load(target + j)));
-      }
-      store<f32>(target + bytes, load<f32>(target + bytes) - factor * load<f32>(row + bytes));
-    }
-  }
-  for (let k: usize = 0; k < bytes; k += 16) v128.store(d + k, f32x4.splat(0));
+  const bytes = <usize>b << 2, panelStep = (stride << 2) + 16;
+  // Without a penalty, unused factors decay toward 0. The absolute limit keeps their inverses finite.
+  for (let k: usize = 0, at = H; k < bytes; k += 4, at += stride + 4) store<f32>(diagonal + k, <f32>2e-6 * load<f32>(at) + <f32>1e-30);
+  for (let k: usize = 0, at = H; k < bytes; k += 16, at += panelStep) eliminatePanel(at, bytes - k, stride, diagonal + k);
   for (let k = bytes; k > 0; ) {
     k -= 4;
     const row = H + (k >>> 2) * stride;
-    const pivot = load<f32>(row + k);
-    if (pivot == 0) continue;
     let value = load<f32>(row + bytes);
     for (let j = k + 4; j < bytes; j += 4) value -= load<f32>(row + j) * load<f32>(d + j);
-    store<f32>(d + k, value / pivot);
+    store<f32>(d + k, load<f32>(diagonal + k) == 0 ? 0 : value / load<f32>(row + k));
   }
 }
 

@@ -207,7 +207,7 @@ function checkStep(lab: Lab, shape: Case, block: number, seed: number): void {
   close(gotErrors, errors, gamma(8 * lanes + 1000) * scale, `${label} errors ${blocks}`);
 }
 
-const counts = [5, 0, 1, 40, 300];
+const counts = [5, 0, 1, 40, 300, 6, 7];
 
 onEveryBuild('mf_rows: a step solves its system, on all sizes of blocks', (lab) => {
   for (const [b, blocks] of [4, 8, 12, 16, 28].flatMap((b) =>

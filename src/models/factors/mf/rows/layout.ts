@@ -121,6 +121,14 @@ export function readDescriptor(
   at: number,
 ): PartArrays & StoreLocation {
   const word = (index: number) => readAddress(arena, at + 4 * index);
-  const arrays = createPartArrays((name) => word(1 + partArrayNames.indexOf(name)));
-  return { ...arrays, unit: word(8), bytes: word(9) };
+  return {
+    starts: word(1),
+    ends: word(2),
+    ids: word(3),
+    values: word(4),
+    weights: word(5),
+    residuals: word(6),
+    unit: word(8),
+    bytes: word(9),
+  };
 }
