@@ -120,16 +120,17 @@ export type Workspace = {
   readonly sums: number;
 };
 
-export function forEachRowBlock(
-  ctx: KernelContext & Pick<Context<unknown>, 'poll' | 'arena'>,
+type BlockContext = Pick<Context<unknown>, 'kernels' | 'poll' | 'arena'>;
+
+function forEachDenseBlock(
+  ctx: BlockContext,
   { storage, count: rowCount, directory: rowIndex, d, scale }: Chunk,
   { width, work, origin, sums }: Workspace,
   visit: (block: RowBlock) => void,
 ): void {
   const { kernels } = ctx;
   const [zBytes, xBytes] = [width * 4, paddedLength(d) * 4];
-  const isSparse = storage === storageCode.csr;
-  const data = { storage: isSparse ? 'csr' : 'f32', columns: d } as const;
+  const data = { storage: 'f32', columns: d } as const;
   const [layout, isPacked] = [computeLayout(data, width), usesPanels(data, width)];
   const [z, copy, panels] = [work + layout.z, work + layout.x, work + layout.panels];
   const [gemm, sum] = [work + layout.gemm, work + layout.sums];
@@ -138,18 +139,6 @@ export function forEachRowBlock(
   for (let first = 0; first < rowCount; first += layout.rows) {
     const count = Math.min(layout.rows, rowCount - first);
     const entries = rowIndex + first * 16;
-    if (isSparse) {
-      visit({
-        first,
-        count,
-        x: 0,
-        z,
-        rowBytes: 0,
-        multiply: ({ V }) => kernels.sparse_times(count, entries, width, V.byteOffset, z),
-        addTransposedProduct: (from = z) => kernels.sparse_outer(count, entries, width, from, sums),
-      });
-      continue;
-    }
     ctx.poll();
     const isInPlace = isPlain && kernels.rows_stride(count, entries) === xBytes;
     const x = isInPlace ? readAddress(ctx.arena, entries) : copy;
@@ -202,4 +191,28 @@ export function forEachRowBlock(
     });
   }
   if (collected > 0) kernels.f64_add_floats(d * width, sum, sums);
+}
+
+export function forEachRowBlock(
+  ctx: BlockContext,
+  chunk: Chunk,
+  workspace: Workspace,
+  visit: (block: RowBlock) => void,
+): void {
+  if (chunk.storage !== storageCode.csr) return forEachDenseBlock(ctx, chunk, workspace, visit);
+  const { kernels } = ctx;
+  const { width, work: z, sums } = workspace;
+  for (let first = 0; first < chunk.count; first += rowsPerCall) {
+    const count = Math.min(rowsPerCall, chunk.count - first);
+    const entries = chunk.directory + first * 16;
+    visit({
+      first,
+      count,
+      x: 0,
+      z,
+      rowBytes: 0,
+      multiply: ({ V }) => kernels.sparse_times(count, entries, width, V.byteOffset, z),
+      addTransposedProduct: (from = z) => kernels.sparse_outer(count, entries, width, from, sums),
+    });
+  }
 }
