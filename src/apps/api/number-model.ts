@@ -194,4 +194,4 @@ export class NumberModel {
   }
 }
 
-declareNoOptions(NumberModel, ['save']);
+declareNoOptions(NumberModel, ['save', 'shapValues']);

@@ -289,7 +289,7 @@ export class Predictor<P> {
       Array.isArray(X) && X.length === 1 && !isMatrix(X) && hasNamedFeatures(schema);
     if (!isOneRecord) return this.#withInput({ X }, {}, explain);
     // Loading a table would take longer than explaining its only row.
-    const row = (this.#encode ??= createEncoder(fitted.facts as never))(X[0] as Row);
+    const row = (this.#encode ??= createEncoder(fitted.facts as never))(X[0]);
     return withModelOnHost({ fitted, options: this.#options }, (session, trained) =>
       explain(session, trained, { ...storeDenseRow(session.host, row), scale }),
     );

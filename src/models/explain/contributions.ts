@@ -4,16 +4,39 @@ import { dirname, resolve } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { csvCell } from '../../base/files/csv.ts';
+import { formatRows } from '../../base/files/format-rows.ts';
 import { makeFolder, openAtomicFile } from '../../base/files/atomic-file.ts';
 import type { Session } from '../core/model.ts';
 import type { Explainer } from './explanation.ts';
-import { iterateShapValues, listShapFeatures } from './shap-values.ts';
+import { iterateShapValues, listShapFeatures, type ShapPart } from './shap-values.ts';
 
-/** Characters per write. The event loop runs between writes. */
-const writeLength = 2 ** 16;
+const digits = 6;
 
-const formatRounded = (x: number, moreDigits = 0) =>
-  x === 0 ? '0' : String(Number(x.toPrecision(6 + moreDigits)));
+/** Formats the lines of a part, whose first row has the index `first`. */
+function formatPart(
+  { baseValue, values, flat }: ShapPart,
+  first: number,
+  offsetDigits: number,
+): Uint8Array {
+  const leading = values.flatMap((row, i) => [
+    first + i + 1,
+    baseValue,
+    row.reduce((sum, x) => sum + x, baseValue),
+  ]);
+  const cell = { before: ',', source: 0, escape: 'csv' } as const;
+  const fields = [
+    { ...cell, before: '', index: 0 },
+    ...[1, 2].map((index) => ({ ...cell, index, digits: digits + offsetDigits })),
+    ...Array.from(values[0]!, (_, index) => ({ ...cell, source: 1, index, digits })),
+  ];
+  return formatRows({
+    rows: values.length,
+    sources: [leading, flat],
+    fields,
+    after: '',
+    ifEmpty: '',
+  });
+}
 
 /** Appends underscores to an output column's name until it differs from all columns of the data. */
 const uniqueName = (name: string, taken: readonly string[]): string =>
@@ -43,20 +66,11 @@ export async function writeContributions(
     await file.write(
       `${[...fixedColumns, ...names].map((name) => csvCell(name, false)).join(',')}\n`,
     );
-    let [lines, row] = ['', 0];
-    for await (const { baseValue, values } of iterateShapValues(session, explainer, data)) {
-      for (const adds of values) {
-        const score = adds.reduce((sum, x) => sum + x, baseValue);
-        const cells = [baseValue, score].map((x) => formatRounded(x, offsetDigits));
-        for (const x of adds) cells.push(formatRounded(x));
-        lines += `${++row},${cells.join(',')}\n`;
-        if (lines.length < writeLength) continue;
-        session.signal.throwIfAborted();
-        await file.write(lines);
-        lines = '';
-      }
+    let first = 0;
+    for await (const part of iterateShapValues(session, explainer, data)) {
+      await file.write(formatPart(part, first, offsetDigits));
+      first += part.values.length;
     }
-    await file.write(lines);
     await file.finish();
   } finally {
     await file.discard();

@@ -18,6 +18,9 @@ export type ShapValues = {
   readonly values: readonly Float64Array[];
 };
 
+/** `values` are views of `flat`. */
+export type ShapPart = Omit<ShapValues, 'features'> & { readonly flat: Float64Array };
+
 /** The most SHAP values that are computed at a time. */
 const partValues = 2 ** 20;
 /** Rows that the calling thread explains between two turns of the event loop. */
@@ -60,7 +63,7 @@ export async function* iterateShapValues(
   session: Session,
   explainer: Explainer,
   data: Samples,
-): AsyncGenerator<Omit<ShapValues, 'features'>> {
+): AsyncGenerator<ShapPart> {
   const width = explainer.fields.length;
   for (const [, part] of iterateParts(session.host, data, Math.ceil(partValues / (width + 16)))) {
     const { baseValue, flat } =
@@ -68,6 +71,7 @@ export async function* iterateShapValues(
         ? { baseValue: explainer.mean, flat: (await explainer.explainRows(part)).slice() }
         : await explainEachRow(session, explainer, part);
     yield {
+      flat,
       baseValue,
       values: Array.from({ length: part.rows }, (_, i) => viewRecord(flat, i, width)),
     };
