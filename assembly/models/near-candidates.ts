@@ -3,14 +3,16 @@
 // is full. About k of them are then needed, instead of k ln(n / k).
 //
 //   candidates   header │ max-heap of k upper bounds (f32), and a sentinel │ entries {lower bound f32, point i32}
-import { worstDistance } from './near-distance';
+import { insertNeighbour, worstDistance } from './near-distance';
 
-const HEADER_BYTES: usize = 24;
+const HEADER_BYTES: usize = 28;
 
 @unmanaged
 export class Candidates {
   /** No farther point is among the k nearest. */
   limit: f32;
+  /** The largest difference between the two bounds of an entry. */
+  width: f32;
   k: i32;
   /** The row's list of measured neighbours. */
   list: usize;
@@ -38,6 +40,7 @@ export function clearCandidates(count: i32, k: i32, lists: usize, all: usize): v
     const row = locateCandidates(all, k, i), heap = changetype<usize>(row) + HEADER_BYTES, sentinel = heap + (<usize>k << 2);
     for (let at = heap; at < sentinel; at += 4) store<f32>(at, Infinity);
     store<f32>(sentinel, 0);
+    row.width = 0;
     row.k = k;
     row.list = lists + i * (<usize>k << 3);
     row.limit = worstDistance(row.list, k);
@@ -84,13 +87,36 @@ export function tightenLimit(row: Candidates, upper: f32): void {
 /** Adds a point. Returns true if the candidates must be measured now. */
 // @ts-ignore: decorator
 @inline
-export function addCandidate(row: Candidates, point: i32, lower: f32): bool {
+export function addCandidate(row: Candidates, point: i32, lower: f32, width: f32): bool {
+  tightenLimit(row, lower + width);
+  if (!(lower + width >= 0)) width = Infinity;
+  if (width > row.width) row.width = width;
   store<f32>(row.free, lower);
   store<i32>(row.free, point, 4);
   row.free += 8;
   if (row.free < row.end) return false;
   pruneCandidates(row);
   return (row.end - row.free) * 4 < row.end - row.begin;
+}
+
+/**
+ * Moves the entries that are certainly among the `voters` nearest, and certainly not among the `ranked` nearest, to the
+ * list without measuring them. Their lower bounds stand for their distances. Needs ranked < voters < k.
+ */
+export function acceptCertainVoters(row: Candidates, ranked: i32, voters: i32): void {
+  const list = row.list, k = row.k, end = row.free;
+  if (load<i32>(list, 4) >= 0) return;
+  // The empty list sorts the lower bounds.
+  const empty = load<u64>(list);
+  for (let at = row.begin; at < end; at += 8) insertNeighbour(list, k, max<f32>(load<f32>(at), 0), load<i32>(at, 4));
+  const from: f32 = ranked ? worstDistance(list, ranked) + row.width : 0, to = worstDistance(list, voters + 1) - row.width;
+  for (let i: usize = 0; i < <usize>k; i++) store<u64>(list + (i << 3), empty);
+  row.free = row.begin;
+  for (let at = row.begin; at < end; at += 8) {
+    store<u64>(row.free, load<u64>(at));
+    if (load<f32>(at) > from && load<f32>(at) < to) insertNeighbour(list, k, load<f32>(at), load<i32>(at, 4));
+    else row.free += 8;
+  }
 }
 
 /** Empties the buffer after its points were measured. */

@@ -8,7 +8,7 @@ import {
   clearPadding, multiplyPanels, paddedNorm, productError, quantizationStep, quantize, quantizedBytes,
   storeInPanels, sumError,
 } from '../linalg/quantized';
-import { addCandidate, Candidates, locateCandidates, markMeasured, tightenLimit } from './near-candidates';
+import { addCandidate, Candidates, locateCandidates, markMeasured } from './near-candidates';
 import { addSquare, insertNeighbour } from './near-distance';
 
 /** Writes the median of three points, column by column. Unlike a mean, it is not moved by one outlier. */
@@ -148,8 +148,8 @@ export function findByQuantizedProducts(
         if (i >= <usize>count || point >= last || (own && load<i32>(own + at) == point)) continue;
         const product = <f32>load<i32>(products + p * width + at) * load<f32>(steps + at) * (2 * load<f32>(term));
         const lower = load<f32>(term, 32) - product + load<f32>(norms + at), row = locateCandidates(candidates, k, i);
-        tightenLimit(row, lower + 2 * (load<f32>(term, 16) + load<f32>(margins + at)));
-        if (addCandidate(row, point, lower)) measureCandidates(d, rows + i * rowBytes, points, row);
+        const margin = load<f32>(term, 16) + load<f32>(margins + at);
+        if (addCandidate(row, point, lower, 2 * margin)) measureCandidates(d, rows + i * rowBytes, points, row);
         store<f32>(limits + at, row.limit - load<f32>(norms + at));
       }
     }

@@ -3,7 +3,7 @@
 // Products of rows and points select candidates: see near-quantized.ts, and near-zeros.ts for points that are mostly 0.
 // near-tree.ts is faster for few columns. All searches compute bit-identical distances.
 import { log64 } from '../math';
-import { clearCandidates, locateCandidates, pruneCandidates } from './near-candidates';
+import { acceptCertainVoters, clearCandidates, locateCandidates, pruneCandidates } from './near-candidates';
 import { findByQuantizedProducts, measureCandidates } from './near-quantized';
 import { areMostlyZeros, findBySparseProducts } from './near-zeros';
 
@@ -26,11 +26,12 @@ export function near_scale(count: i32, d: i32, centres: usize, scales: usize, ro
 /**
  * Searches the points [first, last) for the k nearest of each of `count` rows. Consecutive calls cover [0, total), and
  * the last one completes the rows' lists, which start filled with {infinity, −1}. own: for each row, the index (i32) of
- * a point to skip, or 0 to skip none. candidates, work: as in src/models/core/work-sizes.ts.
+ * a point to skip, or 0 to skip none. candidates, work: as in src/models/core/work-sizes.ts. The entries [ranked, voters)
+ * of a list are the right points, but may be in any order and have approximate distances.
  */
 export function near_search(
   count: i32, d: i32, rows: usize, first: i32, last: i32, total: i32, points: usize, own: usize, k: i32, lists: usize,
-  candidates: usize, work: usize,
+  candidates: usize, work: usize, ranked: i32, voters: i32,
 ): void {
   if (first == 0) clearCandidates(count, k, lists, candidates);
   if (d >= MIN_SPARSE_COLUMNS && areMostlyZeros(d, first, last, points)) {
@@ -40,6 +41,8 @@ export function near_search(
   for (let i: usize = 0; i < <usize>count; i++, rows += <usize>d << 2) {
     const row = locateCandidates(candidates, k, i);
     pruneCandidates(row);
+    // Sorting an entry takes about k steps, and measuring it d.
+    if (ranked < voters && k < d) acceptCertainVoters(row, ranked, voters);
     measureCandidates(d, rows, points, row);
   }
 }

@@ -16,6 +16,7 @@ type Search = Readonly<
 
 /** Searches by products and by the tree, which must agree; each in two parts, as the program does. */
 function search(lab: Lab, { count, d, n, k, rows, points, own, lists }: Search): void {
+  const unordered = lab.output(Int32Array.from(lab.i32(lists, 2 * count * k)));
   const others = lab.output(Int32Array.from(lab.i32(lists, 2 * count * k)));
   const [candidates, work] = [
     lab.output(count * candidateBytes(k)),
@@ -36,10 +37,24 @@ function search(lab: Lab, { count, d, n, k, rows, points, own, lists }: Search):
       lists,
       candidates,
       work,
+      0,
+      0,
     );
     lab.kernels.near_search_tree(count, d, rows, first, last, points, own, k, others, tree);
   }
   assert.equal([...lab.i32(others, 2 * count * k)], [...lab.i32(lists, 2 * count * k)]);
+  // If only the nearest point is ranked, the same points vote.
+  const scratch = [unordered, candidates, work] as const;
+  lab.kernels.near_search(count, d, rows, 0, n, n, points, own, k, ...scratch, 1, k - 1);
+  const summarize = (list: number) => [
+    ...lab.i32(list, 2),
+    ...lab
+      .i32(list, 2 * k - 2)
+      .filter((_, cell) => cell % 2 === 1)
+      .sort(),
+  ];
+  for (let at = 0; at < 8 * count * k; at += 8 * k)
+    assert.equal(summarize(unordered + at), summarize(lists + at));
 }
 
 onEveryBuild('neighbours: the nearest points are found, the first of equal ones first', (lab) => {

@@ -169,7 +169,7 @@ export const modelArguments = {
   near_entries: ['storage', 'count', 'directory', 'd', 'scale', 'scales', 'starts', 'columns', 'values', 'work'],
   near_search_sparse: ['storage', 'count', 'directory', 'd', 'scale', 'scales', 'first', 'last', 'starts', 'columns', 'values', 'own', 'k', 'lists', 'candidates', 'work'],
   near_search_tree: ['count', 'd', 'rows', 'first', 'last', 'points', 'own', 'k', 'lists', 'work'],
-  near_search: ['count', 'd', 'rows', 'first', 'last', 'total', 'points', 'own', 'k', 'lists', 'candidates', 'work'],
+  near_search: ['count', 'd', 'rows', 'first', 'last', 'total', 'points', 'own', 'k', 'lists', 'candidates', 'work', 'ranked', 'voters'],
   near_votes: ['count', 'k', 'most', 'lists', 'targets', 'weights', 'K', 'scores'],
   near_shares: ['count', 'k', 'most', 'lists', 'targets', 'weights', 'K', 'prior', 'scores'],
 } as const;

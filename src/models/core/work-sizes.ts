@@ -63,7 +63,7 @@ export function assignWorkBytes(d: number): number {
 }
 
 /** Bytes of the candidates for a row's k nearest points. */
-export const candidateBytes = (k: number): number => 24 + 4 * (k + 1) + 8 * (3 * k + 64);
+export const candidateBytes = (k: number): number => 28 + 4 * (k + 1) + 8 * (3 * k + 64);
 
 /** Work memory of near_search_tree for `count` rows. */
 export const treeWorkBytes = (count: number, d: number, points: number): number =>

@@ -146,8 +146,22 @@ function findPoints(ctx: Worker, rows: Rows): void {
   }
   if (!listed) scaleRows(ctx, { count, directory, to: buffers.rows });
   const own = options.own && options.own + rows.first * 4;
+  // Equal votes for classes are only counted, so their order does not matter.
+  const { votes, K, weights, choices, kept: ranked } = options;
+  const voters = votes === 'equal' && K > 0 && weights === 0 ? choices[0]! : 0;
   const source = { storage: storageCode[storage], count, directory, d, scale, scales };
-  const common = { ...source, ...listed!, ...buffers, total, points, own, k, lists };
+  const common = {
+    ...source,
+    ...listed!,
+    ...buffers,
+    total,
+    points,
+    own,
+    k,
+    lists,
+    ranked,
+    voters,
+  };
   for (let first = 0; first < total; first += plan.points) {
     ctx.poll();
     callKernel(ctx, plan.kernel, { first, last: Math.min(total, first + plan.points) }, common);

@@ -125,6 +125,8 @@ export const distances: TimingCases = {
         last,
         points: lab.floats(last * width),
         total: last,
+        ranked: 0,
+        voters: 0,
         own: 0,
         candidates: lab.allocate(queries * candidateBytes(neighbours)),
         k: neighbours,
