@@ -12,7 +12,7 @@ def line_of(record):
     both = lambda key, form: ' / '.join(format(r[key], form) if key in r else '–' for r in (ours, peer))
     state = ours.get('error') or f"{ours.get('passes', '')}" + ', not converged' * (ours.get('converged') is False)
     ratio = ours.get('seconds', np.nan) / peer.get('seconds', np.nan)
-    cells = [jobs.name_of(record['job']), seconds(ours), f"{seconds(peer)} {peer.get('name', '')}", f'{ratio:.2f}',
+    cells = [jobs.name_of(record['job']), seconds(ours), f"{seconds(peer)} {peer.get('name', '')}", f'{ratio:.3f}',
              both('megabytes', '.0f'), both('loss', '.6g') + ', worse' * has_worse_loss(record), state]
     return '| ' + ' | '.join(cells).replace('nan', '–') + ' |'
 
