@@ -69,3 +69,10 @@ export function dot(bytes: usize, x: usize, y: usize): f32 {
 export function madd64(a: v128, b: v128, c: v128): v128 {
   return f64x2.add(f64x2.mul(a, b), c);
 }
+
+/** The same for lanes of any type. */
+// @ts-ignore: decorator
+@inline
+export function mulAdd<T>(a: v128, b: v128, c: v128): v128 {
+  return v128.add<T>(v128.mul<T>(a, b), c);
+}

@@ -106,8 +106,8 @@ export function dual_shuffle(storage: i32, count: i32, seed: u32, batch: usize):
 }
 
 /**
- * Adds Σ c ‖x‖², Σ c and, if `isRegression`, Σ c y of `count` rows to the f64 at `sums`, and each column's Σ c x² to
- * `stiffness` (f32) unless that is 0. work: 2 (d + 16) f32.
+ * Adds Σ c ‖x‖², Σ c, Σ c y if `isRegression`, and Σ c² of `count` rows to the f64 at `sums`, and each column's Σ c x²
+ * to `stiffness` (f32) unless that is 0. work: 2 (d + 16) f32.
  */
 export function dual_moments(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, costs: usize, isRegression: i32, stiffness: usize,
@@ -116,6 +116,7 @@ export function dual_moments(
   for (let i: usize = 0; i < <usize>count; i++, directory += 16) {
     const c: f64 = costs ? load<f64>(costs + (i << 3)) : 1;
     addTo<f64>(sums + 8, c);
+    addTo<f64>(sums + 24, c * c);
     if (isRegression) addTo<f64>(sums + 16, c * <f64>load<f32>(directory, 12));
     if (storage == STORAGE_F32 && !stiffness) {
       addTo<f64>(sums, c * <f64>(scale * scale * dotValues(d, load<usize>(directory), load<usize>(directory))));

@@ -1,42 +1,47 @@
 // Gram matrices and their Cholesky factors, in f64. A matrix is row-major, with `stride` values a row; the stride and
 // the number of rows are padded to a multiple of 4. Only the lower triangle is valid.
 //
-// Dense data is first packed into a panel, which has a row of up to DEPTH values for each row of the Gram matrix.
+// Dense data is first packed into a panel, which has a row of values for each row of the Gram matrix. Their `size` is
+// 8 bytes, or 4: f32 halves the time of the product.
 
 import { loadValue, openRow, rowColumns, rowValues } from '../data';
 import { f64_axpy, f64_dot } from '../linalg/vector64';
-import { madd64 } from '../simd';
+import { high64, low64, madd64, mulAdd } from '../simd';
 
-/** Bytes of a panel's row: DEPTH = 256 values, and a cache line that keeps the rows out of each other's cache sets. */
+/** Bytes of a panel's row: 2,048 of values, and a cache line that keeps the rows out of each other's cache sets. */
 const PANEL_ROW: usize = 2112;
 
 // @ts-ignore: decorator
 @inline
-function addPair(sign: v128, a: v128, b: v128, c: usize): void {
+function addPair<T>(sign: v128, a: v128, b: v128, c: usize): void {
+  if (sizeof<T>() == 4) {
+    a = f64x2.add(low64(a), high64(a));
+    b = f64x2.add(low64(b), high64(b));
+  }
   const sums = f64x2.add(v128.shuffle<f64>(a, b, 0, 2), v128.shuffle<f64>(a, b, 1, 3));
   v128.store(c, madd64(sign, sums, v128.load(c)));
 }
 
 /** C (4 × 2) += sign · A Bᵀ, over the first `bytes` of four rows of A and two of B; `bytes` is a multiple of 16. */
-function addTile(sign: f64, bytes: usize, rowBytes: usize, a: usize, b: usize, cBytes: usize, c: usize): void {
+function addTile<T>(sign: f64, bytes: usize, rowBytes: usize, a: usize, b: usize, cBytes: usize, c: usize): void {
   let s0 = f64x2.splat(0), s1 = s0, s2 = s0, s3 = s0, t0 = s0, t1 = s0, t2 = s0, t3 = s0;
   for (const end = a + bytes, twice = rowBytes << 1, thrice = twice + rowBytes; a < end; a += 16, b += 16) {
     const y = v128.load(b), z = v128.load(b + rowBytes);
     const x0 = v128.load(a), x1 = v128.load(a + rowBytes), x2 = v128.load(a + twice), x3 = v128.load(a + thrice);
-    s0 = madd64(x0, y, s0);
-    t0 = madd64(x0, z, t0);
-    s1 = madd64(x1, y, s1);
-    t1 = madd64(x1, z, t1);
-    s2 = madd64(x2, y, s2);
-    t2 = madd64(x2, z, t2);
-    s3 = madd64(x3, y, s3);
-    t3 = madd64(x3, z, t3);
+    s0 = mulAdd<T>(x0, y, s0);
+    t0 = mulAdd<T>(x0, z, t0);
+    s1 = mulAdd<T>(x1, y, s1);
+    t1 = mulAdd<T>(x1, z, t1);
+    s2 = mulAdd<T>(x2, y, s2);
+    t2 = mulAdd<T>(x2, z, t2);
+    s3 = mulAdd<T>(x3, y, s3);
+    t3 = mulAdd<T>(x3, z, t3);
   }
   const both = f64x2.splat(sign);
-  addPair(both, s0, t0, c);
-  addPair(both, s1, t1, c + cBytes);
-  addPair(both, s2, t2, c + 2 * cBytes);
-  addPair(both, s3, t3, c + 3 * cBytes);
+  addPair<T>(both, s0, t0, c);
+  addPair<T>(both, s1, t1, c + cBytes);
+  addPair<T>(both, s2, t2, c + 2 * cBytes);
+  addPair<T>(both, s3, t3, c + 3 * cBytes);
 }
 
 /**
@@ -45,20 +50,21 @@ function addTile(sign: f64, bytes: usize, rowBytes: usize, a: usize, b: usize, c
  */
 export function panel_append(
   storage: i32, count: i32, directory: usize, scale: f32, U: usize, order: i32, features: usize, centre: usize,
-  filled: i32, panel: usize,
+  filled: i32, size: usize, panel: usize,
 ): void {
-  const padded = <usize>((order + 3) & ~3);
+  const padded = <usize>((order + 3) & ~3), factor = f64x2.splat(<f64>scale);
   for (let top: usize = 0; top < padded; top += 32) {
     // Two rows at a time. After an odd number, the second column is 0.
     for (let i: usize = 0; i < <usize>count; i += 2) {
       const hasSecond = i + 1 < <usize>count, entry = directory + (i << 4);
       const a = load<usize>(entry), b = hasSecond ? load<usize>(entry, 16) : a;
       const roots = f64x2.sqrt(hasSecond ? v128.load(U + (i << 3)) : v128.load64_zero(U + (i << 3)));
-      let to = panel + top * PANEL_ROW + ((<usize>filled + i) << 3), k = top;
+      let to = panel + top * PANEL_ROW + (<usize>filled + i) * size, k = top;
       for (const end = min(top + 32, <usize>order); k < end; k++, to += PANEL_ROW) {
         const j = <usize>load<u32>(features + (k << 2));
         const x = f64x2.promote_low_f32x4(f32x4.replace_lane(f32x4.splat(loadValue(storage, a, j)), 1, loadValue(storage, b, j)));
-        v128.store(to, f64x2.mul(roots, f64x2.sub(f64x2.mul(f64x2.splat(<f64>scale), x), v128.load64_splat(centre + (k << 3)))));
+        const pair = f64x2.mul(roots, f64x2.sub(f64x2.mul(factor, x), v128.load64_splat(centre + (k << 3))));
+        v128.store(to, size == 4 ? f32x4.demote_f64x2_zero(pair) : pair);
       }
       for (; k < min(top + 32, padded); k++, to += PANEL_ROW) v128.store(to, f64x2.splat(0));
     }
@@ -66,15 +72,17 @@ export function panel_append(
 }
 
 /** Adds rows [first, last) of panel · panelᵀ to G, which begins at row `first`, a multiple of 4. */
-export function panel_square(first: i32, last: i32, depth: i32, panel: usize, stride: i32, G: usize): void {
-  const gBytes = <usize>stride << 3, bytes = <usize>depth << 3;
-  if (depth & 1) for (let i: usize = 0; i < <usize>((last + 3) & ~3); i++) store<f64>(panel + i * PANEL_ROW + bytes, 0);
+export function panel_square(first: i32, last: i32, depth: i32, size: usize, panel: usize, stride: i32, G: usize): void {
+  const gBytes = <usize>stride << 3, bytes = <usize>depth * size, padded = (bytes + 15) & ~15;
+  for (let i: usize = 0; bytes < padded && i < <usize>((last + 3) & ~3); i++) v128.store(panel + i * PANEL_ROW + bytes, f64x2.splat(0));
   // 64 rows of B stay in the L2 cache, and four of A in the L1 cache.
   for (let left = 0; left < last; left += 64) {
     for (let i = max(first, left); i < last; i += 4) {
       for (let j = left; j < min(left + 64, i + 4); j += 2) {
         const c = G + <usize>(i - first) * gBytes + (<usize>j << 3);
-        addTile(1, (bytes + 8) & ~15, PANEL_ROW, panel + <usize>i * PANEL_ROW, panel + <usize>j * PANEL_ROW, gBytes, c);
+        const a = panel + <usize>i * PANEL_ROW, b = panel + <usize>j * PANEL_ROW;
+        if (size == 4) addTile<f32>(1, padded, PANEL_ROW, a, b, gBytes, c);
+        else addTile<f64>(1, padded, PANEL_ROW, a, b, gBytes, c);
       }
     }
   }
@@ -149,7 +157,7 @@ export function factor_block(first: i32, last: i32, left: i32, right: i32, floor
   for (let top = first; top < last; top += 4) {
     for (let j = left; j < min(right, top + 4); j += 2) {
       const at = <usize>j << 3, upper = L + <usize>j * rowBytes + at, lower = upper + rowBytes;
-      addTile(-1, at, rowBytes, L + <usize>top * rowBytes, upper - at, rowBytes, L + <usize>top * rowBytes + at);
+      addTile<f64>(-1, at, rowBytes, L + <usize>top * rowBytes, upper - at, rowBytes, L + <usize>top * rowBytes + at);
       for (let i = max(top, j); i < top + 4; i++) {
         const cell = L + <usize>i * rowBytes + at, floor = load<f64>(floors + (<usize>i << 3));
         const x = load<f64>(cell);

@@ -7,7 +7,7 @@
 import { STORAGE_F32, openRow, rowColumns, rowValues } from '../data';
 import { addRow, dotRow } from '../linalg/row64';
 import { addGradient, computeScores } from '../models/row-products';
-import { hsum64, low64, madd64 } from '../simd';
+import { high64, hsum64, low64, madd64, mulAdd } from '../simd';
 import { curvature_multiply } from './losses';
 
 // @ts-ignore: decorator
@@ -22,14 +22,8 @@ function loadSplat<T>(x: usize): v128 {
   return sizeof<T>() == 4 ? v128.load32_splat(x) : low64(v128.load32_splat(x));
 }
 
-// @ts-ignore: decorator
-@inline
-function mulAdd<T>(a: v128, b: v128, c: v128): v128 {
-  return v128.add<T>(v128.mul<T>(a, b), c);
-}
-
-/** z ← the products of the rows a, b, c and e with the vector v. */
-function multiplyFour(d: i32, a: usize, b: usize, c: usize, e: usize, v: usize, z: usize): void {
+/** z ← the products of the rows a, b, c and e with the vector v, `stride` bytes apart. */
+function multiplyFour(d: i32, a: usize, b: usize, c: usize, e: usize, v: usize, stride: usize, z: usize): void {
   let s0 = f64x2.splat(0), s1 = s0, s2 = s0, s3 = s0, j: usize = 0;
   for (const end = <usize>(d & ~1) << 2; j < end; j += 8, v += 16) {
     const w = v128.load(v);
@@ -46,9 +40,9 @@ function multiplyFour(d: i32, a: usize, b: usize, c: usize, e: usize, v: usize, 
     s3 = madd64(loadSplat<f64>(e + j), w, s3);
   }
   store<f64>(z, hsum64(s0));
-  store<f64>(z, hsum64(s1), 8);
-  store<f64>(z, hsum64(s2), 16);
-  store<f64>(z, hsum64(s3), 24);
+  store<f64>(z + stride, hsum64(s1));
+  store<f64>(z + 2 * stride, hsum64(s2));
+  store<f64>(z + 3 * stride, hsum64(s3));
 }
 
 /** The same for a SIMD vector of a matrix's columns, or two if `isWide`. */
@@ -104,14 +98,20 @@ export function rows_multiply(
     return;
   }
   const factor = f64x2.splat(<f64>scale);
-  for (const last = end - 16; directory < end; directory += 64) {
+  const last = end - 16;
+  if (width == 1) {
+    // A row from each quarter: the processor prefetches four long streams better than many short ones.
+    const quarter = <usize>((count + 3) >> 2) << 4;
+    for (let at: usize = 0; at < quarter; at += 16, directory += 16) {
+      const b = load<usize>(min(directory + quarter, last)), c = load<usize>(min(directory + 2 * quarter, last));
+      multiplyFour(d, load<usize>(directory), b, c, load<usize>(min(directory + 3 * quarter, last)), V, quarter >> 1, Z + (at >> 1));
+    }
+    for (const next = Z + 2 * quarter; Z < next; Z += 16) v128.store(Z, madd64(factor, v128.load(Z), v128.load64_splat(bias)));
+    return;
+  }
+  for (; directory < end; directory += 64) {
     const a = load<usize>(directory), b = load<usize>(min(directory + 16, last));
     const c = load<usize>(min(directory + 32, last)), e = load<usize>(min(directory + 48, last));
-    if (width == 1) {
-      multiplyFour(d, a, b, c, e, V, Z);
-      for (const next = Z + 32; Z < next; Z += 8) store<f64>(Z, <f64>scale * load<f64>(Z) + load<f64>(bias));
-      continue;
-    }
     multiplyFourByMatrix<f64>(d, rowBytes, a, b, c, e, V, Z);
     for (let i = 0; i < 4; i++) {
       for (let k: usize = 0; k < rowBytes; k += 16, Z += 16) v128.store(Z, madd64(factor, v128.load(Z), v128.load(bias + k)));
@@ -224,14 +224,74 @@ function addToIntercepts(count: i32, rowBytes: usize, U: usize, bias: usize): vo
   }
 }
 
+/** The sums of the lanes of four vectors. */
+// @ts-ignore: decorator
+@inline
+function sumLanes(a: v128, b: v128, c: v128, e: v128): v128 {
+  const ab = f32x4.add(v128.shuffle<f32>(a, b, 0, 4, 1, 5), v128.shuffle<f32>(a, b, 2, 6, 3, 7));
+  const ce = f32x4.add(v128.shuffle<f32>(c, e, 0, 4, 1, 5), v128.shuffle<f32>(c, e, 2, 6, 3, 7));
+  return f32x4.add(v128.shuffle<f64>(ab, ce, 0, 2), v128.shuffle<f64>(ab, ce, 1, 3));
+}
+
+/** g += Σ h_i (x_i·v + bias) x_i over the rows a, b, c and e. Returns the sum of their factors. */
+function addFourProducts(
+  d: i32, scale: f32, h: v128, bias: f32, a: usize, b: usize, c: usize, e: usize, v: usize, g: usize,
+): f64 {
+  // A row's padding may hold other targets.
+  const tail = <usize>((d - 1) & ~3) << 2, mask = i32x4.le_s(i32x4(0, 1, 2, 3), i32x4.splat((d - 1) & 3)), t = v128.load(v + tail);
+  let s0 = v128.and(mask, f32x4.mul(v128.load(a + tail), t)), s1 = v128.and(mask, f32x4.mul(v128.load(b + tail), t));
+  let s2 = v128.and(mask, f32x4.mul(v128.load(c + tail), t)), s3 = v128.and(mask, f32x4.mul(v128.load(e + tail), t));
+  for (let j: usize = 0; j < tail; j += 16) {
+    const w = v128.load(v + j);
+    s0 = mulAdd<f32>(v128.load(a + j), w, s0);
+    s1 = mulAdd<f32>(v128.load(b + j), w, s1);
+    s2 = mulAdd<f32>(v128.load(c + j), w, s2);
+    s3 = mulAdd<f32>(v128.load(e + j), w, s3);
+  }
+  const z = f32x4.mul(h, mulAdd<f32>(f32x4.splat(scale), sumLanes(s0, s1, s2, s3), f32x4.splat(bias)));
+  const u = f32x4.mul(f32x4.splat(scale), z);
+  const u0 = v128.shuffle<f32>(u, u, 0, 0, 0, 0), u1 = v128.shuffle<f32>(u, u, 1, 1, 1, 1);
+  const u2 = v128.shuffle<f32>(u, u, 2, 2, 2, 2), u3 = v128.shuffle<f32>(u, u, 3, 3, 3, 3);
+  for (let j: usize = 0; j <= tail; j += 16) {
+    const first = mulAdd<f32>(v128.load(a + j), u0, f32x4.mul(v128.load(b + j), u1));
+    const sum = mulAdd<f32>(v128.load(c + j), u2, mulAdd<f32>(v128.load(e + j), u3, first));
+    v128.store(g + j, f32x4.add(v128.load(g + j), sum));
+  }
+  return hsum64(f64x2.add(low64(z), high64(z)));
+}
+
+/** hessian_multiply_f32 for one output, by quarters as in rows_multiply. Returns the intercept's product. */
+function multiplyHessianVector(count: usize, directory: usize, d: i32, scale: f32, H: usize, v: usize, bias: f32, g: usize): f64 {
+  let sum: f64 = 0;
+  const quarter = count >> 2, step = quarter << 4;
+  for (let i: usize = 0; i < quarter; i++) {
+    const row = directory + (i << 4), at = H + (i << 3);
+    const low = v128.load64_lane(at + (step >> 1), v128.load64_zero(at), 1);
+    const high = v128.load64_lane(at + step + (step >> 1), v128.load64_zero(at + step), 1);
+    const h = v128.shuffle<f64>(f32x4.demote_f64x2_zero(low), f32x4.demote_f64x2_zero(high), 0, 2);
+    const b = load<usize>(row + step), c = load<usize>(row + 2 * step), e = load<usize>(row + 3 * step);
+    sum += addFourProducts(d, scale, h, bias, load<usize>(row), b, c, e, v, g);
+  }
+  for (let i = quarter << 2; i < count; i++) {
+    const a = load<usize>(directory + (i << 4));
+    sum += addFourProducts(d, scale, f32x4.demote_f64x2_zero(v128.load64_zero(H + (i << 3))), bias, a, a, a, a, v, g);
+  }
+  return sum;
+}
+
 /**
- * G += Xᵀ H X V for dense f32 rows and several outputs, in f32 and so more than twice as fast. The rows of V and G are
- * f32, padded to a multiple of 4; only their intercepts stay f64, at `bias` and `biasSums`. H as in curvature_multiply.
- * work: 64 · width bytes, and room for four entries of the row index.
+ * G += Xᵀ H X V for dense f32 rows, in f32 and so more than twice as fast. V and G are f32, and they or, with several
+ * outputs, their rows are padded to a multiple of 4. Only their intercepts stay f64, at `bias` and `biasSums`.
+ * H as in curvature_multiply. work: 64 · width bytes, and room for four entries of the row index.
  */
 export function hessian_multiply_f32(
   count: i32, directory: usize, d: i32, scale: f32, width: i32, H: usize, V: usize, bias: usize, G: usize, biasSums: usize, work: usize,
 ): void {
+  if (width == 1) {
+    const sum = multiplyHessianVector(count, directory, d, scale, H, V, <f32>load<f64>(bias), G);
+    store<f64>(biasSums, load<f64>(biasSums) + sum);
+    return;
+  }
   const wide = <usize>width << 3, rowBytes = ((wide >> 1) + 8) & ~15, narrow = work + 64, Z = narrow + (rowBytes << 2);
   const factor = f64x2.splat(<f64>scale);
   for (; count > 0; count -= 4, directory += 64, H += wide << 2) {
@@ -253,6 +313,18 @@ export function hessian_multiply_f32(
     }
     addFourToMatrix<f32>(false, d, rowBytes, scale, work, narrow, G);
   }
+}
+
+/** Adds the f32 `sums`, whose rows are padded to a multiple of 4, to the f64 matrix G, and clears them. */
+export function sums_widen(height: i32, length: i32, sums: usize, G: usize): void {
+  const rowBytes = <usize>((length + 3) & ~3) << 2;
+  for (let i = 0, row = sums; i < height; i++, row += rowBytes) {
+    let at = row;
+    for (; at < row + (<usize>(length & ~1) << 2); at += 8, G += 16) v128.store(G, f64x2.add(v128.load(G), loadTwo(at)));
+    if (length & 1) store<f64>(G, load<f64>(G) + <f64>load<f32>(at));
+    G += <usize>(length & 1) << 3;
+  }
+  memory.fill(sums, 0, <usize>height * rowBytes);
 }
 
 /**

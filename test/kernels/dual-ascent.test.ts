@@ -156,9 +156,14 @@ onEveryBuild('dual_moments: weighted sums of norms, costs, labels and columns', 
     costs.forEach((c, i) => listRowPairs(rows, i).forEach(([j, x]) => (columns[j]! += c * x * x)));
     const labels = sumBy(upTo(count), (i) => costs[i]! * rows.targets[i]!);
     for (const stiffness of [0, zeros(d)]) {
-      const sums = zeros(6);
+      const sums = zeros(8);
       callKernel(lab, 'dual_moments', { isRegression: true, stiffness, sums }, operands);
-      allClose(lab.f64(sums, 3), [sumBy(columns), sumBy([...costs]), labels], bound, 'sums');
+      allClose(
+        lab.f64(sums, 4),
+        [sumBy(columns), sumBy([...costs]), labels, sumBy([...costs], (c) => c * c)],
+        bound,
+        'sums',
+      );
       if (stiffness) allClose(lab.f32(stiffness, d), columns, bound, 'columns');
     }
   }

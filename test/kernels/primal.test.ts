@@ -122,6 +122,36 @@ onEveryBuild('hessian_multiply_f32: Xᵀ H X V, and the padding stays 0', (lab) 
   }
 });
 
+onEveryBuild('hessian_multiply_f32: Xᵀ H X v for one output', (lab) => {
+  for (const { rows, kind, count, d, x, label } of listRows(lab)) {
+    if (kind !== 'f32' || d === 0) continue;
+    const [h, v] = [positive(count, 1), noise(d + 1, 2, 0.5 / (d + 1))];
+    const narrow = Float32Array.from({ length: align(d, 4) }, (_, j) => (j < d ? v[j]! : NaN));
+    const [G, biasSums] = [lab.output(narrow), lab.output(v.slice(d))];
+    const inputs = { H: lab.input(h), V: lab.input(narrow), bias: lab.input(v.slice(d)) };
+    call(lab, 'hessian_multiply_f32', { ...rows, ...inputs, width: 1, G, biasSums });
+    const u = h.map((curvature, i) => curvature * sumOver(d + 1, (j) => x(i, j) * v[j]!));
+    const want = v.map((before, j) => before + sumOver(count, (i) => x(i, j) * u[i]!));
+    allClose(
+      [...lab.f32(G, d), ...lab.f64(biasSums, 1)],
+      want,
+      boundSum(count + d + 1, U32),
+      label,
+    );
+  }
+});
+
+onEveryBuild('sums_widen: adds padded f32 rows to f64 ones, and clears them', (lab) => {
+  const [sums, G] = [
+    lab.output(Float32Array.from(upTo(8))),
+    lab.output(new Float64Array(6).fill(0.5)),
+  ];
+  lab.kernels.sums_widen(2, 3, sums, G);
+  same(lab.f64(G, 6), [0.5, 1.5, 2.5, 4.5, 5.5, 6.5], 'sums');
+  same(lab.f32(sums, 8), new Float32Array(8), 'cleared');
+  lab.check('sums_widen');
+});
+
 onEveryBuild('rows_keep_nonzero: drops the rows of 0 and −0, and keeps the order', (lab) => {
   for (const { columns: count, width, label } of listFeatureShapes(lab)) {
     const value: Cell = (i, k) => (i % 3 !== 2 && k === i % width ? i - 3.5 : i % 2 ? -0 : 0);
@@ -347,54 +377,64 @@ onEveryBuild(
       { count: 0, d: 3 },
       { count: 1, d: 1 },
       { count: 7, d: 87 },
-      { count: panelShape.depth, d: 6 },
     ];
-    for (const { rows, kind, count, d, x, label } of listRows(lab, shapes)) {
-      const listed = upTo(d).filter((j) => j % 5 !== 1);
-      const [u, m] = [positive(count, 1), kind === 'csr' ? new Float64Array(d) : positive(d, 2)];
-      const [U, centre, features] = [
-        lab.input(u),
-        lab.input(m),
-        lab.input(Int32Array.from(listed)),
-      ];
-      const slots = lab.input(Int32Array.from(upTo(d), (j) => listed.indexOf(j)));
-      const centred: Cell = (i, a) => (a < listed.length ? x(i, listed[a]!) - m[a]! : 0);
-      const middle = (listed.length >> 3) << 2;
-      for (const [first, last] of [
-        [0, middle],
-        [middle, listed.length],
-      ] as const) {
-        const stride = align(last, 4);
-        const before = noise((stride - first) * stride, 3);
-        const [G, panel] = [lab.output(before), lab.output(stride * panelShape.rowBytes)];
-        if (kind === 'csr')
-          call(lab, 'gram_add_sparse', { ...rows, U, slots, first, last, stride, G });
-        else {
-          for (let filled = 0; filled < count; filled += 3) {
-            const part = {
-              count: Math.min(3, count - filled),
-              directory: rows.directory + 16 * filled,
-              U: U + 8 * filled,
-            };
-            call(lab, 'panel_append', {
-              ...rows,
-              ...part,
-              order: last,
-              features,
-              centre,
-              filled,
-              panel,
-            });
+    for (const size of [4, 8])
+      for (const { rows, kind, count, d, x, label } of listRows(lab, [
+        ...shapes,
+        { count: panelShape.valueBytes / size, d: 6 },
+      ])) {
+        const listed = upTo(d).filter((j) => j % 5 !== 1);
+        const [u, m] = [positive(count, 1), kind === 'csr' ? new Float64Array(d) : positive(d, 2)];
+        const [U, centre, features] = [
+          lab.input(u),
+          lab.input(m),
+          lab.input(Int32Array.from(listed)),
+        ];
+        const slots = lab.input(Int32Array.from(upTo(d), (j) => listed.indexOf(j)));
+        const centred: Cell = (i, a) => (a < listed.length ? x(i, listed[a]!) - m[a]! : 0);
+        const middle = (listed.length >> 3) << 2;
+        for (const [first, last] of [
+          [0, middle],
+          [middle, listed.length],
+        ] as const) {
+          const stride = align(last, 4);
+          const before = noise((stride - first) * stride, 3);
+          const [G, panel] = [lab.output(before), lab.output(stride * panelShape.rowBytes)];
+          if (kind === 'csr')
+            call(lab, 'gram_add_sparse', { ...rows, U, slots, first, last, stride, G });
+          else {
+            for (let filled = 0; filled < count; filled += 3) {
+              const part = {
+                count: Math.min(3, count - filled),
+                directory: rows.directory + 16 * filled,
+                U: U + 8 * filled,
+              };
+              call(lab, 'panel_append', {
+                ...rows,
+                ...part,
+                order: last,
+                features,
+                centre,
+                filled,
+                size,
+                panel,
+              });
+            }
+            lab.kernels.panel_square(first, last, count, size, panel, stride, G);
           }
-          lab.kernels.panel_square(first, last, count, panel, stride, G);
+          lab.f64(G, before.length).forEach((got, at) => {
+            const [a, b] = [first + Math.floor(at / stride), at % stride];
+            const want = before[at]! + sumOver(count, (i) => u[i]! * centred(i, a) * centred(i, b));
+            if (b <= a)
+              close(
+                got,
+                want,
+                size === 4 ? boundSum(count + 3, U32) : boundSum(count + 1),
+                `${label} [${a}, ${b}]`,
+              );
+          });
         }
-        lab.f64(G, before.length).forEach((got, at) => {
-          const [a, b] = [first + Math.floor(at / stride), at % stride];
-          const want = before[at]! + sumOver(count, (i) => u[i]! * centred(i, a) * centred(i, b));
-          if (b <= a) close(got, want, boundSum(count + 1), `${label} [${a}, ${b}]`);
-        });
       }
-    }
   },
 );
 

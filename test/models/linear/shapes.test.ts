@@ -128,6 +128,20 @@ for (const [rows, columns] of [
   });
 }
 
+for (const scale of [1e-22, 1, 1e20]) {
+  test(`ridge is exact although its products start in f32 (values of about ${scale})`, async () => {
+    const drawn = draw(320, 300, 2);
+    const X = drawn.X.map((row) => row.map((x) => Math.fround(x * scale)));
+    const lambda = 1e-4 * scale ** 2;
+    const model = await new Svr({ lambda: 2 * lambda, tolerance: 1e-9, threads: 2 }).fit(
+      X,
+      drawn.y,
+    );
+    assert.ok(model.summary.passes < 10, `${model.summary.passes} iterations`);
+    assertClose(model.coefficients, solveRidge(X, drawn.y, lambda), 1e-3);
+  });
+}
+
 test('svm and svr need no iteration when they start from their solution', async () => {
   const { X, y } = draw(400, 30);
   const classes = y.map((value) => Number(value > 0));

@@ -68,7 +68,7 @@ export function createRowReader(
     open: (range) => void writeRowIndex(tools, data, range, entryAddress(range)),
     blocks: (range) => ({
       count: 1,
-      lease: () => ({ ...range, directory: entryAddress(range) }),
+      lease: () => ({ first: range.first, last: range.last, directory: entryAddress(range) }),
       release: () => undefined,
     }),
     shuffle: (range, weights) =>

@@ -33,10 +33,10 @@ export function readColumn(
       if (storage === 'u8') values[row] = u8[block.x + i * stride + column]! * scale;
       else if (storage === 'f32') values[row] = f32[block.x / 4 + i * stride + column]!;
       else {
-        const end = i32[block.rowStart / 4 + i + 1]!;
-        for (let entry = i32[block.rowStart / 4 + i]!; entry < end; entry++) {
-          if (i32[block.index / 4 + entry] === column) values[row] = f32[block.value / 4 + entry]!;
-        }
+        const start = i32[block.rowStart / 4 + i]!;
+        let entry = i32[block.rowStart / 4 + i + 1]! - 1;
+        while (entry >= start && i32[block.index / 4 + entry] !== column) entry -= 1;
+        if (entry >= start) values[row] = f32[block.value / 4 + entry]!;
       }
     }
   }

@@ -39,9 +39,9 @@ export const primalCosts: Costs = {
     bytes: 32 * columns * width,
     operations: 10 * columns * width,
   }),
-  panel_square({ first, last, depth }) {
+  panel_square({ first, last, depth, size }) {
     const cells = (last ** 2 - first ** 2) / 2;
-    return { bytes: 8 * last * depth + 16 * cells, operations: 2 * depth * cells };
+    return { bytes: size * last * depth + 16 * cells, operations: 2 * depth * cells };
   },
   factor_block({ first, last, left, right }) {
     // A cell in column j takes j multiply-adds. A block on the diagonal is a triangle.

@@ -7,6 +7,7 @@
 //
 // Block (a, b) of a G × G grid has the number a·G + b. Stratum t is the blocks (a, (a + t) mod G): no two share a row
 // part or a column part, so they may be updated at the same time, in any order, by any workers, with the same result.
+import { upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { PushContext, ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
@@ -48,7 +49,7 @@ type Topology = Pick<Setup<unknown>, 'hosts' | 'workers'>;
 export type Assignment = readonly (readonly number[])[];
 
 export const rangeItems = ({ first, last }: Range): readonly number[] =>
-  Array.from({ length: last - first }, (_, i) => first + i);
+  upTo(last - first).map((i) => first + i);
 
 /** The range of parts that a host has. It may be empty. */
 export function hostParts({ hosts, workers }: Topology, parts: number, host: number): Range {

@@ -61,8 +61,12 @@ const createProblem = (ctx: Driver, problem: number): ProblemState => ({
 
 function* computeMoments(ctx: Driver): Steps<Moments> {
   const { n, l2, curvature } = ctx.shape;
-  const { norms, costs, labels } = yield* openPartitions(ctx);
-  const scale = { meanNorm: norms / n, condition: (curvature * norms) / (n * l2) };
+  const { norms, costs, labels, costSquares } = yield* openPartitions(ctx);
+  const scale = {
+    meanNorm: norms / n,
+    condition: (curvature * norms) / (n * l2),
+    unevenness: (n * costSquares) / costs ** 2 || 1,
+  };
   if (!ctx.options.intercept || costs === 0) return { ...scale, boost: 0, intercept: 0 };
   // A larger B² balances the duals sooner, but shortens their steps, unless the penalty is strong.
   const boost = Math.max(0.09 * norms, (0.005 * n * l2) / curvature) / costs;
@@ -79,7 +83,10 @@ function* startProblems(ctx: Driver, problems: readonly ProblemState[], moments:
   const { n, d, outputs } = ctx.shape;
   yield* loadProblems(ctx, { first: problems[0]!.cursor.problem, intercept: moments.intercept });
   if (ctx.options.from !== undefined) yield* measurePrimal(ctx, problems);
-  const outlook = { condition: moments.condition, rowsPerWeight: n / (d * outputs) };
+  const outlook = {
+    condition: moments.condition * moments.unevenness,
+    rowsPerWeight: n / (d * outputs),
+  };
   if (countMaxPasses(ctx) <= 0 || isHopeless(outlook, ctx.options.budget))
     return yield* abandon(ctx, problems);
   for (const state of problems) state.status = 'running';

@@ -81,8 +81,12 @@ export type Round = Readonly<Record<'pass' | 'round' | 'rounds', number>> & {
 /** Orders the groups of a block. `select` writes the rows of some of the round's steps to a batch. */
 function orderBlock(
   ctx: Worker,
-  { block, prng, ...part }: Part & { readonly block: RowBlock; readonly prng: Prng },
-  { round, rounds }: Omit<Round, 'pass'>,
+  part: Part,
+  {
+    block,
+    prng,
+    share: { round, rounds },
+  }: { readonly block: RowBlock; readonly prng: Prng; readonly share: Omit<Round, 'pass'> },
 ) {
   const { dual_select } = ctx.kernels;
   const { n, width, replicas } = ctx.shape;
@@ -112,7 +116,11 @@ function* leaseBlocks(ctx: Worker, part: Part, { pass, round, rounds, isMixed }:
     const share = { round: round * partitions + part.partition, rounds: rounds * partitions };
     yield upTo(partitions).map((partition) => {
       const { prng, source } = open(partition);
-      return orderBlock(ctx, { ...part, partition, prng, block: source.lease(0) }, share);
+      return orderBlock(
+        ctx,
+        { problem: part.problem, partition },
+        { prng, block: source.lease(0), share },
+      );
     });
     return;
   }
@@ -121,7 +129,7 @@ function* leaseBlocks(ctx: Worker, part: Part, { pass, round, rounds, isMixed }:
   for (const resident of ranges(source.count, Math.ceil(source.count / residentBlocks))) {
     const blocks = rangeItems(resident).map((i) => (a * i + c) % source.count);
     yield blocks.map((i) =>
-      orderBlock(ctx, { ...part, prng, block: source.lease(i) }, { round, rounds }),
+      orderBlock(ctx, part, { prng, block: source.lease(i), share: { round, rounds } }),
     );
     for (const block of blocks) source.release(block);
   }
@@ -134,7 +142,7 @@ type Step = Readonly<Record<'limit' | 'inset' | 'inverse' | 'rate' | 'boost', nu
 /** Takes a step for each row of a round. `visits` is their number; the other sums are those of the kernels. */
 export function ascendRows(ctx: Worker, round: Part & Round, step: Step) {
   const { problem, partition, pass } = round;
-  const operands = Object.assign(prepareOperands(ctx, problem), step);
+  const operands = Object.assign(prepareOperands(ctx, problem), { count: 0 });
   const { storage, batch, sums } = operands;
   const family = ctx.shape.width === 1 ? 'scalar' : ctx.shape.isSmooth ? 'softmax' : 'crammer';
   const kernel = `dual_${family}_ascend` as const;
@@ -143,7 +151,8 @@ export function ascendRows(ctx: Worker, round: Part & Round, step: Step) {
   const flush = () => {
     ctx.poll();
     ctx.kernels.dual_shuffle(storage, count, prng.below(2 ** 30), batch);
-    callKernel(ctx, kernel, { count }, operands);
+    operands.count = count;
+    callKernel(ctx, kernel, step, operands);
     visits += count;
     count = 0;
   };

@@ -43,9 +43,11 @@ export type ProblemState = {
 
 /**
  * `meanNorm`: the rows' mean c ‖x‖². `condition`: see progress.ts. `boost`: B², or 0 without intercepts. `intercept`: its
- * initial value.
+ * initial value. `unevenness`: mean(c²) / mean(c)², by which the heavy rows are worse conditioned than the mean.
  */
-export type Moments = Readonly<Record<'meanNorm' | 'condition' | 'boost' | 'intercept', number>>;
+export type Moments = Readonly<
+  Record<'meanNorm' | 'condition' | 'unevenness' | 'boost' | 'intercept', number>
+>;
 
 /** `value`: the objective as far as the last pass has seen it. `visits`: the work of all passes, in rows. */
 export type Advance = Pick<Cursor, 'passes' | 'limit' | 'imbalance'> &

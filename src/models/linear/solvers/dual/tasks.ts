@@ -55,8 +55,8 @@ export const openPartitions = solver.task(
     scan(({ count, directory, weights: costs }) => {
       callKernel(ctx, 'dual_moments', { count, directory, costs }, operands);
     });
-    const [norms = 0, costs = 0, labels = 0] = operands.sums;
-    return { norms, costs, labels };
+    const [norms = 0, costs = 0, labels = 0, costSquares = 0] = operands.sums;
+    return { norms, costs, labels, costSquares };
   },
 );
 

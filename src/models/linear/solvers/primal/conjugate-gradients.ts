@@ -4,12 +4,10 @@ import { axpy, copy, dot } from '../../../core/solver/vectors.ts';
 import { vectors } from './layout.ts';
 import { multiplyHessian } from './objective.ts';
 import { getInterceptRidge, precondition } from './preconditioner.ts';
-import { getPenalty, type Run } from './state.ts';
+import { getPenalty, type Precision, type Run } from './state.ts';
 
 /** Most products for one direction, which is also the longest time between two checkpoints. */
 const maxProducts = 500;
-
-type Precision = 'f32' | 'f64';
 
 /** `search` ← the preconditioned residual + β `search`, rounded as the rows will get it. */
 const updateSearch = vectors.update(
@@ -34,10 +32,10 @@ const addRidges = vectors.reduce('curvature', (ctx, shard, { l2, damping, interc
 });
 
 /** `product` ← H `search`. Returns their dot product. */
-export function* multiply(run: Run, precision: Precision = 'f64'): Steps<number> {
+export function* multiply(run: Run): Steps<number> {
   const { ctx, state } = run;
   const { l1, l2 } = getPenalty(run);
-  yield* multiplyHessian(ctx, precision);
+  yield* multiplyHessian(ctx, state.progress.precision);
   state.products += 1;
   if (!ctx.options.intercept) vectors.intercepts(ctx, 'product').fill(0);
   const damping = l1 > 0 ? state.progress.damping : 0;
@@ -56,6 +54,8 @@ export type Iterate = {
   readonly products: number;
   /** The residual's norm under the preconditioner, relative to the first. */
   readonly ratio: number;
+  /** The fall of its logarithm per product, over the later half of them. */
+  readonly rate: number;
   /** The squared norm of the centred residual. */
   readonly squares: number;
   /** Decrease of the quadratic model so far. */
@@ -66,25 +66,23 @@ export type Iterate = {
 export function* runConjugateGradients(
   run: Run,
   isDone: (iterate: Iterate) => boolean,
-  precision: Precision = 'f64',
 ): Steps<Iterate> {
   const { ctx } = run;
   const first = yield* precondition(run);
   let [rho, beta] = [first.rho, 0];
-  let iterate: Iterate = { products: 0, ratio: 1, squares: first.squares, decrease: 0 };
+  let iterate: Iterate = { products: 0, ratio: 1, rate: 0, squares: first.squares, decrease: 0 };
+  const lowest = [1];
   while (rho > 1e-28 * first.rho && iterate.products < maxProducts) {
-    updateSearch(ctx, [beta, ctx.shape.isSharded ? precision : 'f64']);
-    const step = rho / (yield* multiply(run, precision));
+    updateSearch(ctx, [beta, ctx.shape.isSharded ? run.state.progress.precision : 'f64']);
+    const step = rho / (yield* multiply(run));
     if (!(step > 0 && step < Infinity)) break;
     advance(ctx, step);
     const { rho: next, squares } = yield* precondition(run);
     const [gain, ratio] = [(step * rho) / 2, Math.sqrt(Math.max(0, next) / first.rho)];
-    iterate = {
-      products: iterate.products + 1,
-      ratio,
-      squares,
-      decrease: iterate.decrease + gain,
-    };
+    const [products, half] = [lowest.length, lowest.length >> 1];
+    lowest.push(Math.min(ratio, lowest.at(-1)!));
+    const rate = Math.log(lowest[half]! / lowest[products]!) / (products - half);
+    iterate = { products, ratio, rate, squares, decrease: iterate.decrease + gain };
     if (isDone(iterate) || ctx.ending) break;
     [rho, beta] = [next, next / rho];
   }

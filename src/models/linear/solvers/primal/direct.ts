@@ -13,10 +13,18 @@ import type { Steps } from '../../../core/solver/solver.ts';
 import { axpy, clear, copy, dot } from '../../../core/solver/vectors.ts';
 import { computeFeatureGram, computeRowGram, estimateGramCost } from './gram.ts';
 import { solver, type Driver } from './layout.ts';
-import { getPenalty, type Run } from './state.ts';
+import { estimateProductCost } from './objective.ts';
+import { getPenalty, type Precision, type Run } from './state.ts';
 
-/** Relative to a diagonal entry: what is added against rounding, and the pivot below which a column is collinear. */
-const [jitter, rankTolerance] = [1e-12, 1e-10];
+/** Relative to its diagonal entry, the pivot below which a column is collinear. */
+const rankTolerance = 1e-10;
+
+/** The fraction of the diagonal that keeps a Gram matrix positive definite despite its rounding errors. */
+const computeJitter = (precision: Precision, order: number): number =>
+  precision === 'f32' ? 1e-7 * Math.sqrt(order) : 1e-12;
+
+/** Products that conjugate gradients spend on the rounding errors of an f32 Gram matrix. */
+const refinementProducts = 3;
 
 /** Columns of the factor that take one clock. */
 const blockColumns = 64;
@@ -52,7 +60,9 @@ const factorBelow = solver.parallelFor(
 );
 
 /** Factorizes the matrix + l2 I in place. Returns the function that solves with it. */
-function* factorize(ctx: Driver, matrix: Matrix, l2: number) {
+function* factorize(run: Run, matrix: Matrix) {
+  const [{ ctx }, { l2 }] = [run, getPenalty(run)];
+  const jitter = computeJitter(run.state.progress.precision, matrix.stride);
   const { gram, floors } = ctx.buffers;
   const { offset, stride } = matrix;
   for (let i = 0, cell = offset; i < stride; i++, cell += stride + 1) {
@@ -121,11 +131,25 @@ function* factorFeatures(run: Run): Steps<(x: Float64Array) => void> {
   const { columns, classes, width } = ctx.shape;
   const { l2 } = getPenalty(run);
   const [stride, features, rows] = [align(columns, 4), upTo(columns), countSampleRows(run)];
+  const { precision } = run.state.progress;
   const solvers: ((x: Float64Array) => void)[] = [];
   for (let output = 0; output < classes; output++) {
     const offset = output * stride ** 2;
-    yield* computeFeatureGram(ctx, ctx.buffers.gram.subarray(offset), { features, output, rows });
-    solvers.push(yield* factorize(ctx, { offset, stride }, l2));
+    yield* computeFeatureGram(ctx, ctx.buffers.gram.subarray(offset), {
+      features,
+      output,
+      rows,
+      precision,
+    });
+    solvers.push(yield* factorize(run, { offset, stride }));
+    // With a penalty, only the range or the rounding of f32 can lose a pivot.
+    if (
+      precision === 'f32' &&
+      features.some((j) => ctx.buffers.gram[offset + j * (stride + 1)] === 0)
+    ) {
+      run.state.progress.precision = 'f64';
+      return yield* factorFeatures(run);
+    }
   }
   const nullSpace = l2 > 0 ? [] : findNullSpace(ctx);
   const column = ctx.buffers.column.subarray(0, columns);
@@ -143,7 +167,7 @@ function* factorActiveRows(run: Run): Steps<(x: Float64Array) => void> {
   const { ctx } = run;
   const { l2 } = getPenalty(run);
   const count = yield* computeRowGram(ctx);
-  const solve = yield* factorize(ctx, { offset: 0, stride: align(count, 4) }, l2);
+  const solve = yield* factorize(run, { offset: 0, stride: align(count, 4) });
   const [d, y] = [ctx.shape.columns, ctx.buffers.column.subarray(0, count)];
   const rows = {
     storage: storageCode.f32,
@@ -165,16 +189,27 @@ function* factorActiveRows(run: Run): Steps<(x: Float64Array) => void> {
   };
 }
 
-/** The cheaper side, and its cost in multiply-adds: Infinity if neither fits into memory. */
+/** The cheapest side and precision, and their cost in multiply-adds: Infinity if no side fits into memory. */
 export function planFactor(run: Run) {
   const { ctx, point } = run;
   const { columns: d, classes, maxFeatures, maxRows } = ctx.shape;
   const m = point.active;
-  const gram = estimateGramCost(ctx, d, Math.min(m, countSampleRows(run)));
-  const byFeatures = maxFeatures > 0 ? classes * (gram + d ** 3 / 6) : Infinity;
+  const rows = Math.min(m, countSampleRows(run));
+  const planFeatures = (precision: Precision) => {
+    const factors = classes * (estimateGramCost(ctx, { order: d, rows, precision }) + d ** 3 / 6);
+    const refinement = precision === 'f32' ? refinementProducts * estimateProductCost(run) : 0;
+    return {
+      cost: maxFeatures > 0 ? factors + refinement : Infinity,
+      precision,
+      build: factorFeatures,
+    };
+  };
   // A solve over rows also multiplies by them twice, and a factor serves several solves.
   const byRows = m > 0 && m <= maxRows ? m * d * (m / 2 + 200) + m ** 3 / 6 : Infinity;
-  return byRows < byFeatures
-    ? { cost: byRows, build: factorActiveRows }
-    : { cost: byFeatures, build: factorFeatures };
+  return [
+    planFeatures('f64'),
+    planFeatures(run.state.progress.precision),
+    // Woodbury's formula divides the rounding errors by l2.
+    { cost: byRows, precision: 'f64' as const, build: factorActiveRows },
+  ].reduce((best, plan) => (plan.cost < best.cost ? plan : best));
 }

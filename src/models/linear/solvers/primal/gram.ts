@@ -8,6 +8,8 @@ import type { Chunk } from '../../../core/solver/partition.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { clear, copy } from '../../../core/solver/vectors.ts';
 import { sliceCells, solver, vectors, type Driver, type Rows, type Worker } from './layout.ts';
+import { elementBytes } from '../../../../engine/collectives/operations.ts';
+import type { Precision } from './state.ts';
 import { getMemory, locateRow, panel } from './row-state.ts';
 
 /** Rows whose curvature in `output` is below `spacing` are sampled. */
@@ -48,11 +50,13 @@ const sumBand = solver.task(
   {
     reads: ['features', 'slots', 'centre'],
     sums: 'band',
-    length: (_, { first, last }: Range & Sample) => align(last - first, 4) * align(last, 4),
+    length: (_, { first, last }: Range & Sample & { size: number }) =>
+      align(last - first, 4) * align(last, 4),
   },
   (ctx, rows, band) => {
     const { kernels, buffers, data } = ctx;
-    const { first, last } = band;
+    const { first, last, size } = band;
+    const depth = panel.valueBytes / size;
     const [stride, G] = [align(last, 4), rows.term.byteOffset];
     const { U, kept, panel: packed } = getMemory(ctx);
     const [features, centre, slots] = [
@@ -62,14 +66,14 @@ const sumBand = solver.task(
     ];
     let filled = 0;
     const flush = () => {
-      if (filled > 0) kernels.panel_square(first, last, filled, packed, stride, G);
+      if (filled > 0) kernels.panel_square(first, last, filled, size, packed, stride, G);
       filled = 0;
     };
     scanSample(ctx, rows, band, ({ storage, scale, work }, count) => {
       if (data.storage === 'csr')
         kernels.gram_add_sparse(count, kept, U, slots, first, last, stride, G, work);
       for (let i = 0; data.storage !== 'csr' && i < count;) {
-        const n = Math.min(count - i, panel.depth - filled);
+        const n = Math.min(count - i, depth - filled);
         kernels.panel_append(
           storage,
           n,
@@ -80,10 +84,11 @@ const sumBand = solver.task(
           features,
           centre,
           filled,
+          size,
           packed,
         );
         [i, filled] = [i + n, filled + n];
-        if (filled === panel.depth) flush();
+        if (filled === depth) flush();
       }
     });
     flush();
@@ -110,15 +115,14 @@ const sumSample = vectors.rowTask(
 /** Multiply-adds, or their equivalent in time, of a Gram matrix over `order` features and `rows` rows. */
 export function estimateGramCost(
   { shape, partitions }: Driver,
-  order: number,
-  rows: number,
+  { order, rows, precision }: { order: number; rows: number; precision: Precision },
 ): number {
   const { data, rowEntries } = shape;
   const bands = Math.ceil(order ** 2 / 2 / sliceCells);
   const perRow =
     data.storage === 'csr'
       ? 6 * Math.min(order, rowEntries) ** 2 + 12 * bands * rowEntries
-      : order * (order / 2 + 8 * bands);
+      : order * ((order * elementBytes[precision]) / 16 + 8 * bands);
   return (
     Math.min(rows, shape.rows) * perRow + 30 * bands * shape.rows + 3 * partitions * order ** 2
   );
@@ -131,7 +135,12 @@ export function estimateGramCost(
 export function* computeFeatureGram(
   ctx: Driver,
   G: Float64Array,
-  { features, output, rows }: { features: readonly number[]; output: number; rows: number },
+  {
+    features,
+    output,
+    rows,
+    precision,
+  }: { features: readonly number[]; output: number; rows: number; precision: Precision },
 ): Steps<void> {
   const { kernels, buffers, shape, data } = ctx;
   const { means, diagonal, search, cells, width } = vectors.view(ctx);
@@ -153,7 +162,7 @@ export function* computeFeatureGram(
   for (let first = 0; first < order;) {
     const height = (Math.sqrt(first ** 2 + 4 * sliceCells) - first) / 2;
     const last = Math.min(order, first + 4 * Math.floor(height / 4));
-    yield* sumBand(ctx, { first, last, output, spacing });
+    yield* sumBand(ctx, { first, last, output, spacing, size: elementBytes[precision] });
     const [bytes, to] = [align(last, 4) * 8, G.byteOffset + first * stride * 8];
     kernels.rows_repack(
       align(last - first, 4),
@@ -213,11 +222,11 @@ const squareActiveRows = solver.parallelFor('row-gram', (ctx, bands, order: numb
     align(Math.ceil(order * Math.sqrt(band / rowBands)), 4),
   );
   const G = clear(ctx, buffers.gram.subarray(first * stride, last * stride)).byteOffset;
-  const packed = getMemory(ctx).panel;
+  const [packed, maxDepth] = [getMemory(ctx).panel, panel.valueBytes / 8];
   arena.wipe(packed, last * panel.rowBytes);
-  for (let left = 0; first < last && left < shape.columns; left += panel.depth) {
+  for (let left = 0; first < last && left < shape.columns; left += maxDepth) {
     const [depth, from] = [
-      Math.min(panel.depth, shape.columns - left),
+      Math.min(maxDepth, shape.columns - left),
       buffers.activeRows.byteOffset + left * 4,
     ];
     for (let i = 0; i < Math.min(last, order); i++)
@@ -228,6 +237,7 @@ const squareActiveRows = solver.parallelFor('row-gram', (ctx, bands, order: numb
         top,
         Math.min(last, top + 128),
         depth,
+        8,
         packed,
         stride,
         G + (top - first) * stride * 8,

@@ -12,7 +12,7 @@ import { Solver } from '../../../core/solver/solver.ts';
 import { blockBytes } from '../../shared/block.ts';
 import type { LambdaOptions } from '../../shared/lambdas.ts';
 import { defineResultTable } from '../../shared/results.ts';
-import { countOutputs, hasMargin, type Problem } from '../problem.ts';
+import { countOutputs, hasMargin, isQuadratic, type Problem } from '../problem.ts';
 
 /** The result for one λ, or for one one-vs-rest class. Its gap is absolute. */
 export type PathResult = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonzeros'>;
@@ -33,6 +33,8 @@ export type PrimalOptions = Omit<Problem, 'lambda'> &
       readonly found: readonly PathResult[];
     };
     readonly isSharded: boolean;
+    /** Most values of a dense matrix. */
+    readonly maxCells: number;
   };
 
 /** The first `savedVectors` outlive an iteration. `anchor`: the weights at which the Hessian was factorized. */
@@ -53,19 +55,22 @@ export const savedVectors = 4;
 /** Values of a vector that is summed in slices: a band of a Gram matrix, or some of the final weights. */
 export const sliceCells = 1 << 19;
 
-/** Dense matrices may take a few times the data's memory, within these numbers of values. */
-const matrixCells = { min: 1 << 20, max: 1 << 26, onDisk: 1 << 21 } as const;
+/** Dense matrices may take a few times the data's memory, within these numbers of values. Out of core, `onDisk` are reserved. */
+export const matrixCells = { min: 1 << 20, max: 1 << 26, onDisk: 1 << 21 } as const;
 
 /** Most features in a Gram matrix for the L1 penalty. */
 export const maxWorkingSet = 4096;
 
 /** The largest Gram matrices that fit: over features, and over rows. */
-function planMatrices(data: Samples, { loss, alpha, isSharded }: PrimalOptions, classes: number) {
-  const { rows, columns, spill } = data;
-  const { min, max, onDisk } = matrixCells;
+function planMatrices(
+  data: Samples,
+  { loss, alpha, isSharded, maxCells }: PrimalOptions,
+  classes: number,
+) {
+  const { rows, columns } = data;
   const cells = isSharded
     ? 0
-    : Math.min(spill ? onDisk : max, Math.max(min, 4 * countEntries(data)));
+    : Math.min(maxCells, Math.max(matrixCells.min, 4 * countEntries(data)));
   const order = Math.floor(Math.sqrt(cells / classes));
   if (alpha > 0) return { maxFeatures: Math.min(columns, order, maxWorkingSet), maxRows: 0 };
   // Tall data has few rows with curvature only under a margin loss.
@@ -113,11 +118,11 @@ export function computeShape({ data, options, partitions, hosts }: Sizes) {
       !isSharded &&
       countEntries(data) <= 2 * matrixCells.max,
     hasMultipliers: hasMargin(loss),
-    /** A softmax rarely needs a line search, and its scores could outgrow the data. Out of core, only the latest are kept. */
-    scoreCopies: loss.kind === 'softmax' ? 0 : data.spill ? 1 : 2,
+    /** Squares and a softmax rarely need a line search. Out of core, only the latest scores are kept. */
+    scoreCopies: loss.kind === 'softmax' || isQuadratic(loss) ? 0 : data.spill ? 1 : 2,
     solutions: Math.max(problems, path),
     /** A chunk stays in the cache between its two products. */
-    chunkRows: align(Math.ceil(2 ** 16 / (rowEntries + 4 * width + 16)), 4),
+    chunkRows: align(Math.ceil(2 ** 18 / (rowEntries + 16 * width + 32)), 4),
   };
 }
 export type Shape = ReturnType<typeof computeShape>;

@@ -1,7 +1,8 @@
 // The direction of a truncated Newton method (Lin, Weng and Keerthi 2008), for objectives without an L1 penalty.
 //
 // Conjugate gradients start with the diagonal as preconditioner. When their observed rate of convergence predicts more
-// work than a factorization takes, they continue with the factor. Work is counted in multiply-adds.
+// work than a factorization takes, they continue with the factor: first of an f32 Gram matrix, then of an f64 one.
+// Work is counted in multiply-adds.
 import type { Steps } from '../../../core/solver/solver.ts';
 import { axpy, clear } from '../../../core/solver/vectors.ts';
 import { isQuadratic } from '../problem.ts';
@@ -9,24 +10,14 @@ import { boundSmoothGap, getTarget, type Certificate } from './certificate.ts';
 import { runConjugateGradients, type Iterate } from './conjugate-gradients.ts';
 import { planFactor } from './direct.ts';
 import { vectors } from './layout.ts';
+import { estimateProductCost } from './objective.ts';
 import { updateDiagonal, updateFactor } from './preconditioner.ts';
 import { getPenalty, isSmoothed, type Run } from './state.ts';
 
-/** The time of a Hessian-vector product, in the multiply-adds of a matrix product. The constant is a clock. */
-export function estimateProductCost({ ctx, point }: Run): number {
-  const { data, rows, columns, rowEntries, width } = ctx.shape;
-  const perEntry = data.storage === 'csr' ? 12 + 4 * width : 4.5 + 1.5 * width;
-  return (
-    point.active * rowEntries * perEntry +
-    width * (30 * rows + (30 + 5 * ctx.partitions) * columns) +
-    1e6
-  );
-}
-
 /** The forcing term: a direction is only as accurate as the last quadratic model was (Eisenstat and Walker 1996). */
 function chooseAccuracy(run: Run, norm: number): number {
-  const { gradientNorm, predictedNorm } = run.state.progress;
-  if (isQuadratic(run.ctx.options.loss)) return 1e-7;
+  const { gradientNorm, predictedNorm, precision } = run.state.progress;
+  if (isQuadratic(run.ctx.options.loss)) return precision === 'f32' ? 1e-6 : 1e-7;
   const disagreement = gradientNorm > 0 ? Math.abs(norm - predictedNorm) / gradientNorm : 1;
   return Math.max(1e-3, Math.min(0.15, 0.5 * disagreement));
 }
@@ -47,7 +38,8 @@ function* refreshPreconditioner(run: Run, factorCost: number): Steps<boolean> {
   const { preconditioner, lastProducts, credit } = run.state.progress;
   const isNew = preconditioner === 'none';
   if (!isNew && isQuadratic(run.ctx.options.loss)) return true;
-  const advance = getPenalty(run).l2 === 0 ? leastSquaresProducts : isNew ? factoredProducts : 0;
+  const advance =
+    getPenalty(run).l2 === 0 ? leastSquaresProducts : isNew ? 2 * factoredProducts : 0;
   const shouldFactor = Math.max(credit, advance) >= factorCost;
   const hasAged = isNew || (preconditioner === 'diagonal' && lastProducts > 2 * factoredProducts);
   if (hasAged || shouldFactor) yield* updateDiagonal(run);
@@ -72,47 +64,53 @@ function computeRemainder(
 }
 
 /** Extrapolates the products still needed. The rate of a short run says little, because convergence is superlinear. */
-function projectProducts({ products, ratio }: Iterate, remainder: number): number {
-  const linear = Math.log(remainder) / Math.max(0, -Math.log(ratio));
-  return products * Math.max(1, Math.min(linear, Math.max(2, products / 16)));
+function projectProducts({ products, rate }: Iterate, remainder: number): number {
+  const linear = Math.log(remainder) / (rate * products);
+  return products * Math.max(1, Math.min(linear, Math.max(2, (products / 24) ** 2)));
 }
 
 export function* computeNewtonDirection(run: Run, { squares }: Certificate): Steps<void> {
   const { ctx } = run;
   const { progress } = run.state;
   const { credit } = progress;
+  // Rounding errors would lead away from the minimum-norm solution, and hide the flat directions of a smoothed loss.
+  if (getPenalty(run).l2 === 0 || isSmoothed(run)) progress.precision = 'f64';
   const factorCost = 1 + planFactor(run).cost / estimateProductCost(run);
-  const isCurrent = yield* refreshPreconditioner(run, factorCost);
-  const hasFactor = progress.preconditioner === 'factor';
+  let isCurrent = yield* refreshPreconditioner(run, factorCost);
+  const hadFactor = progress.preconditioner === 'factor';
+  const hasNewFactor = () => isCurrent && progress.preconditioner === 'factor';
   const accuracy = chooseAccuracy(run, Math.sqrt(squares));
   const directionsPerFactor = isQuadratic(ctx.options.loss) || isSmoothed(run) ? 1 : 2;
+  let [decrease, isSlow] = [0, false];
   const judge = (iterate: Iterate) => {
-    const remainder = computeRemainder(run, accuracy, iterate);
+    const remainder = computeRemainder(run, accuracy, {
+      ...iterate,
+      decrease: decrease + iterate.decrease,
+    });
     if (remainder <= 1) return 'done';
-    if ((isCurrent && hasFactor) || iterate.products <= factoredProducts) return 'open';
+    // Only more precision can improve a new factor, and only that of a single output is the whole Hessian.
+    if (hasNewFactor())
+      return progress.precision === 'f32' &&
+        ctx.shape.classes === 1 &&
+        iterate.products > factorCost
+        ? 'slow'
+        : 'open';
+    if (iterate.products <= factoredProducts) return 'open';
     const saved = directionsPerFactor * (projectProducts(iterate, remainder) - factoredProducts);
     return saved > factorCost ? 'slow' : 'open';
   };
   startDirection(ctx);
-  // A factor would amplify the rounding errors of f32.
-  const isRough = accuracy >= 1e-3 && !hasFactor && progress.idle === 0 && !isSmoothed(run);
-  let end = yield* runConjugateGradients(
-    run,
-    (it) => judge(it) !== 'open',
-    isRough ? 'f32' : 'f64',
-  );
-  const isSlow = judge(end) === 'slow';
-  if (isSlow) {
+  let end: Iterate;
+  while (
+    judge((end = yield* runConjugateGradients(run, (it) => judge(it) !== 'open'))) === 'slow'
+  ) {
+    if (hasNewFactor()) progress.precision = 'f64';
     if (!isCurrent) yield* updateDiagonal(run);
     yield* updateFactor(run);
-    const { decrease } = end;
-    end = yield* runConjugateGradients(
-      run,
-      (it) => judge({ ...it, decrease: decrease + it.decrease }) === 'done',
-    );
+    [decrease, isCurrent, isSlow] = [decrease + end.decrease, true, true];
   }
   const excess = Math.max(0, end.products - factoredProducts);
-  if (!hasFactor && !isSlow) progress.credit = directionsPerFactor * excess;
+  if (!hadFactor && !isSlow) progress.credit = directionsPerFactor * excess;
   // A smoothed loss needs a new factor for each direction, so the diagonal gets another try now and then.
   else if (isSmoothed(run)) progress.credit = isSlow ? 2 * factorCost : 0.8 * credit;
   else progress.credit += excess;

@@ -13,6 +13,7 @@ import {
   isSmoothed,
   lossSumNames,
   type LossSums,
+  type Precision,
   type Run,
 } from './state.ts';
 
@@ -138,34 +139,34 @@ function scanActive(
   });
 }
 
+/** Sums in f32 lose digits, so they move to f64 after this many rows. */
+const narrowRows = 2048;
+
 function multiplyInF32(ctx: Worker, rows: Rows, { d, input, terms }: RowVectors): void {
-  const [{ kernels }, { width }, { U, kept, work, narrow: V }] = [ctx, ctx.shape, getMemory(ctx)];
+  const [{ arena, kernels }, { width }, { U, kept, work, narrow: V }] = [
+    ctx,
+    ctx.shape,
+    getMemory(ctx),
+  ];
   const bytes = countNarrowBytes(ctx.shape);
-  const [G, stride, from, to] = [V + bytes, bytes / d / 4, input.byteOffset, terms[0]!.byteOffset];
-  ctx.arena.wipe(V, 2 * bytes);
-  kernels.weights_narrow(d, width, width * 8, from, stride * 4, V);
-  scanActive(ctx, rows, ({ scale }, n) => {
-    kernels.hessian_multiply_f32(
-      n,
-      kept,
-      d,
-      scale,
-      width,
-      U,
-      V,
-      from + d * width * 8,
-      G,
-      to + d * width * 8,
-      work,
-    );
+  const [G, from, to, bias] = [V + bytes, input.byteOffset, terms[0]!.byteOffset, d * width * 8];
+  const [height, length] = width > 1 ? [d, width] : [1, d];
+  arena.wipe(V, 2 * bytes);
+  kernels.weights_narrow(height, length, length * 8, from, bytes / height, V);
+  let pending = 0;
+  scanActive(ctx, rows, ({ scale, row, count }, n) => {
+    kernels.hessian_multiply_f32(n, kept, d, scale, width, U, V, from + bias, G, to + bias, work);
+    pending += n;
+    if (pending < narrowRows && row + count < rows.last) return;
+    kernels.sums_widen(height, length, G, to);
+    pending = 0;
   });
-  kernels.weights_transfer(0, d, width, width, 0, 0, to, stride, G);
 }
 
 /** `product` ← the Hessian of the loss times `search`. */
 export const multiplyHessian = vectors.rowTask(
   'hessian',
-  { reads: 'search', sums: ['product'], precision: (precision: 'f32' | 'f64') => precision },
+  { reads: 'search', sums: ['product'], precision: (precision: Precision) => precision },
   (ctx, rows, { d, input, terms }, precision) => {
     if (precision === 'f32' && countNarrowBytes(ctx.shape) > 0)
       return multiplyInF32(ctx, rows, { d, input, terms });
@@ -178,6 +179,19 @@ export const multiplyHessian = vectors.rowTask(
     });
   },
 );
+
+/** The time of a Hessian-vector product, in the multiply-adds of a matrix product. The constant is a clock. */
+export function estimateProductCost({ ctx, point, state }: Run): number {
+  const { data, rows, columns, rowEntries, width } = ctx.shape;
+  const isNarrow = state.progress.precision === 'f32' && data.storage === 'f32';
+  const perEntry =
+    data.storage === 'csr' ? 12 + 4 * width : isNarrow ? 1.5 + 1.2 * width : 4.5 + 1.5 * width;
+  return (
+    point.active * rowEntries * perEntry +
+    width * (30 * rows + (30 + 5 * ctx.partitions) * columns) +
+    1e6
+  );
+}
 
 /** `means` ← Σ h x, and `diagonal` ← Σ h x². */
 export const sumMoments = vectors.rowTask(

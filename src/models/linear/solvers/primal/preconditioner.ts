@@ -70,7 +70,10 @@ export function* updateFactor(run: Run): Steps<void> {
   const { progress } = run.state;
   const { weights, anchor } = vectors.view(run.ctx);
 
-  run.solveFactor = yield* planFactor(run).build(run);
+  const { precision, build } = planFactor(run);
+  // An f64 factor would amplify the rounding errors of f32 products.
+  progress.precision = precision;
+  run.solveFactor = yield* build(run);
   copy(run.ctx, weights, anchor);
   progress.preconditioner = 'factor';
   progress.anchorSigma = progress.sigma;
@@ -86,7 +89,9 @@ export function* restoreFactor(run: Run): Steps<void> {
   copy(ctx, weights, previous);
   copy(ctx, anchor, weights);
   yield* evaluate(run);
-  yield* updateFactor(run);
+  // The run may have less memory now.
+  if (planFactor(run).cost < Infinity) yield* updateFactor(run);
+  else progress.preconditioner = 'none';
   copy(ctx, previous, weights);
   state.progress = progress;
 }

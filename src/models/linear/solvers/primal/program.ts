@@ -115,7 +115,9 @@ function* takeStep(run: Run, certificate: Certificate): Steps<void> {
     !(certificate.gap < 0.9 * progress.bestGap);
   progress.idle = isIdle ? progress.idle + 1 : 0;
   progress.bestGap = Math.min(progress.bestGap, certificate.gap);
-  if (isIdle || isSmoothed(run)) progress.preconditioner = 'none';
+  const isStuck = isIdle || progress.step === 0;
+  if (isStuck) progress.precision = 'f64';
+  if (isStuck || isSmoothed(run)) progress.preconditioner = 'none';
   progress.iterations += 1;
   progress.inner += 1;
   // One-vs-rest reports the most iterations of any class, which is what --passes limits.

@@ -14,7 +14,7 @@ import { solveBlock } from '../../shared/block.ts';
 import { multiply, runConjugateGradients } from './conjugate-gradients.ts';
 import { computeFeatureGram, estimateGramCost } from './gram.ts';
 import { minNewFeatures, vectors } from './layout.ts';
-import { estimateProductCost } from './newton.ts';
+import { estimateProductCost } from './objective.ts';
 import { centreGradient, invertIntercepts, updateDiagonal } from './preconditioner.ts';
 import { getPenalty, type Run } from './state.ts';
 import { sweepColumns } from './sweeps.ts';
@@ -62,7 +62,8 @@ function* solveOnGram(run: Run, features: readonly number[]): Steps<void> {
   const { gram, subproblem } = ctx.buffers;
   const { weights, product: centred, direction } = vectors.view(ctx);
   const [penalty, count, stride] = [getPenalty(run), features.length, align(features.length, 4)];
-  yield* computeFeatureGram(ctx, gram, { features, output: 0, rows: countSampleRows(run, count) });
+  const [rows, { precision }] = [countSampleRows(run, count), run.state.progress];
+  yield* computeFeatureGram(ctx, gram, { features, output: 0, rows, precision });
   const at = (index: number) => subproblem.byteOffset + index * stride * 8;
   const view = (index: number) =>
     viewArray(ctx.arena, 'f64', { at: at(index), length: stride }).fill(0);
@@ -103,7 +104,8 @@ function* solveWorkingSet(run: Run): Steps<boolean> {
   yield* centreGradient(run);
   const features = selectWorkingSet(run);
   const { length } = features;
-  const cost = estimateGramCost(ctx, length, countSampleRows(run, length)) + 200 * length ** 2;
+  const gram = { order: length, rows: countSampleRows(run, length), precision: progress.precision };
+  const cost = estimateGramCost(ctx, gram) + 200 * length ** 2;
   const products = Math.max(usualProducts, progress.lastProducts);
   if (length <= ctx.shape.maxFeatures && cost <= products * estimateProductCost(run))
     yield* solveOnGram(run, features);

@@ -5,15 +5,15 @@ import { defineState } from '../../../core/solver/solver.ts';
 import type { Rows, Shape, Worker } from './layout.ts';
 import { lossSumNames } from './state.ts';
 
-/** Values in a row of a panel, and its bytes (assembly/primal/gram.ts). */
-export const panel = { depth: 256, rowBytes: 2112 } as const;
+/** Bytes of the values in a row of a panel, and of the whole row (assembly/primal/gram.ts). */
+export const panel = { valueBytes: 2048, rowBytes: 2112 } as const;
 
 export const countPanelBytes = ({ data, maxFeatures, maxRows }: Shape): number =>
   align(Math.max(data.storage === 'csr' ? 0 : maxFeatures, maxRows), 4) * panel.rowBytes;
 
 /** Bytes of a vector for the f32 Hessian-vector product; 0 where that does not apply. */
 export const countNarrowBytes = ({ data, columns, width }: Shape): number =>
-  data.storage === 'f32' && width > 1 ? columns * align(width, 4) * 4 : 0;
+  data.storage === 'f32' ? 4 * (width > 1 ? columns * align(width, 4) : align(columns, 4)) : 0;
 
 export const countRowBytes = ({ width, scoreCopies, hasMultipliers }: Shape): number =>
   width * (4 + 8 * scoreCopies + (hasMultipliers ? 8 : 0));

@@ -1,4 +1,5 @@
 // Runs the primal solver (program.ts), and reads its results.
+import { collective } from '../../../../base/collective.ts';
 import { SystemError } from '../../../../base/errors.ts';
 import { sumBy, upTo } from '../../../../base/lists.ts';
 import { defaultPartitionCount } from '../../../../base/world.ts';
@@ -15,6 +16,7 @@ import { estimateShardBytes } from '../../../core/solver/shards.ts';
 import { countOutputs, type Loss, type Solution, type SolverRequest } from '../problem.ts';
 import {
   computeShape,
+  matrixCells,
   results,
   solutionRecords,
   vectorNames,
@@ -24,7 +26,7 @@ import {
 import { primalProgram } from './program.ts';
 import { countPanelBytes, countRowBytes, countNarrowBytes } from './row-state.ts';
 
-export type PrimalProblem = Omit<PrimalOptions, 'isSharded'>;
+export type PrimalProblem = Omit<PrimalOptions, 'isSharded' | 'maxCells'>;
 
 /** From this many columns on, vectors may be sharded; from that many on, whole ones take too much memory. */
 export const shardedColumns = { min: 1 << 14, always: 1 << 20 } as const;
@@ -58,13 +60,14 @@ export function shouldShard(
 export function estimatePrimalBytes(
   estimate: SizeEstimate,
   { loss, alpha }: { loss: Loss; alpha: number },
+  maxCells: number = estimate.data.spill ? matrixCells.onDisk : matrixCells.max,
 ): number {
   const { data, threads, hosts = 1 } = estimate;
   const partitions =
     (hosts === 1 ? countPrimalPartitions(data) : undefined) ??
     defaultPartitionCount({ threads: [estimate.workers ?? threads] });
   const isSharded = shouldShard(data, { partitions, hosts, alpha });
-  const options = { loss, alpha, path: 0, isSharded } as PrimalOptions;
+  const options = { loss, alpha, path: 0, isSharded, maxCells } as PrimalOptions;
   const shape = computeShape({ data, options, partitions, hosts: { length: hosts } });
   const { width, columns } = shape;
   const sums = isSharded
@@ -99,6 +102,21 @@ function chooseLayout({ world, keeping }: Session, request: SolverRequest, alpha
   return { partitions, isSharded };
 }
 
+/** Out of core, the solver may grow to half of the free memory: a factor saves many reads of the rows. */
+async function chooseMaxCells(
+  { host, world, countFreeBytes }: Session,
+  data: Samples,
+  problem: PrimalProblem,
+): Promise<number> {
+  let cells: number = matrixCells.max;
+  if (data.spill === undefined) return cells;
+  const sizes = { data, threads: host.threads, workers: sumBy(world.threads), hosts: world.size };
+  const budget = (countFreeBytes?.() ?? 0) / 2;
+  while (cells > matrixCells.onDisk && estimatePrimalBytes(sizes, problem, cells) > budget)
+    cells /= 2;
+  return Math.min(...(await collective(world, 'matrix size', (comm) => comm.allGather(cells))));
+}
+
 /** The solution of the last λ. `values`: the results of all. */
 export async function solvePrimal(
   session: Session,
@@ -111,7 +129,7 @@ export async function solvePrimal(
   const { partitions, isSharded } = chooseLayout(session, request, problem.alpha);
   const { classes, problems, outputs } = countOutputs(data, problem.loss);
   const [options, stepNs, mark] = [
-    { ...problem, isSharded },
+    { ...problem, isSharded, maxCells: await chooseMaxCells(session, data, problem) },
     (3 + classes) * countEntries(data),
     arena.mark(),
   ];

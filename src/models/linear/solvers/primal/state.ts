@@ -21,6 +21,8 @@ export type State = {
   progress: Progress;
 };
 
+export type Precision = 'f32' | 'f64';
+
 /** The state of the current λ, or one-vs-rest class. */
 export type Progress = {
   iterations: number;
@@ -46,6 +48,8 @@ export type Progress = {
   /** Levenberg–Marquardt damping of directions under the L1 penalty. */
   damping: number;
   preconditioner: 'none' | 'diagonal' | 'factor';
+  /** Of the Hessian's products and Gram matrices: f32 until it slows convergence. Gradients and gaps are always f64. */
+  precision: Precision;
   /** Lower limit of the diagonal preconditioner. */
   floor: number;
   /** σ at the anchor. */
@@ -71,6 +75,7 @@ export const createProgress = (iterations: number): Progress => ({
   inner: 0,
   damping: 0.1,
   preconditioner: 'none',
+  precision: 'f32',
   floor: 0,
   anchorSigma: 1,
   lastProducts: 0,
