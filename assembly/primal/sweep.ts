@@ -1,83 +1,104 @@
-// Coordinate descent on the columns of a working set, for the quadratic model of a loss with an L1 penalty. The columns
-// hold √h x, and are centred implicitly. Column k has the entries [starts[k], starts[k + 1]) of `rows` (i32) and
-// `values` (f32). A column with an entry for every row needs no row numbers.
+// Coordinate descent on columns, for the quadratic model of a loss with an L1 penalty. Column j has the entries
+// [starts[j], starts[j + 1]) of `rows` (i32) and `values` (f32). A column with an entry for every row needs no row
+// numbers, and is centred as it is read. The others are centred implicitly.
 
 import { STORAGE_F32, openRow, rowColumns, rowValues } from '../data';
-import { addRow, dotRow } from '../linalg/row64';
-import { hsum64, low64, madd64 } from '../simd';
+import { addTo, dotPairs } from '../dual/batch';
+import { hsum, mulAdd } from '../simd';
 
 /**
- * Appends `count` rows, numbered from `row` on, to the columns that have `slots` (i32, else −1). `cursors` has each
- * slot's next position. Without `values`, only the cursors advance. Dense f32 rows keep their zeros.
+ * Appends `count` rows, numbered from `row` on, to the columns. `cursors` (i32) has each column's next position. Without
+ * `values`, only the cursors advance. Dense f32 rows keep their zeros.
  */
 export function sweep_append(
-  storage: i32, count: i32, directory: usize, d: i32, scale: f32, row: i32, H: usize, slots: usize, cursors: usize,
-  rows: usize, values: usize, work: usize,
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, row: i32, cursors: usize, rows: usize, values: usize, work: usize,
 ): void {
   if (storage == STORAGE_F32) {
     for (let j: usize = 0; j < <usize>d << 2; j += 4) {
-      if (load<i32>(slots + j) < 0) continue;
-      const cursor = cursors + (load<usize>(slots + j) << 2), to = values + (load<usize>(cursor) << 2);
-      store<i32>(cursor, load<i32>(cursor) + count);
+      const to = values + (load<usize>(cursors + j) << 2);
+      addTo<i32>(cursors + j, count);
       for (let i: usize = 0; values && i < <usize>count << 2; i += 4) {
-        store<f32>(to + i, scale * sqrt(load<f32>(H + i)) * load<f32>(load<usize>(directory + (i << 2)) + j));
+        store<f32>(to + i, scale * load<f32>(load<usize>(directory + (i << 2)) + j));
       }
     }
     return;
   }
-  for (const last = row + count; row < last; row++, directory += 16, H += 4) {
-    const n = openRow(storage, directory, d, scale, work), root = sqrt(load<f32>(H));
+  for (const last = row + count; row < last; row++, directory += 16) {
+    const n = openRow(storage, directory, d, scale, work);
     const columns = rowColumns(storage, directory, work), x = rowValues(storage, directory, d, work);
     for (let i: usize = 0; i < <usize>n << 2; i += 4) {
-      const slot = load<i32>(slots + (load<usize>(columns + i) << 2));
-      if (slot < 0) continue;
-      const cursor = cursors + (<usize>slot << 2), at = load<usize>(cursor) << 2;
-      store<i32>(cursor, load<i32>(cursor) + 1);
+      const cursor = cursors + (load<usize>(columns + i) << 2), at = load<usize>(cursor) << 2;
+      addTo<i32>(cursor, 1);
       if (!values) continue;
       store<i32>(rows + at, row);
-      store<f32>(values + at, root * load<f32>(x + i));
+      store<f32>(values + at, load<f32>(x + i));
     }
   }
 }
 
-function dotDense(n: i32, x: usize, y: usize): f64 {
-  let a = f64x2.splat(0), b = a, rest: f64 = 0;
-  for (; n >= 4; n -= 4, x += 16, y += 32) {
-    a = madd64(low64(v128.load64_zero(x)), v128.load(y), a);
-    b = madd64(low64(v128.load64_zero(x, 8)), v128.load(y, 16), b);
+/** (x − mean) · y */
+function dotCentred(n: i32, mean: f32, x: usize, y: usize): f32 {
+  const centre = f32x4.splat(mean);
+  let a = f32x4.splat(0), b = a, rest: f32 = 0;
+  for (; n >= 8; n -= 8, x += 32, y += 32) {
+    a = mulAdd<f32>(f32x4.sub(v128.load(x), centre), v128.load(y), a);
+    b = mulAdd<f32>(f32x4.sub(v128.load(x, 16), centre), v128.load(y, 16), b);
   }
-  for (; n > 0; n--, x += 4, y += 8) rest += <f64>load<f32>(x) * load<f64>(y);
-  return hsum64(f64x2.add(a, b)) + rest;
+  for (; n > 0; n--, x += 4, y += 4) rest += (load<f32>(x) - mean) * load<f32>(y);
+  return hsum(f32x4.add(a, b)) + rest;
+}
+
+/** y += a h (x − mean) */
+function addCentred(n: i32, a: f32, mean: f32, x: usize, h: usize, y: usize): void {
+  const centre = f32x4.splat(mean), factor = f32x4.splat(a);
+  let i: usize = 0;
+  for (; i < <usize>(n & ~3) << 2; i += 16) {
+    v128.store(y + i, mulAdd<f32>(f32x4.mul(factor, f32x4.sub(v128.load(x + i), centre)), v128.load(h + i), v128.load(y + i)));
+  }
+  for (; i < <usize>n << 2; i += 4) addTo<f32>(y + i, a * (load<f32>(x + i) - mean) * load<f32>(h + i));
+}
+
+/** y += a h x, for n pairs. */
+function addSparse(n: i32, a: f32, rows: usize, x: usize, h: usize, y: usize): void {
+  for (const end = rows + (<usize>n << 2); rows < end; rows += 4, x += 4) {
+    const i = load<usize>(rows) << 2;
+    addTo<f32>(y + i, a * load<f32>(x) * load<f32>(h + i));
+  }
 }
 
 /**
  * Updates the `count` features in `order` (i32) one after the other. Returns the sum of their optimality violations.
  *
  *   w, g, means, diagonal, step   f64 for each feature: g and diagonal are centred, and g includes the L2 penalty
- *   total                         Σ h
- *   scores                        n + 1 f64: the columns times `step`, then means · step
+ *   violations                    f64 for each feature: gets its violation
+ *   H, total                      the rows' curvatures, f32, and their sum
+ *   scores                        n f32: H times the columns times `step`
+ *   shift                         one f64: means · step, over the columns that are centred implicitly
  */
 export function sweep_update(
-  count: i32, order: usize, slots: usize, starts: usize, rows: usize, values: usize, n: i32, l1: f64, l2: f64, total: f64,
-  w: usize, g: usize, means: usize, diagonal: usize, step: usize, scores: usize,
+  count: i32, order: usize, starts: usize, rows: usize, values: usize, n: i32, l1: f64, l2: f64, total: f64, H: usize,
+  w: usize, g: usize, means: usize, diagonal: usize, step: usize, violations: usize, scores: usize, shift: usize,
 ): f64 {
-  const shift = scores + (<usize>n << 3);
-  let violations: f64 = 0;
+  let sum: f64 = 0;
   for (const end = order + (<usize>count << 2); order < end; order += 4) {
-    const j = load<usize>(order) << 3, start = starts + (load<usize>(slots + (j >> 1)) << 2);
+    const j = load<usize>(order) << 3, start = starts + (j >> 1);
     const at = load<usize>(start) << 2, length = load<i32>(start, 4) - load<i32>(start);
-    const pairs = length == n ? -1 : length, first = (length == n ? values : rows) + at;
     const mean = load<f64>(means + j), moved = load<f64>(step + j), weight = load<f64>(w + j) + moved;
     const curvature = load<f64>(diagonal + j) + l2;
-    const product = length == n ? dotDense(n, first, scores) : dotRow(length, first, values + at, scores);
-    const slope = load<f64>(g + j) + l2 * moved + product - total * mean * load<f64>(shift);
-    const target = curvature * weight - slope, size = abs(target) - l1;
+    const product = length == n
+      ? <f64>dotCentred(n, <f32>mean, values + at, scores)
+      : <f64>dotPairs<f32>(length, rows + at, values + at, scores, 4) - total * mean * load<f64>(shift);
+    const target = curvature * weight - (load<f64>(g + j) + l2 * moved + product), size = abs(target) - l1;
     const next = size > 0 && curvature > 0 ? copysign(size, target) / curvature : 0, change = next - weight;
+    store<f64>(violations + j, curvature * abs(change));
     if (change == 0) continue;
-    violations += curvature * abs(change);
+    sum += curvature * abs(change);
     store<f64>(step + j, next - load<f64>(w + j));
-    store<f64>(shift, load<f64>(shift) + mean * change);
-    addRow(pairs, first, values + at, n, 1, change, scores);
+    if (length == n) addCentred(n, <f32>change, <f32>mean, values + at, H, scores);
+    else {
+      addTo<f64>(shift, mean * change);
+      addSparse(length, <f32>change, rows + at, values + at, H, scores);
+    }
   }
-  return violations;
+  return sum;
 }

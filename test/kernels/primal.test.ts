@@ -516,22 +516,21 @@ onEveryBuild(
       const means = tabulate(d, 1, (j) => sumOver(n, (i) => h[i]! * x(i, j)) / total);
       const hessian: Cell = (j, k) =>
         sumOver(n, (i) => h[i]! * (x(i, j) - means[j]!) * (x(i, k) - means[k]!));
-      // Feature 0 is not in the working set.
-      const slots = lab.input(Int32Array.from(upTo(d), (j) => j - 1));
       const [rows, values, counts] = [
         lab.output(4 * n * d),
         lab.output(4 * n * d),
         lab.output(new Int32Array(d)),
       ];
-      const appended = { ...source, row: 0, H: lab.input(h), slots, rows };
+      const appended = { ...source, row: 0, rows };
       call(lab, 'sweep_append', { ...appended, cursors: counts, values: 0 });
-      const starts = Int32Array.from(upTo(d), (k) => sumOver(k, (j) => lab.i32(counts, d)[j]!));
+      const starts = Int32Array.from(upTo(d + 1), (k) => sumOver(k, (j) => lab.i32(counts, d)[j]!));
       call(lab, 'sweep_append', { ...appended, cursors: lab.output(starts), values });
       const step = lab.output(new Float64Array(d));
       const operands = {
+        // Feature 0 is not in the working set.
         count: d - 1,
         order: lab.input(Int32Array.from(upTo(d).slice(1))),
-        slots,
+        H: lab.input(h),
         starts: lab.input(starts),
         rows,
         values,
@@ -544,10 +543,17 @@ onEveryBuild(
         g: lab.input(g),
         means: lab.input(means),
         diagonal: lab.input(tabulate(d, 1, (j) => hessian(j, j))),
-        scores: lab.output(new Float64Array(n + 1)),
+        scores: lab.output(new Float32Array(n)),
+        shift: lab.output(new Float64Array(1)),
+        violations: lab.output(new Float64Array(d)),
       };
-      const violations = upTo(200).map(() => call(lab, 'sweep_update', operands));
-      assert.ok(violations[0]! > 0.1 && violations[199]! < 1e-9, label);
+      const first = call(lab, 'sweep_update', operands);
+      assert.is(
+        sumOver(d, (j) => lab.f64(operands.violations, d)[j]!),
+        first,
+      );
+      const later = upTo(200).map(() => call(lab, 'sweep_update', operands));
+      assert.ok(first > 0.1 && later[199]! < boundSum(n * d, U32), label);
       const p = lab.f64(step, d);
       assert.is(p[0], 0);
       for (const j of upTo(d).slice(1)) {

@@ -83,8 +83,9 @@ function* startProblems(ctx: Driver, problems: readonly ProblemState[], moments:
   const { n, d, outputs } = ctx.shape;
   yield* loadProblems(ctx, { first: problems[0]!.cursor.problem, intercept: moments.intercept });
   if (ctx.options.from !== undefined) yield* measurePrimal(ctx, problems);
+  // The heaviest rows converge last.
   const outlook = {
-    condition: moments.condition * moments.unevenness,
+    condition: moments.condition * moments.unevenness ** 2,
     rowsPerWeight: n / (d * outputs),
   };
   if (countMaxPasses(ctx) <= 0 || isHopeless(outlook, ctx.options.budget))

@@ -43,7 +43,7 @@ export type ProblemState = {
 
 /**
  * `meanNorm`: the rows' mean c ‖x‖². `condition`: see progress.ts. `boost`: B², or 0 without intercepts. `intercept`: its
- * initial value. `unevenness`: mean(c²) / mean(c)², by which the heavy rows are worse conditioned than the mean.
+ * initial value. `unevenness`: mean(c²) / mean(c)².
  */
 export type Moments = Readonly<
   Record<'meanNorm' | 'condition' | 'unevenness' | 'boost' | 'intercept', number>

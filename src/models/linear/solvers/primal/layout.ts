@@ -145,7 +145,7 @@ function listBuffers(shape: Shape) {
     gram: f64(classes * order ** 2),
     band: f64(Math.min(order ** 2, sliceCells)),
     features: i32(maxFeatures),
-    slots: i32(shape.canSweep || (maxFeatures > 0 && data.storage === 'csr') ? columns : 0),
+    slots: i32(maxFeatures > 0 && data.storage === 'csr' ? columns : 0),
     centre: f64(maxRows > 0 ? columns : maxFeatures),
     activeIndex: i32(4 * maxRows),
     floors: f64(order),
@@ -176,7 +176,8 @@ function listLocalBuffers({
     sweepStarts: i32(features),
     sweepCursors: i32(partitions * features),
     sweepOrder: i32(features),
-    sweepScores: f64(canSweep ? rows + 1 : 0),
+    sweepScores: f32(canSweep ? rows : 0),
+    sweepCurvatures: f32(canSweep ? rows : 0),
   };
 }
 

@@ -159,6 +159,7 @@ function* runPass(run: Run): Steps<boolean> {
   const scale = options.scale === undefined ? objective : options.scale * shape.rows;
   ctx.report({
     pass,
+    ...(shape.problems > 1 && { class: state.found.length + 1 }),
     products,
     objective: objective / shape.rows,
     gap: certificate.gap / scale || 0,

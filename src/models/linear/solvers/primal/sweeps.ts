@@ -1,51 +1,91 @@
 // Coordinate descent on the columns of a working set whose Gram matrix would cost too much (assembly/primal/sweep.ts).
-// The workers transpose their rows, and the driver sweeps. So all rows must be in the memory of its host.
+// The workers transpose their rows once, and the driver sweeps. So all rows must be in the memory of its host.
+import { sumBy } from '../../../../base/lists.ts';
 import { createPrng } from '../../../../base/prng.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import { defineState, type Steps } from '../../../core/solver/solver.ts';
 import { clear } from '../../../core/solver/vectors.ts';
 import { solver, vectors, type Driver } from './layout.ts';
 import { locateRow } from './row-state.ts';
 import { getPenalty, type Run } from './state.ts';
 
-const maxSweeps = 200;
+const maxSweeps = 100;
+/** The cost of visiting a column, in entries. */
+const columnCost = 16;
 /** Entries per kernel call: about a millisecond of work. */
 const chunkEntries = 1 << 20;
 
-const appendRows = solver.task(
-  'transpose',
-  { reads: ['slots'] },
-  (ctx, partition, [order, writes]: [number, boolean]) => {
-    const { slots, sweepCursors, sweepRows: rows, sweepValues } = ctx.buffers;
-    const [cursors, values] = [
-      sweepCursors.subarray(partition.index * order),
-      writes ? sweepValues : null,
-    ];
-    partition.scan((chunk) => {
-      const H = locateRow(ctx, partition, chunk.row).curvature;
-      callKernel(ctx, 'sweep_append', { H, slots, cursors, rows, values }, chunk);
-    });
-  },
-);
+const appendRows = solver.task('transpose', {}, (ctx, { index, scan }, writes: boolean) => {
+  const { sweepCursors, sweepRows: rows, sweepValues } = ctx.buffers;
+  const cursors = sweepCursors.subarray(index * ctx.shape.columns);
+  scan((chunk) => {
+    callKernel(ctx, 'sweep_append', { cursors, rows, values: writes ? sweepValues : null }, chunk);
+  });
+});
 
-/** A counting sort. Returns the number of entries. */
-function* transpose(ctx: Driver, features: readonly number[]): Steps<number> {
-  const [{ slots, sweepCursors, sweepStarts }, order] = [ctx.buffers, features.length];
-  const cursors = clear(ctx, sweepCursors.subarray(0, ctx.partitions * order));
-  slots.fill(-1);
-  features.forEach((j, slot) => (slots[j] = slot));
-  yield* appendRows(ctx, [order, false]);
-  let end = 0;
-  for (let slot = 0; slot < order; slot++) {
-    sweepStarts[slot] = end;
-    for (let at = slot; at < cursors.length; at += order) {
+const getColumns = defineState(() => ({ areBuilt: false }));
+
+/** A counting sort. */
+function* buildColumns(ctx: Driver): Steps<void> {
+  const [{ sweepCursors, sweepStarts }, { columns }] = [ctx.buffers, ctx.shape];
+  const cursors = clear(ctx, sweepCursors.subarray(0, ctx.partitions * columns));
+  yield* appendRows(ctx, false);
+  placeColumns(cursors, sweepStarts);
+  yield* appendRows(ctx, true);
+  getColumns(ctx).areBuilt = true;
+}
+
+/** Replaces each partition's counts of entries by its first positions. */
+function placeColumns(cursors: Int32Array, starts: Int32Array): void {
+  const columns = starts.length - 1;
+  starts[0] = 0;
+  for (let j = 0, end = 0; j < columns; starts[++j] = end) {
+    for (let at = j; at < cursors.length; at += columns) {
       const count = cursors[at]!;
       cursors[at] = end;
       end += count;
     }
   }
-  yield* appendRows(ctx, [order, true]);
-  return (sweepStarts[order] = end);
+}
+
+const gatherCurvatures = solver.task('curvatures', {}, (ctx, rows) => {
+  const { byteOffset, byteLength } = ctx.buffers.sweepCurvatures.subarray(rows.first, rows.last);
+  ctx.arena.copy(byteOffset, locateRow(ctx, rows, rows.first).curvature, byteLength);
+});
+
+/** Starts from a step of 0. Returns the function that updates some features in a random order, and sums their violations. */
+function createSweeper(run: Run): (features: readonly number[], cost: number) => number {
+  const { ctx } = run;
+  const { sweepStarts: starts, sweepRows: rows, sweepValues: values, sweepOrder } = ctx.buffers;
+  const { weights: w, product: g, means, diagonal, direction, residual, cells } = vectors.view(ctx);
+  const [step, scores] = [clear(ctx, direction), clear(ctx, ctx.buffers.sweepScores)];
+  const model = { w, g, means, diagonal, H: ctx.buffers.sweepCurvatures, total: means[cells]! };
+  const results = { step, scores, violations: residual, shift: residual.subarray(cells).fill(0) };
+  const operands = {
+    ...getPenalty(run),
+    ...model,
+    ...results,
+    starts,
+    rows,
+    values,
+    n: scores.length,
+  };
+  const { below } = createPrng(ctx.seed, run.state.passes);
+  return (features, cost) => {
+    features.forEach((j, i) => {
+      const other = below(i + 1);
+      sweepOrder[i] = sweepOrder[other]!;
+      sweepOrder[other] = j;
+    });
+    const chunk = Math.ceil((features.length * chunkEntries) / cost);
+    let sum = 0;
+    for (let i = 0; i < features.length; i += chunk) {
+      ctx.poll();
+      const count = Math.min(chunk, features.length - i);
+      sum += callKernel(ctx, 'sweep_update', { count, order: sweepOrder.subarray(i) }, operands);
+    }
+    return sum;
+  };
 }
 
 /** Writes the features' steps to `direction`, given the centred gradient in `product`. Returns the entries visited. */
@@ -55,43 +95,24 @@ export function* sweepColumns(
   accuracy: number,
 ): Steps<number> {
   const { ctx } = run;
-  const {
-    slots,
-    sweepStarts: starts,
-    sweepRows: rows,
-    sweepValues: values,
-    sweepOrder,
-    sweepScores,
-  } = ctx.buffers;
-  const { weights: w, product: g, means, diagonal, direction, cells } = vectors.view(ctx);
-  const entries = yield* transpose(ctx, features);
-  const [step, scores] = [clear(ctx, direction), clear(ctx, sweepScores)];
-  const model = { ...getPenalty(run), w, g, means, diagonal, step, scores, total: means[cells]! };
-  const operands = { ...model, slots, starts, rows, values, n: ctx.shape.rows };
-  const { below } = createPrng(ctx.seed, run.state.passes);
-  const chunk = Math.ceil((features.length * chunkEntries) / Math.max(chunkEntries, entries));
-  let [first, visited] = [0, 0];
-  for (let sweep = 0; sweep < maxSweeps; sweep++) {
-    // Most weights of 0 stay there, and are checked only now and then.
-    const due = sweep % 5 === 0 ? features : features.filter((j) => w[j]! + step[j]! !== 0);
-    due.forEach((j, i) => {
-      const other = below(i + 1);
-      sweepOrder[i] = sweepOrder[other]!;
-      sweepOrder[other] = j;
-    });
-    let violations = 0;
-    for (let i = 0; i < due.length; i += chunk) {
-      ctx.poll();
-      violations += callKernel(
-        ctx,
-        'sweep_update',
-        { count: Math.min(chunk, due.length - i), order: sweepOrder.subarray(i) },
-        operands,
-      );
+  if (!getColumns(ctx).areBuilt) yield* buildColumns(ctx);
+  yield* gatherCurvatures(ctx);
+  const [{ sweepStarts: starts }, { residual: violations }] = [ctx.buffers, vectors.view(ctx)];
+  const getCost = (j: number) => columnCost + starts[j + 1]! - starts[j]!;
+  const [sweep, fullCost] = [createSweeper(run), sumBy(features, getCost)];
+  let [target, visited] = [0, 0];
+  for (let i = 0; i < maxSweeps; i++) {
+    const rate = sweep(features, fullCost) / fullCost;
+    visited += fullCost;
+    target ||= accuracy * rate;
+    if (!(rate > target)) break;
+    // A few correlated features converge much more slowly than the rest. They are repeated while that gains more.
+    const slow = features.filter((j) => violations[j]! > 0.5 * rate * getCost(j));
+    const cost = sumBy(slow, getCost);
+    for (const end = visited + fullCost; visited < end;) {
+      visited += cost + 256 * columnCost;
+      if (!(sweep(slow, cost) > 0.5 * rate * cost)) break;
     }
-    visited += (entries * due.length) / features.length;
-    first ||= violations;
-    if (violations <= accuracy * first && due === features) break;
   }
   return visited;
 }
