@@ -102,3 +102,20 @@ export function sweep_update(
   }
   return sum;
 }
+
+/**
+ * Nesterov's extrapolation x ← x + β (x − last), last ← the old x. It applies to `step` at the `count` positions in
+ * `order`, and to the n `scores`, which their last values follow.
+ */
+export function sweep_extrapolate(count: i32, order: usize, n: i32, beta: f64, step: usize, last: usize, scores: usize): void {
+  for (const end = order + (<usize>count << 2); order < end; order += 4) {
+    const j = load<usize>(order) << 3, x = load<f64>(step + j);
+    store<f64>(step + j, x + beta * (x - load<f64>(last + j)));
+    store<f64>(last + j, x);
+  }
+  for (const bytes = <usize>n << 2, end = scores + bytes; scores < end; scores += 4) {
+    const x = load<f32>(scores);
+    store<f32>(scores, x + <f32>beta * (x - load<f32>(scores + bytes)));
+    store<f32>(scores + bytes, x);
+  }
+}

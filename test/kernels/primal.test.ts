@@ -567,4 +567,16 @@ onEveryBuild(
   },
 );
 
+onEveryBuild(
+  'sweep_extrapolate: continues the last change of the listed steps and of all scores',
+  (lab) => {
+    const [step, last] = [lab.output(Float64Array.of(3, 5)), lab.output(Float64Array.of(1, 1))];
+    const scores = lab.output(Float32Array.of(2, 4, 0, 6));
+    lab.kernels.sweep_extrapolate(1, lab.input(Int32Array.of(1)), 2, 0.5, step, last, scores);
+    same([...lab.f64(step, 2), ...lab.f64(last, 2)], [3, 7, 1, 5], 'steps');
+    same(lab.f32(scores, 4), [3, 3, 2, 4], 'scores');
+    lab.check('sweep_extrapolate');
+  },
+);
+
 test.run();

@@ -89,6 +89,7 @@ export const modelArguments = {
   rows_keep_nonzero: ['count', 'directory', 'width', 'U', 'kept'],
   sweep_append: ['storage', 'count', 'directory', 'd', 'scale', 'row', 'cursors', 'rows', 'values', 'work'],
   sweep_update: ['count', 'order', 'starts', 'rows', 'values', 'n', 'l1', 'l2', 'total', 'H', 'w', 'g', 'means', 'diagonal', 'step', 'violations', 'scores', 'shift'],
+  sweep_extrapolate: ['count', 'order', 'n', 'beta', 'step', 'last', 'scores'],
   rows_squares: ['count', 'd', 'rows', 'out'],
   rows_likeness: ['count', 'd', 'm', 'gamma', 'rows', 'landmarks', 'norms', 'rowBytes', 'z'],
   triangle_inverse: ['n', 'L', 'rowBytes', 'out', 'work'],

@@ -176,7 +176,7 @@ function listLocalBuffers({
     sweepStarts: i32(features),
     sweepCursors: i32(partitions * features),
     sweepOrder: i32(features),
-    sweepScores: f32(canSweep ? rows : 0),
+    sweepScores: f32(canSweep ? 2 * rows : 0),
     sweepCurvatures: f32(canSweep ? rows : 0),
   };
 }

@@ -117,7 +117,9 @@ function* solveWorkingSet(run: Run): Steps<boolean> {
     );
     progress.lastProducts = visited / (ctx.shape.rows * ctx.shape.rowEntries);
   } else return false;
-  direction[cells] = -gradient[cells]! * invertIntercepts(run)[0]! - dot(ctx, means, direction);
+  direction[cells] =
+    -gradient[cells]! * invertIntercepts(run)[0]! -
+    dot(ctx, means.subarray(0, cells), direction.subarray(0, cells));
   return true;
 }
 

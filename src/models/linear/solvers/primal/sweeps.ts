@@ -1,5 +1,6 @@
 // Coordinate descent on the columns of a working set whose Gram matrix would cost too much (assembly/primal/sweep.ts).
 // The workers transpose their rows once, and the driver sweeps. So all rows must be in the memory of its host.
+// Between sweeps the step is extrapolated by Nesterov's momentum, which helps with correlated columns.
 import { sumBy } from '../../../../base/lists.ts';
 import { createPrng } from '../../../../base/prng.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
@@ -60,7 +61,7 @@ function createSweeper(run: Run): (features: readonly number[], cost: number) =>
   const { weights: w, product: g, means, diagonal, direction, residual, cells } = vectors.view(ctx);
   const [step, scores] = [clear(ctx, direction), clear(ctx, ctx.buffers.sweepScores)];
   const model = { w, g, means, diagonal, H: ctx.buffers.sweepCurvatures, total: means[cells]! };
-  const results = { step, scores, violations: residual, shift: residual.subarray(cells).fill(0) };
+  const results = { step, scores, violations: residual, shift: step.subarray(cells) };
   const operands = {
     ...getPenalty(run),
     ...model,
@@ -68,7 +69,7 @@ function createSweeper(run: Run): (features: readonly number[], cost: number) =>
     starts,
     rows,
     values,
-    n: scores.length,
+    n: ctx.shape.rows,
   };
   const { below } = createPrng(ctx.seed, run.state.passes);
   return (features, cost) => {
@@ -88,6 +89,22 @@ function createSweeper(run: Run): (features: readonly number[], cost: number) =>
   };
 }
 
+function extrapolate(ctx: Driver, features: readonly number[], beta: number): void {
+  const { sweepOrder: order, sweepScores: scores } = ctx.buffers;
+  const { direction: step, previous: last, cells } = vectors.view(ctx);
+  order.set(features);
+  order[features.length] = cells;
+  callKernel(ctx, 'sweep_extrapolate', {
+    count: features.length + 1,
+    order,
+    n: ctx.shape.rows,
+    beta,
+    step,
+    last,
+    scores,
+  });
+}
+
 /** Writes the features' steps to `direction`, given the centred gradient in `product`. Returns the entries visited. */
 export function* sweepColumns(
   run: Run,
@@ -100,12 +117,16 @@ export function* sweepColumns(
   const [{ sweepStarts: starts }, { residual: violations }] = [ctx.buffers, vectors.view(ctx)];
   const getCost = (j: number) => columnCost + starts[j + 1]! - starts[j]!;
   const [sweep, fullCost] = [createSweeper(run), sumBy(features, getCost)];
-  let [target, visited] = [0, 0];
+  clear(ctx, vectors.view(ctx).previous);
+  let [target, visited, age, lowest] = [0, 0, 0, Infinity];
   for (let i = 0; i < maxSweeps; i++) {
+    if (i > 0) extrapolate(ctx, features, Math.max(0, (age - 1) / (age + 3)));
     const rate = sweep(features, fullCost) / fullCost;
     visited += fullCost;
     target ||= accuracy * rate;
     if (!(rate > target)) break;
+    // The momentum restarts when it overshoots.
+    [age, lowest] = rate > 1.5 * lowest ? [0, rate] : [age + 1, Math.min(lowest, rate)];
     // A few correlated features converge much more slowly than the rest. They are repeated while that gains more.
     const slow = features.filter((j) => violations[j]! > 0.5 * rate * getCost(j));
     const cost = sumBy(slow, getCost);
