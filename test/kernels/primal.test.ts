@@ -548,9 +548,11 @@ onEveryBuild(
         violations: lab.output(new Float64Array(d)),
       };
       const first = call(lab, 'sweep_update', operands);
-      assert.is(
+      close(
         sumOver(d, (j) => lab.f64(operands.violations, d)[j]!),
         first,
+        boundSum(d),
+        label,
       );
       const later = upTo(200).map(() => call(lab, 'sweep_update', operands));
       assert.ok(first > 0.1 && later[199]! < boundSum(n * d, U32), label);

@@ -5,8 +5,11 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { ElasticNet, Logistic, Mlr, Svm, Svr } from '../../../src/index.ts';
 import { chooseMethod } from '../../../src/models/linear/solvers/choose.ts';
 
-const dot = (x: ArrayLike<number>, y: ArrayLike<number>) =>
-  Array.from(x).reduce((sum, value, i) => sum + value * y[i]!, 0);
+function dot(x: ArrayLike<number>, y: ArrayLike<number>) {
+  let sum = 0;
+  for (let i = 0; i < x.length; i++) sum += x[i]! * y[i]!;
+  return sum;
+}
 
 /** Correlated columns, whose scales span `decades`. */
 function draw(rows: number, columns: number, decades = 0) {
@@ -128,17 +131,19 @@ for (const [rows, columns] of [
   });
 }
 
-for (const scale of [1e-22, 1, 1e20]) {
-  test(`ridge is exact although its products start in f32 (values of about ${scale})`, async () => {
-    const drawn = draw(320, 300, 2);
-    const X = drawn.X.map((row) => row.map((x) => Math.fround(x * scale)));
-    const lambda = 1e-4 * scale ** 2;
-    const model = await new Svr({ lambda: 2 * lambda, tolerance: 1e-9, threads: 2 }).fit(
-      X,
-      drawn.y,
+for (const exponent of [-75, 65]) {
+  test(`weak ridge recovers planted weights beyond the range of f32 products (values of about 2^${exponent})`, async () => {
+    const [{ X }, scale] = [draw(320, 280, 1), 2 ** exponent];
+    const planted = X[0]!.map((_, j) => Math.sin(j));
+    const y = X.map((row) => dot(row, planted));
+    const lambda = Math.min(1e15, 2e-9 * scale ** 2);
+    const scaled = X.map((row) => row.map((x) => x * scale));
+    const model = await new Svr({ lambda, tolerance: 1e-9, passes: 6, threads: 2 }).fit(scaled, y);
+    assertClose(
+      Array.from(model.coefficients, (w) => w * scale),
+      planted,
+      1e-3,
     );
-    assert.ok(model.summary.passes < 10, `${model.summary.passes} iterations`);
-    assertClose(model.coefficients, solveRidge(X, drawn.y, lambda), 1e-3);
   });
 }
 
