@@ -71,7 +71,7 @@ test('weights count like repeated rows on the row side, with and without a Gram 
 });
 
 test('an eigenvalue with more copies than a block has vectors', async () => {
-  const scales = upTo(300).map((j) => (j < 14 ? 1 : 0.99 * 0.8 ** (j - 14)));
+  const scales = upTo(300).map((j) => (j < 14 ? 1 : j < 18 ? 0.98 : j / 400));
   const X = scales.flatMap((scale, j) =>
     [scale, -scale].map((x) => scales.map((_, i) => (i === j ? x : 0))),
   );
