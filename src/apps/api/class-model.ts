@@ -132,9 +132,11 @@ export class ClassModel<L extends ClassLabel = Label> {
     checkCalibrated(this.#predictor.fitted);
     const { length } = this.classes;
     return this.#predictor.predictWith(X, { probabilities: true, checks }, (predictions) =>
-      copyRows(predictions, ({ probabilities = new Float32Array(0) }, row) =>
-        Array.from(probabilities.subarray(row * length, (row + 1) * length)),
-      ),
+      copyRows(predictions, ({ probabilities }, row) => {
+        const copy = new Array<number>(length);
+        for (let k = 0; k < length; k++) copy[k] = probabilities![row * length + k]!;
+        return copy;
+      }),
     );
   }
 
