@@ -4,7 +4,14 @@ import { isPlain } from '../../data/cells/records.ts';
 import { isList } from '../../data/cells/values.ts';
 import { copyArray } from './caller-arrays.ts';
 import type { InputData } from './input-types.ts';
-import { copyMatrix, isFlat, type FlatMatrix, type Matrix, type Numbers } from './matrix.ts';
+import {
+  copyMatrix,
+  isFlat,
+  isSparse,
+  type FlatMatrix,
+  type Matrix,
+  type Numbers,
+} from './matrix.ts';
 import { isMatrix } from './rows.ts';
 import { isArrowBatch } from './tables/arrow.ts';
 import { isStream } from './tables/sources.ts';
@@ -70,8 +77,12 @@ export function captureData<Data>(data: Data, { copy }: CopyOption = {}): Data {
 }
 
 /** True for a matrix that needs a copy, and loses nothing if that copy is made in a host's memory. */
-export const canCaptureInHost = (X: Numbers, { copy }: CopyOption): X is FlatMatrix =>
-  copy !== false && !captured.has(X) && isFlat(X) && X.data instanceof Float32Array;
+export const canCaptureInHost = (X: Numbers, { copy }: CopyOption): boolean =>
+  copy !== false &&
+  !captured.has(X) &&
+  (isSparse(X)
+    ? X.index instanceof Int32Array && X.value instanceof Float32Array
+    : isFlat(X) && X.data instanceof Float32Array);
 
 /** Marks data that nobody changes, so that it is never copied. */
 export const markCaptured = (data: object): void => void captured.add(data);

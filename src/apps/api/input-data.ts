@@ -9,7 +9,13 @@ import { runOnSharedHost } from './estimator.ts';
 import type { InputData, InputOptions, LoadedInput, Reload } from './input-types.ts';
 import { loadMatrix, prepareMatrix, watchInput, type MatrixInput } from './matrix-input.ts';
 import { stageMatrix } from './matrix-copy.ts';
-import { copyMatrix, countMatrixRows, type Numbers } from './matrix.ts';
+import {
+  copyMatrix,
+  countMatrixRows,
+  type FlatMatrix,
+  type SparseMatrix,
+  type Numbers,
+} from './matrix.ts';
 import { isMatrix } from './rows.ts';
 import { checkRowLimit, collectInput, loadCollected, type Call } from './table-input.ts';
 import type { CollectedTable } from './tables/collect.ts';
@@ -43,16 +49,17 @@ function withMatrixOnHost<T>(
 ) {
   const X = input.X as Numbers;
   // A job that starts at once captures this matrix in its host.
-  let uncaptured = canCaptureInHost(X, options) ? X : undefined;
+  let isUncaptured = canCaptureInHost(X, options);
   let matrix: MatrixInput | undefined = prepareMatrix(
-    uncaptured ? { ...captureInput({ ...input, X: [] }), X } : captureInput(input, options),
+    isUncaptured ? { ...captureInput({ ...input, X: [] }), X } : captureInput(input, options),
     inputOptions,
   );
   if (job === 'fit') checkRowLimit(countMatrixRows(matrix.X));
   const checkUnchanged = options.copy === false ? watchInput(matrix) : undefined;
   const result = runOnSharedHost(job, options, undefined, async ({ arena }, session) => {
-    if (uncaptured) matrix = { ...matrix!, ...stageMatrix(arena, uncaptured) };
-    uncaptured = undefined;
+    if (isUncaptured)
+      matrix = { ...matrix!, ...stageMatrix(arena, matrix!.X as FlatMatrix | SparseMatrix) };
+    isUncaptured = false;
     const loaded = await loadMatrix(session, matrix!, inputOptions);
     // Training may take hours, and needs the memory of the copy.
     matrix = undefined;
@@ -62,8 +69,8 @@ function withMatrixOnHost<T>(
       await finishMatrix(session, loaded, { ...inputOptions, values: input.values }),
     );
   });
-  if (uncaptured) matrix = { ...matrix, X: copyMatrix(uncaptured) };
-  uncaptured = undefined;
+  if (isUncaptured) matrix = { ...matrix, X: copyMatrix(matrix.X) };
+  isUncaptured = false;
   return result;
 }
 

@@ -4,7 +4,7 @@ import { configError } from '../../base/errors.ts';
 import type { ColumnOffset, SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { KernelContext } from '../../engine/dataset/rows/row-index.ts';
-import { isFloats } from './caller-arrays.ts';
+import { copyArray, isFloats } from './caller-arrays.ts';
 import { align } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import {
@@ -60,12 +60,31 @@ function copyFloats({ f32, f64 }: Arena, values: Float32Array | Float64Array, at
  * Captures a matrix of f32 at the end of the memory that its padded rows will take, so that it is never held twice. It
  * lies a step of `copyDense` ahead of them: no value is overwritten before it is checked.
  */
-export function stageMatrix(arena: Arena, { data, shape: [rows, columns] }: FlatMatrix) {
+function stageDense(arena: Arena, { data, shape: [rows, columns] }: FlatMatrix) {
   const lead = align(STEP_NUMBERS + (rows + 1) * align(columns, 4) - data.length, 4) * 4;
   const reserved = arena.allocate(lead + data.length * 4 + 32);
   const staged = copyFloats(arena, data as Float32Array, reserved + lead);
   return { X: { data: staged, shape: [rows, columns] } as const, reserved };
 }
+
+/** Captures the entries where they will stay. Leaving out rows only moves them to the front. */
+function stageSparse(arena: Arena, { columns, rowStart, index, value }: SparseMatrix) {
+  const stage = (cells: Int32Array | Float32Array, values: ArrayLike<number>) => {
+    const first = allocateWords(arena, values.length) / 4;
+    cells.set(values, first);
+    return cells.subarray(first, first + values.length);
+  };
+  const entries = { index: stage(arena.i32, index), value: stage(arena.f32, value) };
+  return {
+    X: { columns, rowStart: copyArray(rowStart), ...entries },
+    reserved: entries.index.byteOffset,
+  };
+}
+
+const allocateWords = (arena: Arena, length: number) => arena.allocate(Math.max(16, 4 * length));
+
+export const stageMatrix = (arena: Arena, X: FlatMatrix | SparseMatrix) =>
+  isSparse(X) ? stageSparse(arena, X) : stageDense(arena, X);
 
 function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan) {
   const { arena, kernels } = host;
@@ -143,24 +162,30 @@ function copySparseRows(
   // An even start keeps both sides aligned alike.
   const even = begin - (begin % 2);
   arena.i32.set(rowStart.subarray(first, last + 1), block.rowStart / 4 + first);
-  arena.i32.set(index.subarray(even, end), block.index / 4 + even);
-  arena.f32.set(value.subarray(even, end), block.value / 4 + even);
+  if (index.buffer !== arena.i32.buffer) {
+    arena.i32.set(index.subarray(even, end), block.index / 4 + even);
+    arena.f32.set(value.subarray(even, end), block.value / 4 + even);
+  }
   const starts = block.rowStart + first * 4;
   return kernels.csr_check(last - first, columns, starts, block.index, block.value) === 1;
 }
 
 /** A column with an offset gets an entry in every row, because an absent entry is 0. */
-function* copySparse(host: KernelContext, X: SparseMatrix, { kept, offsets, allowsNaN }: CopyPlan) {
+function* copySparse(host: KernelContext, X: SparseMatrix, plan: CopyPlan) {
+  const { kept, offsets, allowsNaN, reserved } = plan;
   const { arena } = host;
   const isVerbatim = kept === undefined && offsets.length === 0;
   const rows = countMatrixRows(X);
   const keptRows = kept?.length ?? rows;
-  const allocate = (length: number) => arena.allocate(Math.max(16, 4 * length));
   const entriesMax = X.index.length + keptRows * offsets.length;
+  const place = (entries: ArrayLike<number>) =>
+    reserved !== undefined && offsets.length === 0
+      ? (entries as Int32Array).byteOffset
+      : allocateWords(arena, entriesMax);
   const block = {
-    rowStart: allocate(keptRows + 1),
-    index: allocate(entriesMax),
-    value: allocate(entriesMax),
+    rowStart: allocateWords(arena, keptRows + 1),
+    index: place(X.index),
+    value: place(X.value),
   };
   let [copied, nonzeros] = [0, 0];
   arena.i32[block.rowStart / 4] = 0;
