@@ -13,9 +13,15 @@ export type Eigen = {
   readonly vectors: CellReader;
 };
 
-export const viewTall = (array: Float64Array, columns: number): TallMatrix => ({ at: array.byteOffset, rowBytes: columns * 8 });
+export const viewTall = (array: Float64Array, columns: number): TallMatrix => ({
+  at: array.byteOffset,
+  rowBytes: columns * 8,
+});
 
-export const skipColumns = ({ at, rowBytes }: TallMatrix, columns: number): TallMatrix => ({ at: at + columns * 8, rowBytes });
+export const skipColumns = ({ at, rowBytes }: TallMatrix, columns: number): TallMatrix => ({
+  at: at + columns * 8,
+  rowBytes,
+});
 
 /** Rows that `multiply` computes at once. */
 const blockRows = 64;
@@ -39,7 +45,19 @@ export function createTallOps(
     /** Aᵀ B, where A has m columns and B has n. */
     cross(A: TallMatrix, m: number, B: TallMatrix, n: number): CellReader {
       const columns = roundUpToEven(n);
-      kernels.f64_gemm_strided(0, m, columns, d, 8, A.rowBytes, A.at, B.rowBytes, B.at, columns * 8, work);
+      kernels.f64_gemm_strided(
+        0,
+        m,
+        columns,
+        d,
+        8,
+        A.rowBytes,
+        A.at,
+        B.rowBytes,
+        B.at,
+        columns * 8,
+        work,
+      );
       const cells = f64.slice(work / 8, work / 8 + m * columns);
       return (i, j) => cells[i * columns + j]!;
     },
@@ -63,10 +81,23 @@ export function createTallOps(
         const rows = Math.min(blockRows, d - first);
         const [from, C] = [isInPlace ? auxiliary : A.at + first * across, to.at + first * rowBytes];
         if (isInPlace) kernels.basis_copy(rows, m, rowBytes, C, across, from);
-        kernels.f64_gemm_strided(Number(add), rows, columns, m, across, 8, from, columns * 8, work, rowBytes, C);
+        kernels.f64_gemm_strided(
+          Number(add),
+          rows,
+          columns,
+          m,
+          across,
+          8,
+          from,
+          columns * 8,
+          work,
+          rowBytes,
+          C,
+        );
       }
     },
-    copy: (A: TallMatrix, n: number, to: TallMatrix) => kernels.basis_copy(d, n, A.rowBytes, A.at, to.rowBytes, to.at),
+    copy: (A: TallMatrix, n: number, to: TallMatrix) =>
+      kernels.basis_copy(d, n, A.rowBytes, A.at, to.rowBytes, to.at),
     eigen(n: number, matrix: CellReader): Eigen {
       for (let i = 0; i < n; i++) {
         for (let j = 0; j < n; j++) f64[work / 8 + i * n + j] = matrix(i, j);

@@ -38,7 +38,7 @@ const defaultLimits = { passes: 500, tolerance: 1e-5 };
 /**
  * Without --tolerance, training also stops when a pass gains at most this share of Σ x²/2. If the parts fit nearly all
  * of the data, the objective is tiny, and its relative decrease would stay large for hundreds of passes. On six public
- * tables, stopping early raised the relative error ‖X − Y‖ / ‖X‖ by at most 0.0002.
+ * tables, stopping at ten times this share raised the relative error ‖X − Y‖ / ‖X‖ by at most 0.0002.
  */
 const defaultGain = 1e-8;
 

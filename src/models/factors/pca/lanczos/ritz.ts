@@ -24,13 +24,16 @@ function readProjected({ ctx, state: { m, capacity } }: Basis): Float64Array {
   const { projected } = ctx.buffers;
   const matrix = new Float64Array(m * m);
   for (let j = 0; j < m; j++) {
-    for (let i = 0; i <= j; i++) matrix[i * m + j] = matrix[j * m + i] = projected[j * capacity + i]!;
+    for (let i = 0; i <= j; i++)
+      matrix[i * m + j] = matrix[j * m + i] = projected[j * capacity + i]!;
   }
   return matrix;
 }
 
 const measureResiduals = (basis: Basis, eigen: Eigen) =>
-  Array.from({ length: basis.ctx.shape.k }, (_, t) => Math.hypot(...computeResidual(basis, eigen, t)));
+  Array.from({ length: basis.ctx.shape.k }, (_, t) =>
+    Math.hypot(...computeResidual(basis, eigen, t)),
+  );
 
 function computeInitialPairs(basis: Basis): RitzPairs {
   const { tolerance, magnitudes } = basis.ctx.options;
@@ -43,7 +46,8 @@ function computeInitialPairs(basis: Basis): RitzPairs {
   const residuals = measureResiduals(basis, eigen);
   const gap = Math.max(...residuals.map((norm, t) => (norm > noise ? relative(norm, t) : 0)));
   const floor = relative(noise, residuals.length - 1);
-  const needsRefinement = magnitudes !== undefined && gap <= tolerance && floor > Math.max(tolerance, minError);
+  const needsRefinement =
+    magnitudes !== undefined && gap <= tolerance && floor > Math.max(tolerance, minError);
   return { ...eigen, gap: needsRefinement ? floor : gap, needsRefinement };
 }
 
@@ -58,7 +62,9 @@ function zeroNoiseEigenvalues(basis: Basis, { values, vectors }: Eigen): number[
     const squares = tall.cross(block, count, block, count);
     const noiseFloor = (t: number) =>
       constantShare.values ** 2 * squares(t, t) + constantShare.first ** 2 * values[0]!;
-    return values.slice(first, first + count).map((value, t) => (value <= noiseFloor(t) ? 0 : value));
+    return values
+      .slice(first, first + count)
+      .map((value, t) => (value <= noiseFloor(t) ? 0 : value));
   });
 }
 
@@ -93,10 +99,14 @@ export const computeRitzPairs = (basis: Basis): RitzPairs =>
  * A Krylov space has at most `band` eigenvectors of a multiple eigenvalue, as of balanced categories. True if that many
  * agree within the tolerance, so that further copies could displace the last requested value.
  */
-export function mayHideCopies({ ctx, state: { band, m }, length }: Basis, { values }: Eigen): boolean {
+export function mayHideCopies(
+  { ctx, state: { band, m }, length }: Basis,
+  { values }: Eigen,
+): boolean {
   const { k } = ctx.shape;
   const margin = 1 + 2 * Math.max(ctx.options.tolerance, minError);
   const last = Math.max(values[k - 1]!, productError * values[0]!);
-  const endsCluster = (value: number, t: number) => values[t]! <= margin * value && value > margin * last;
+  const endsCluster = (value: number, t: number) =>
+    values[t]! <= margin * value && value > margin * last;
   return m < length && values.slice(band - 1, k).some(endsCluster);
 }
