@@ -83,22 +83,22 @@ test('typed matrices: the same cross-validation of long rows', async () => {
 
 test.after(close);
 test('a typed sparse matrix is read at the call, also if unlabelled rows are left out', async () => {
-  const rows = 60;
+  // Too large to be loaded before the call returns.
+  const rows = 300_000;
   const plain = {
     columns: 5,
     rowStart: Array.from({ length: rows + 1 }, (_, i) => 2 * i),
     index: Array.from({ length: 2 * rows }, (_, at) => (at % 2 ? 2 + (at % 3) : (at >> 1) % 2)),
     value: Array.from({ length: 2 * rows }, (_, at) => 1 + (at % 7)),
   };
-  const y = Array.from({ length: rows }, (_, i) => (i % 9 === 0 ? NaN : Math.sin(i)));
-  const estimator = new Lasso({ lambda: 1e-3, threads: 1 });
-  const expected = await estimator.fit(plain, y);
+  const y = Array.from({ length: rows }, (_, i) => (i % 9 === 0 ? NaN : i % 7));
+  const expected = await lasso.fit(plain, y);
   const typed = {
     ...plain,
     index: Int32Array.from(plain.index),
     value: Float32Array.from(plain.value),
   };
-  const fitting = estimator.fit(typed, y);
+  const fitting = lasso.fit(typed, y);
   typed.value.fill(0);
   assert.equal((await fitting).coefficients, expected.coefficients);
 });

@@ -132,7 +132,7 @@ for (const [rows, columns] of [
 }
 
 for (const exponent of [-75, 65]) {
-  test(`weak ridge recovers planted weights beyond the range of f32 products (values of about 2^${exponent})`, async () => {
+  test(`weak ridge recovers planted weights beyond the range of an f32 Gram matrix (values of about 2^${exponent})`, async () => {
     const [{ X }, scale] = [draw(320, 280, 1), 2 ** exponent];
     const planted = X[0]!.map((_, j) => Math.sin(j));
     const y = X.map((row) => dot(row, planted));
