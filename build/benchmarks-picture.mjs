@@ -80,7 +80,7 @@ function drawChart(jobs) {
 }
 
 function writeTable(lists) {
-  const header = ['list', 'jobs', 'median', 'worst', 'faster', 'worse loss', 'options', 'commit'];
+  const header = ['list', 'jobs', 'median', 'worst', 'faster', 'worse loss', 'seed', 'commit'];
   const rows = lists.map((list) => {
     const [jobs, report] = [readJobs(list), readFileSync(resultPath(`sweep/${list}`), 'utf8')];
     return [
@@ -88,7 +88,7 @@ function writeTable(lists) {
       ...summarize(jobs),
       jobs.filter(({ ratio }) => ratio < 1).length,
       jobs.filter(({ isWorse }) => isWorse).length,
-      ...['options', 'commit'].map((key) => report.match(`- ${key}: (.*)`)?.[1] ?? ''),
+      ...[/--seed (\d+)/, /- commit: (.*)/].map((pattern) => report.match(pattern)?.[1] ?? ''),
     ];
   });
   const table = [header, header.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |`);
