@@ -124,6 +124,11 @@ test('bounds: without --check nothing is looked at', async () => {
   assert.is(done.clocks, 3);
 });
 
+test('bounds: an audit finds no violation in a checked run', async () => {
+  const policy = { consistency: 'ssp', staleness: 1, audit: true } as const;
+  assert.is((await train({ model: writeProgram(''), options: {}, ...policy })).clocks, 3);
+});
+
 const ratings = join(folder, 'ratings.csv');
 const cells = Array.from({ length: 400 }, (_, i) => `${i % 23},${(i * 7) % 31},${1 + (i % 5)}\n`);
 writeFileSync(ratings, `user,item,rating\n${cells.join('')}`);

@@ -221,6 +221,8 @@ export function createBoundsChecker(
     },
     guard: (log) =>
       redirectLog(log, (table, rows, target, bytes) => {
+        // The runtime updates the ledger after the push, when guarded deltas have been committed.
+        if (table.name === ledgerTable) return target;
         const at = deltaRegions.take(bytes);
         u8.fill(0, at, at + bytes);
         const name = `the delta of table "${table.name}", ${rows}`;
