@@ -234,8 +234,9 @@ export class KernelMeter {
   }
 
   /** Draws the number of calls until the next timed one, at least 1. Shorter kernels are timed less often. */
-  #drawInterval({ meanMs }: KernelStats): number {
-    if (meanMs >= shortMs) return 1;
+  #drawInterval({ meanMs, instrument, counted }: KernelStats): number {
+    const isUncounted = instrument !== undefined && counted.calls === 0;
+    if (meanMs >= shortMs || isUncounted) return 1;
     const maxInterval = 2 * Math.min(skippedMax, shortMs / Math.max(meanMs, 1e-6));
     this.#random = (Math.imul(this.#random, 1664525) + 1013904223) >>> 0;
     return 1 + Math.floor((this.#random / 2 ** 32) * maxInterval);

@@ -19,6 +19,9 @@ export type Opcode = {
 /** True for floating-point division and square root, which are many times slower than other instructions. */
 export const isSlow = (name: string): boolean => /\.(div|sqrt)$/.test(name);
 
+/** True for an instruction that copies or fills a range of memory. */
+export const isBulk = (name: string): boolean => /^memory\.(copy|fill)$/.test(name);
+
 /** An instruction with a prefix byte has the number prefix × `prefixFactor` + opcode. */
 export const prefixFactor = 4096;
 

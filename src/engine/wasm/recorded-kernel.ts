@@ -3,7 +3,7 @@
 import { analyzeTrace, type Work } from './trace-analysis.ts';
 import type { Module } from './module.ts';
 import { mapSites, findReachable } from './sites.ts';
-import { readTrace, instrumentModule } from './trace.ts';
+import { clearTrace, readTrace, instrumentModule } from './trace.ts';
 
 type Call = (...args: number[]) => number;
 
@@ -28,15 +28,6 @@ export type RecordedKernel = {
   }) => { readonly work: Work; readonly share: number };
 };
 
-/** Instructions that copy or fill memory: only their first byte would be recorded. */
-const isBulk = /^memory\.(copy|fill)$/;
-
-/** True if the kernel copies or fills memory in one instruction, whose accesses are not recorded. */
-export function copiesInBulk(module: Module, name: string): boolean {
-  const bodies = findReachable(module, module.bodies[module.exports.get(name)!]!);
-  return [...bodies].some(({ code }) => code.some(({ opcode }) => isBulk.test(opcode.name)));
-}
-
 export function createRecordedKernel(
   module: Module,
   name: string,
@@ -49,8 +40,12 @@ export function createRecordedKernel(
     most: Infinity,
   });
   const instance = new WebAssembly.Instance(new WebAssembly.Module(bytes), { env: { memory } });
+  const kernel = instance.exports[name] as Call;
   return {
-    call: instance.exports[name] as Call,
+    call(...args) {
+      clearTrace(memory, buffer);
+      return kernel(...args);
+    },
     measureWork({ from, to, cacheBytes = 0 }) {
       const { total, cells } = readTrace(memory, buffer);
       const data = { name: 'data', at: from, bytes: to - from };

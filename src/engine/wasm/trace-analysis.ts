@@ -1,7 +1,7 @@
 // Analyses the trace of a kernel call: how often each line ran, its memory access patterns, and its minimum work.
 import type { Instruction } from './module.ts';
 import type { SiteMap } from './sites.ts';
-import type { Event } from './trace.ts';
+import { lineBytes, type Event } from './trace.ts';
 
 /** The minimum work needed to compute the result of a call or a step. */
 export type Work = {
@@ -22,7 +22,6 @@ export type Region = {
   readonly isNear?: boolean;
 };
 
-const lineBytes = 64;
 /** An irregular step of more than this many bytes between two addresses counts as a far jump. */
 const nearBytes = 256;
 
@@ -100,11 +99,12 @@ const maxShiftBytes = 16;
 
 /** Computes `Access.periodicShift`: finds a period after which the addresses repeat, shifted by a few bytes. */
 function findPeriodicShift({ addresses }: Stream): number | undefined {
-  for (let period = 2; period <= Math.min(maxPeriod, addresses.length / 3); period++) {
+  for (let period = 1; period <= Math.min(maxPeriod, addresses.length / 3); period++) {
     const shift = addresses[period]! - addresses[0]!;
     if (shift === 0 || Math.abs(shift) > maxShiftBytes) continue;
     const same = addresses.filter((address, i) => address - addresses[i - period]! === shift);
-    if (2 * same.length > addresses.length) return shift;
+    // A period of 1 is a short contiguous loop, not a gather.
+    if (2 * same.length > addresses.length) return period > 1 ? shift : undefined;
   }
   return undefined;
 }

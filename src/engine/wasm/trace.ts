@@ -1,8 +1,8 @@
 // Traces a kernel with an instrumented copy. The copy writes a record { site, address } to a buffer for every memory
-// access, and for every basic block that it enters.
+// access, and for every basic block that it enters. A bulk copy or fill counts as one access per cache line.
 import { encodeSigned, encodeUnsigned } from './bytes.ts';
 import { replaceBodies, type Body, type Instruction, type Module } from './module.ts';
-import { valueTypeCodes, type ValueType } from './opcodes.ts';
+import { isBulk, valueTypeCodes, type ValueType } from './opcodes.ts';
 import type { SiteMap, Step } from './sites.ts';
 
 /** A recorded event: a memory access, or the start of a basic block (`stretch`). */
@@ -15,6 +15,9 @@ export type Event =
       readonly bytes: number;
       readonly writes: boolean;
     };
+
+/** Size of a cache line. */
+export const lineBytes = 64;
 
 const sizes: Readonly<Record<ValueType, number>> = { i: 4, f: 4, I: 8, F: 8, v: 16 };
 
@@ -63,6 +66,25 @@ function encodeRecord(event: number, buffer: Buffer, count: number, address?: nu
   ];
 }
 
+/**
+ * A loop that runs `record` with `address` at the last byte of a range, in each earlier cache line, and at its first
+ * byte. All four numbers are indices of locals.
+ */
+function encodeRangeLoop(
+  { start, length, offset, address }: Record<'start' | 'length' | 'offset' | 'address', number>,
+  record: readonly number[],
+): number[] {
+  const [getOffset, line] = [local('get', offset), [0x41, ...encodeSigned(lineBytes)]];
+  return [
+    ...[...local('get', length), 0x04, 0x40], // if
+    ...[...local('get', length), 0x41, 1, 0x6b, ...local('set', offset), 0x03, 0x40], // i32.sub, loop
+    ...[...local('get', start), ...getOffset, 0x6a, ...local('set', address), ...record],
+    ...getOffset,
+    ...[...getOffset, ...line, 0x6b, 0x41, 0, ...getOffset, ...line, 0x4b, 0x1b], // max(offset − line, 0)
+    ...[...local('set', offset), 0x0d, 0, 0x0b, 0x0b], // br_if on the previous offset, end, end
+  ];
+}
+
 /** The instrumented module, and its events, indexed by the numbers in the records. */
 export function instrumentModule(module: Module, { steps }: SiteMap, buffer: Buffer) {
   const events: Event[] = [];
@@ -72,6 +94,14 @@ export function instrumentModule(module: Module, { steps }: SiteMap, buffer: Buf
     const extraLocals: ValueType[] = ['i', 'i', ...(Object.keys(valueTypeCodes) as ValueType[])];
     const [count, address] = [body.locals.length, body.locals.length + 1];
     const tempLocal = (letter: ValueType) => body.locals.length + extraLocals.indexOf(letter, 2);
+    const addLocal = () => body.locals.length + extraLocals.push('i') - 1;
+    const [target, source, length, offset] = [addLocal(), addLocal(), addLocal(), addLocal()];
+    const recordRange = (step: Step, start: number) => {
+      const writes = start === target;
+      const event = events.push({ kind: 'access', step, offset: 0, bytes: 1, writes }) - 1;
+      const record = encodeRecord(event, buffer, count, address);
+      return encodeRangeLoop({ start, length, offset, address }, record);
+    };
     const code: number[] = [];
     bodySteps.forEach((step, i) => {
       const { instruction, startsBlock } = step;
@@ -90,12 +120,22 @@ export function instrumentModule(module: Module, { steps }: SiteMap, buffer: Buf
         if (value) code.push(...local('set', tempLocal(value)));
         code.push(...local('tee', address), ...encodeRecord(event, buffer, count, address));
         if (value) code.push(...local('get', tempLocal(value)));
+      } else if (isBulk(instruction.opcode.name)) {
+        code.push(...[length, source, target].flatMap((index) => local('set', index)));
+        if (instruction.opcode.name === 'memory.copy') code.push(...recordRange(step, source));
+        code.push(...recordRange(step, target));
+        code.push(...[target, source, length].flatMap((index) => local('get', index)));
       }
       code.push(...instruction.bytes);
     });
     return { locals: [...body.locals.slice(body.type.takes.length), ...extraLocals], code };
   });
   return { bytes, events };
+}
+
+/** Discards the records of earlier calls. */
+export function clearTrace(memory: WebAssembly.Memory, { at }: Buffer): void {
+  new Uint32Array(memory.buffer, at, 1).fill(0);
 }
 
 /** The records that are still in the ring buffer, in buffer order, and the total number that were made. */

@@ -17,8 +17,6 @@ export type TimingCase<K extends KernelName = KernelName> = {
   readonly bytes: number;
   /** Maximum data size in bytes, for slow kernels. */
   readonly most?: number;
-  /** Set if the kernel's bulk copies and fills are so small that they need not be counted. */
-  readonly hasSmallCopies?: true;
   readonly args: (lab: KernelLab, n: number) => NamedArguments<K> & Extras;
 };
 

@@ -5,7 +5,7 @@ import { kernelArguments } from '../../engine/memory/kernel-arguments.ts';
 import type { KernelName } from '../../engine/memory/signatures.ts';
 import type { Work } from '../../engine/wasm/trace-analysis.ts';
 import { readModule, type Module } from '../../engine/wasm/module.ts';
-import { copiesInBulk, createRecordedKernel } from '../../engine/wasm/recorded-kernel.ts';
+import { createRecordedKernel } from '../../engine/wasm/recorded-kernel.ts';
 import { createRepeater } from '../../engine/wasm/repeat.ts';
 import { scalarizeKernel } from '../../engine/wasm/scalar.ts';
 import { traceBytes } from '../../engine/wasm/trace.ts';
@@ -59,11 +59,9 @@ const records = 2 ** 20;
 
 /**
  * Minimal work per step, counted with an instrumented copy of the kernel that records every access. The smallest data
- * size is enough, since work per step does not depend on size. Undefined if the trace overflows, or if the kernel makes
- * large bulk copies or fills, which are not recorded.
+ * size is enough, since work per step does not depend on size. Undefined if the trace overflows.
  */
 export function countWork(module: Module, name: KernelName, lab: KernelLab): Work | undefined {
-  if (!cases[name]!.hasSmallCopies && copiesInBulk(module, name)) return undefined;
   lab.reset();
   const from = lab.allocate(0);
   const { given, steps } = prepareCall(lab, name, dataSizes[0]);

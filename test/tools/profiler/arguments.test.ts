@@ -78,4 +78,15 @@ test('profile kernel: data has the size that is asked for, also where it is a sq
   assert.is(growthFactor(square, 64, 4096), 4096);
 });
 
+test('profile kernel: an annotated number that is not an argument is a constant', () => {
+  const source = `/** @profile columns=100 v=f32[columns*rank] */
+    export function f(rows: i32, rank: i32, rowStart: usize, index: usize, v: usize): void {}`;
+  assert.equal(inferArgs(source).slice(3), [
+    { name: 'index', kind: 'array', element: 'i32', length: 'rows*32', below: '100' },
+    { name: 'v', kind: 'array', element: 'f32', length: '100*rank' },
+  ]);
+  const vector = 'export function f(n: i32, x: usize): void {}';
+  assert.equal(inferArgs(vector, new Map([['columns', '7']])), inferArgs(vector));
+});
+
 test.run();

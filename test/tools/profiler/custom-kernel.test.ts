@@ -90,6 +90,22 @@ export function beyond(n: i32, x: usize): void {
 export function far_beyond(n: i32, out: usize): void {
   for (let i = 0; i < n; i++) store<f32>(out + (<usize>i << 2), 1);
 }
+export function divided(n: i32, by: f32, x: usize, y: usize): void {
+  for (let i = 0; i < 4 * n; i += 16) v128.store(y + i, f32x4.div(v128.load(x + i), f32x4.splat(by)));
+}
+/** @profile columns=500 rank=16 v=f32[columns*rank] sums=f32[rank] */
+export function short_rows(n: i32, rank: i32, index: usize, v: usize, sums: usize): f32 {
+  let pairs = f32x4.splat(0);
+  memory.fill(sums, 0, 4 * rank);
+  for (let j = 0; j < n; j++) {
+    const row = v + 4 * rank * load<i32>(index + 4 * j);
+    for (let f = 0; f < 4 * rank; f += 16) {
+      pairs = f32x4.add(pairs, f32x4.mul(v128.load(row + f), v128.load(sums + f)));
+      v128.store(sums + f, f32x4.add(v128.load(row + f), v128.load(sums + f)));
+    }
+  }
+  return f32x4.extract_lane(pairs, 0);
+}
 `;
 
 const annotations = new Map([['n', '8192']]);
@@ -122,7 +138,7 @@ const hints = [
   ['scalar', /line 4: not vectorized/],
   ['single', /line 10: one accumulator/],
   ['across', /line 34: x is read with a stride of 1024 bytes/],
-  ['roots', /line 40: a square root in the loop/],
+  ['divided', /line 78: a division in the loop/],
   ['shifted', /line 48: unaligned: vectors of x/],
   [
     'factors',
@@ -140,6 +156,10 @@ for (const [name, hint] of hints) {
     }
   });
 }
+
+test('profile kernel: roots of varying values and short vector loops get no hint', () => {
+  for (const name of ['roots', 'short_rows']) assert.match(extractReport(name), /No hints/);
+});
 
 test('profile kernel: picking from an array in the first cache is no random access', () => {
   assert.not.match(extractReport('factors'), /random access/);

@@ -46,9 +46,13 @@ writeFileSync(
 );
 
 const sums = 4096;
-/** A program with a kernel of its own, which adds up numbers. */
+/** fill(to, value, bytes) and copy(to, from, bytes), each a single instruction. */
+const bulkFunctions = Object.entries({ fill: [11, 0], copy: [10, 0, 0] }).map(([name, opcode]) => {
+  return { name, takes: 'iii', gives: '', code: [0x20, 0, 0x20, 1, 0x20, 2, 0xfc, ...opcode] };
+});
+/** A program with three kernels of its own. */
 const customKernel = join(folder, 'own.mjs');
-writeFileSync(join(folder, 'own.wasm'), smallModule([sumFunction]));
+writeFileSync(join(folder, 'own.wasm'), smallModule([sumFunction, ...bulkFunctions]));
 writeFileSync(
   customKernel,
   `export const kernels = './own.wasm';
@@ -56,7 +60,12 @@ writeFileSync(
     name: 'own', start: () => undefined, clocks: () => 20,
     tables: () => [{ name: 'w', rows: 1, columns: 4 }],
     buffers: () => [{ name: 'x', bytes: ${4 * sums} }],
-    push: ({ userKernels, buffer }) => void userKernels.sum(${sums}, buffer('x')),
+    push({ userKernels, buffer }) {
+      const x = buffer('x');
+      userKernels.sum(${sums}, x);
+      userKernels.fill(x + 60, 0, 70);
+      userKernels.copy(x, x + 1024, 1024);
+    },
   };`,
 );
 
@@ -86,15 +95,19 @@ test('profile: a planted slow kernel ranks first, bound by what it was made to w
   assert.ok(slow!.seconds > 10 * fast!.seconds);
 });
 
-test('profile: bytes and operations of a kernel of the program are counted', async () => {
+test('profile: bytes and operations of each kernel of the program are counted', async () => {
   const { threads } = await profile({ model: customKernel, options: {} });
-  const [row] = kernelRows(threads, { threads: 2, one: rates, all: rates }).filter(
-    ({ own }) => own,
-  );
-  assert.is(row!.name, 'sum');
-  assert.is(row!.calls, 16 * 20, 'partitions, clocks');
-  assert.is(row!.cost!.bytes / row!.calls, 4 * sums);
-  assert.is(row!.cost!.operations / row!.calls, sums);
+  const rows = kernelRows(threads, { threads: 2, one: rates, all: rates }).filter(({ own }) => own);
+  const counts = rows.map(({ name, calls, cost }) => {
+    assert.is(calls, 16 * 20, 'partitions, clocks');
+    return [name, [cost?.bytes, cost?.operations].map((all = NaN) => Math.round(all / calls))];
+  });
+  // Bytes are counted in cache lines, and the fill touches three.
+  assert.equal(Object.fromEntries(counts), {
+    sum: [4 * sums, sums],
+    fill: [192, 0],
+    copy: [2048, 0],
+  });
 });
 
 test('profile: every thread accounts for its time', () => {

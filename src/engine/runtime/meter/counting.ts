@@ -6,7 +6,7 @@ import type { Arena } from '../../memory/arena.ts';
 import type { InstrumentedKernel } from '../../memory/kernel-meter.ts';
 import { readEmbeddedCode } from '../../wasm/embedded-code.ts';
 import { readModule } from '../../wasm/module.ts';
-import { copiesInBulk, createRecordedKernel } from '../../wasm/recorded-kernel.ts';
+import { createRecordedKernel } from '../../wasm/recorded-kernel.ts';
 import { traceBytes } from '../../wasm/trace.ts';
 
 /** Maximum number of memory accesses recorded per call. */
@@ -21,12 +21,10 @@ export function createInstrumenter(
   return (name) => {
     const code = readEmbeddedCode(module);
     if (code === undefined) return undefined;
-    const parsed = readModule(code);
-    if (copiesInBulk(parsed, name)) return undefined;
     // If the arena is full, counting is skipped and the run continues.
     at ??= attempt(() => arena.allocate(traceBytes(records)));
     if (at === undefined) return undefined;
-    const { call, measureWork } = createRecordedKernel(parsed, name, {
+    const { call, measureWork } = createRecordedKernel(readModule(code), name, {
       memory: arena.memory,
       at,
       records,

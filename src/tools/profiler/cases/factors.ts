@@ -79,7 +79,6 @@ export const factors: TimingCases = {
   mf_rows: {
     per: 'rating',
     bytes: rowBytes / perUser + rowBytes / perItem + 8,
-    hasSmallCopies: true,
     args: rows,
   },
   mf_confidence: {

@@ -95,7 +95,6 @@ export const linear: TimingCases = {
     per: 'product',
     bytes: 4,
     most: 4 * 2 ** 20,
-    hasSmallCopies: true,
     args: moments,
   },
   block_sweep: { per: 'entry', bytes: 4, args: block },

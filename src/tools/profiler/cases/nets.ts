@@ -39,7 +39,7 @@ function packPanels(lab: KernelLab, transposed: 0 | 1): number {
   return panels;
 }
 
-const conv = { per: 'pixel', bytes: pixelBytes + rowBytes, hasSmallCopies: true } as const;
+const conv = { per: 'pixel', bytes: pixelBytes + rowBytes } as const;
 
 export const nets: TimingCases = {
   net_conv: { ...conv, args: (lab, totalPixels) => convolution(lab, totalPixels) },

@@ -134,11 +134,10 @@ function supervised(lab: KernelLab, tokens: number) {
 
 export const topics: TimingCases = {
   lda_sample: { per: 'token', bytes: 16 + 4 + 8, args: exact },
-  lda_mh_sample: { per: 'token', bytes: 4 + 4 + 8 + 8, hasSmallCopies: true, args: proposals },
+  lda_mh_sample: { per: 'token', bytes: 4 + 4 + 8 + 8, args: proposals },
   medlda_sample: {
     per: 'token',
     bytes: 8 + laneBytes / perDocument + laneBytes / perWord,
-    hasSmallCopies: true,
     args: supervised,
   },
   medlda_system: {

@@ -75,20 +75,17 @@ export const trees: TimingCases = {
     per: 'row',
     bytes: d + 56,
     most: 4 * 2 ** 20,
-    hasSmallCopies: true,
     args: forestJob,
   },
   boost_fill: {
     per: 'row',
     bytes: d + 12,
-    hasSmallCopies: true,
     args: (lab, rows) => histogram(lab, rows, d),
   },
   boost_find: {
     per: 'column',
     bytes: packedBytes,
     most: 4 * 2 ** 20,
-    hasSmallCopies: true,
     args(lab, count) {
       const { size, cells: padded, ...rows } = histogram(lab, 512, count);
       call(lab, 'boost_fill', {
@@ -125,7 +122,6 @@ export const trees: TimingCases = {
   boost_part: {
     per: 'row',
     bytes: d + 8,
-    hasSmallCopies: true,
     args(lab, count) {
       const rows = lab.integers(count, (i) => i);
       return {

@@ -4,8 +4,9 @@
 //   export function hinge(rows: i32, columns: i32, x: usize, target: usize, w: usize): f64
 //
 // An annotation gives a number, or an array's type and length. After an array, `<N` means random integers below N, and `+N`
-// means 0, N, 2N … Lengths are sums of products of numbers and other arguments. Without one, the name decides: a
-// pointer named like a field of a program's row blocks has that field's meaning, and any other pointer is f32.
+// means 0, N, 2N … Lengths are sums of products of numbers, other arguments and constants: annotated names that are not
+// arguments. Without an annotation, the name decides: a pointer named like a field of a program's row blocks has that
+// field's meaning, and any other pointer is f32.
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
 
 export type Element = 'f32' | 'f64' | 'i32' | 'u16' | 'u8';
@@ -128,6 +129,13 @@ function replaceElementType(text: string, element: Element | undefined): string 
   return text.replace(/^\w+(\[.*\]).*$/, `${element}$1`);
 }
 
+/** The annotated numbers that are not arguments of the kernel. */
+function listConstants(annotations: ReadonlyMap<string, string>, parameters: readonly Parameter[]) {
+  const names = new Set(parameters.map(({ name }) => name));
+  const constants = [...annotations].filter(([name, text]) => !names.has(name) && isNumber(text));
+  return new Map(constants.map(([name, text]) => [name, String(Number(text))]));
+}
+
 /**
  * The arguments of a kernel. `overrides`: annotations from the command line, which take precedence. @throws ERR_CONFIG
  * for an invalid annotation, and for a number without a value
@@ -137,6 +145,7 @@ export function resolveArguments(
   overrides: ReadonlyMap<string, string> = new Map(),
 ): CustomKernel {
   const merged = new Map([...notes, ...overrides]);
+  const constants = listConstants(merged, parameters);
   const isUnannotated = (parameter: Parameter) => !merged.has(parameter.name);
   const size = parameters.find((parameter) => {
     return (
@@ -149,12 +158,14 @@ export function resolveArguments(
   const widths = parameters.filter(({ name }) => widthNames.includes(name));
   const first = parameters.find((parameter) => !isPointer(parameter) && isInteger(parameter));
   const rows = (size ?? first)?.name ?? '1024';
-  const columns = widths[0]?.name ?? rows;
-  const stride = widths.find(({ name }) => name === 'stride')?.name ?? columns;
   const sparse = parameters.some(({ name }) => toCamelCase(name) === 'rowStart');
+  // --set applies to all kernels of a file, including those that have no columns.
+  const fixedColumns = sparse || notes.has('columns') ? constants.get('columns') : undefined;
+  const columns = fixedColumns ?? widths[0]?.name ?? rows;
+  const stride = widths.find(({ name }) => name === 'stride')?.name ?? columns;
   const args = parameters.map((parameter): KernelArgument => {
     const { name, type } = parameter;
-    const annotation = merged.get(name);
+    const annotation = merged.get(name)?.replaceAll(/\w+/g, (word) => constants.get(word) ?? word);
     if (annotation !== undefined) return parseAnnotation(kernel, parameter, annotation);
     if (parameter === size) return { name, kind: 'size' };
     if (isPointer(parameter)) {

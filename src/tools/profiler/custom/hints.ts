@@ -1,6 +1,7 @@
 // Suggests how to make a kernel faster, from its measurements. Pure; each hint names the line, the fact and the
 // change. A kernel that is near a limit of the machine gets no hints.
 import type { Limit } from '../roofline.ts';
+import { lineBytes } from '../../../engine/wasm/trace.ts';
 import type { Access } from '../../../engine/wasm/trace-analysis.ts';
 
 /** An innermost loop, or a line of it, that takes much time. */
@@ -13,7 +14,7 @@ export type HotLoop = {
   readonly accesses: readonly Access[];
   /** Number of accumulators in the loop. */
   readonly accumulators: number;
-  /** Lines with divisions or square roots, and their share of the time. */
+  /** Lines with loop-invariant divisors or square roots, and their share of the time. */
   readonly slowLines: readonly {
     readonly line: number;
     readonly share: number;
@@ -36,7 +37,6 @@ const slowShare = 0.2;
 const enoughShare = 0.85;
 /** Number of vector accumulators that hides the latency of an addition. */
 const targetAccumulators = 4;
-const lineBytes = 64;
 /** A loop is load-bound if it reads an array at least `minPasses` times, with `loadsPerProduct` loads per product or more. */
 const [minPasses, loadsPerProduct] = [4, 1.5];
 
@@ -54,6 +54,10 @@ function isContiguous(access: Access, accesses: readonly Access[]): boolean {
     sameStride.reduce((sum, { bytes }) => sum + bytes, 0) >= Math.abs(distance) && distance !== 0
   );
 }
+
+/** True if no access keeps its stride: the loop ends after a few iterations, too few to unroll or to block. */
+const isShort = ({ accesses }: HotLoop): boolean =>
+  accesses.length > 0 && accesses.every(({ distance }) => distance === undefined);
 
 /** Suggests vectors for a loop that handles adjacent numbers one by one. */
 function vectorHint({ line, names, accesses }: HotLoop): Hint | undefined {
@@ -98,8 +102,9 @@ function divisionHints({ slowLines }: HotLoop): Hint[] {
   return slowLines
     .filter(({ share }) => share >= slowShare)
     .map(({ line, name }) => {
-      const what = name.endsWith('sqrt') ? 'a square root' : 'a division';
-      const text = `${what} in the loop costs as much as many multiplications: hoist it out of the loop, or multiply by the reciprocal`;
+      const text = name.endsWith('sqrt')
+        ? 'a square root in the loop has the same value in each iteration: hoist it out of the loop'
+        : 'a division in the loop has the same divisor in each iteration: multiply by the reciprocal';
       return { line, text };
     });
 }
@@ -139,8 +144,7 @@ export function suggestHints({ loops, limit }: HintInput): readonly Hint[] {
         interchangeHint(loop) ??
         strideHint(loop) ??
         vectorHint(loop) ??
-        accumulatorHint(loop) ??
-        reuseHint(loop);
+        (isShort(loop) ? undefined : (accumulatorHint(loop) ?? reuseHint(loop)));
       const others = [access, alignmentHint(loop)].filter((hint) => hint !== undefined);
       return [...divisionHints(loop), ...others];
     });

@@ -10,7 +10,7 @@ import {
 import { loadWarning } from '../load.ts';
 import { pickL2Measurement } from '../sizes.ts';
 import type { OutOfBounds } from '../../../engine/wasm/trace-analysis.ts';
-import { isSlow } from '../../../engine/wasm/opcodes.ts';
+import { isBulk } from '../../../engine/wasm/opcodes.ts';
 import { suggestHints, type Hint, type HotLoop } from './hints.ts';
 import { evaluateScalars } from './inputs.ts';
 import type { CustomKernelProfile, SizeMeasurement, SiteStats } from './measure.ts';
@@ -21,12 +21,13 @@ import type { KernelReport } from './kernel-report.ts';
 /** Innermost loops with their measurements. */
 function hotLoops({ sites, accesses, chains, iterations }: CustomKernelProfile): HotLoop[] {
   const loops = [...chains].filter(([loop]) => iterations.has(loop));
-  return loops.map(([loop, { carried: accumulators }]): HotLoop => {
+  return loops.map(([loop, { carried: accumulators, hoistable }]): HotLoop => {
     const loopSites = sites.filter((site) => site.loop === loop);
     const numbers = new Set(sites.flatMap((site, i) => (site.loop === loop ? [i] : [])));
     const lines = loopSites.toSorted((a, b) => b.share - a.share);
-    const slowLines = loopSites.flatMap(({ line, share, names }) => {
-      const name = names.find((each) => isSlow(each));
+    const slowLines = [...numbers].flatMap((number) => {
+      const { line, share } = sites[number]!;
+      const name = hoistable.find(({ site }) => site === number)?.name;
       return name === undefined ? [] : [{ line, share, name }];
     });
     return {
@@ -35,7 +36,7 @@ function hotLoops({ sites, accesses, chains, iterations }: CustomKernelProfile):
       slowLines,
       share: loopSites.reduce((sum, { share }) => sum + share, 0),
       names: loopSites.flatMap(({ names }) => names),
-      accesses: accesses.filter(({ site }) => numbers.has(site)),
+      accesses: accesses.filter(({ site, name }) => numbers.has(site) && !isBulk(name)),
     };
   });
 }
