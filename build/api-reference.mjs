@@ -25,7 +25,10 @@ const topics = [
   ['Training on files and clusters', /api\/(jobs|train-options)|core\/options|src\/(jobs|tools)\//],
   ['Input data', /api\/(labels|matrix|rows)|src\/data\/|anywhere\/cells/],
   ['Browsers and edge runtimes', /models\/(anywhere|store)|apps\/tab/],
-  ['Custom algorithms', /api\/(run|program)|models\/custom|engine\/(dataset|parameter-server)/],
+  [
+    'Custom algorithms',
+    /api\/(run|program)|models\/custom|engine\/(dataset|parameter-server|memory\/arena)/,
+  ],
   ['Schedules and collectives', /src\/engine\//],
   ['Errors', /base\/errors/],
   ['Other exports', /./],
@@ -60,12 +63,21 @@ const formatLink = (item) => `[${code(item.name)}](${formatAnchor(formatTitle(it
 /** The manual's tests compile blocks marked `ts`. Signatures and one-line examples are not programs. */
 const formatBlock = (lines) => ['```typescript', ...lines, '```'].join('\n');
 
+/** A paragraph on one line, or a list with one line per item. */
+const formatParagraph = (text) =>
+  text
+    .split(/\n(?=- )/)
+    .map(formatProse)
+    .join('\n');
+
 /** The paragraphs of a comment. Indented ones are code. */
 const formatComment = (doc) =>
   doc
     .split(/\n\s*\n/)
     .map((text) =>
-      text.startsWith('    ') ? formatBlock([text.replaceAll(/^ {4}/gm, '')]) : formatProse(text),
+      text.startsWith('    ')
+        ? formatBlock([text.replaceAll(/^ {4}/gm, '')])
+        : formatParagraph(text),
     );
 
 const selectTags = (tags, name) => tags.filter((tag) => tag.name === name).map(({ text }) => text);

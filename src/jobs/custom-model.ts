@@ -1,6 +1,7 @@
 // Wraps a user's program as a model, so that it is trained, evaluated and saved like the built-in ones.
 // The metrics of a short-form program come from its sums; for other programs, from the last progress report.
 import { basename } from 'node:path';
+import { SystemError } from '../base/errors.ts';
 import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
 import { defaultPartitionCount } from '../base/world.ts';
 import { checkStableIndices } from '../models/core/extend-model.ts';
@@ -15,7 +16,7 @@ import { getDeclaration } from '../models/custom/declared.ts';
 import { addShuffling } from '../models/core/shuffling.ts';
 import { isShortForm, defaultProgramName } from '../models/custom/define.ts';
 import { readOptions, toOptionTable } from '../models/custom/options.ts';
-import { toTrainedTables } from '../models/custom/scorer.ts';
+import { hasProbabilities, toTrainedTables } from '../models/custom/scorer.ts';
 import type { AnyProgram } from '../engine/program/program.ts';
 import type { RunResult } from '../engine/supervisor/host.ts';
 import { runWithCheckpoints } from '../engine/supervisor/checkpoint-barrier.ts';
@@ -177,6 +178,9 @@ function findNoPredictReason({ program, origin }: ProgramWithOrigin, facts: Trai
   if (program.scorer === undefined) {
     return `${origin.path} has no predict\nwrite predict: ({ w }, row) => row.dot(w[0])`;
   }
+  if ('operatingPoint' in facts && !hasProbabilities(program)) {
+    return `its decision threshold needs probabilities\nrestore probabilities: true in ${origin.path}`;
+  }
   if ('programHash' in facts) return undefined;
   return `it was saved without its column schema\nretrain ${origin.path}`;
 }
@@ -200,6 +204,10 @@ function hasCachedTable(custom: ProgramWithOrigin, data: Dataset, values: ModelO
 export function createProgramModel({ warnings, input, ...custom }: LoadedProgram): Model<Dataset> {
   const { program } = custom;
   const { labels, options, passes } = getDeclaration(program);
+  if (hasProbabilities(program) && (labels ?? 'class') !== 'class') {
+    const rule = `probabilities: true needs labels: 'class', got '${labels}'`;
+    throw new SystemError('ERR_PROGRAM', `${rule}\nremove probabilities`);
+  }
   return addShuffling({
     name: resolveName(custom),
     summary: `a custom algorithm, for ${input === 'corpus' ? 'documents' : input}`,
@@ -214,13 +222,16 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     ...(isShortForm(program) && program.model.shuffle === true && { shuffles: () => true }),
     options: toOptionSpecs(toOptionTable(options ?? {})),
     defaultPasses: passes ?? 1,
-    noProbabilities: 'its program predicts classes without probabilities',
+    ...(!hasProbabilities(program) && {
+      noProbabilities: 'its program does not declare probabilities: true',
+    }),
     noPredictions: (facts) => findNoPredictReason(custom, facts),
     train(session, request) {
       warnings.forEach(session.warn);
       return train(session, custom, request);
     },
     evaluate: (session, trained, data) => evaluateProgram(session, custom, { trained, data }),
-    predict: (session, trained, data) => predictWithProgram(session, custom, { trained, data }),
+    predict: (session, trained, data, { probabilities }) =>
+      predictWithProgram(session, custom, { trained, data, probabilities }),
   });
 }

@@ -11,7 +11,7 @@ import type { Predictions } from '../models/core/predictions.ts';
 import { viewBufferF64, lockStep, sumPartitions } from '../models/core/run.ts';
 import { computeMeanLoss, type OwnProgram } from '../models/custom/define.ts';
 import { partsBuffer, type ReaderOptions } from '../models/custom/reader.ts';
-import { scoreSum, type ScorerOptions } from '../models/custom/scorer.ts';
+import { hasProbabilities, scoreSum, type ScorerOptions } from '../models/custom/scorer.ts';
 import { readPassCount, readPassTotals as sumsOf, type ReadRow } from '../models/custom/sums.ts';
 import type { AnyProgram } from '../engine/program/program.ts';
 import type { ProgramSource } from '../engine/runtime/plan.ts';
@@ -95,6 +95,8 @@ export function runProgramReader(
 
 type ScoringInput = { readonly trained: TrainedModel; readonly data: Dataset };
 
+const listClasses = ({ facts }: TrainedModel) => (facts['classes'] ?? []) as readonly string[];
+
 /** Predicts the rows of this host. */
 function predictLocally(
   session: Session,
@@ -106,7 +108,11 @@ function predictLocally(
     const rule = `${origin.path} has no predict`;
     throw new SystemError('ERR_CONFIG', `${rule}\nwrite predict: ({ w }, row) => row.dot(w[0])`);
   }
-  const options: ScorerOptions = { tensors: trained.tensors, options: trained.facts['options'] };
+  const options: ScorerOptions = {
+    tensors: trained.tensors,
+    options: trained.facts['options'],
+    classes: listClasses(trained).length,
+  };
   const { source, userKernels } = origin;
   const scoring = { program: scorer, source: { ...source, part: 'scorer' as const }, userKernels };
   return runLocally(
@@ -145,7 +151,7 @@ export async function evaluateProgram(
 export async function predictWithProgram(
   session: Session,
   custom: ProgramWithOrigin,
-  input: ScoringInput,
+  input: ScoringInput & { readonly probabilities: boolean },
 ): Promise<Predictions> {
   const { data, trained } = input;
   if (trained.facts['programHash'] !== custom.origin.hash) {
@@ -154,8 +160,12 @@ export async function predictWithProgram(
   const done = await predictLocally(session, custom, input);
   const values = viewBufferF64(session, done, 'scores').subarray(0, countRecords(localData(data)));
   if (!hasClasses(data)) return { kind: 'numbers', values: Float32Array.from(values) };
-  const classes = trained.facts['classes'] as readonly string[];
-  return { kind: 'classes', classes, best: Int32Array.from(values) };
+  const classes = listClasses(trained);
+  const predictions = { kind: 'classes', classes, best: Int32Array.from(values) } as const;
+  if (!input.probabilities || !hasProbabilities(custom.program)) return predictions;
+  const first = done.plan.buffers['probabilities']! / 4;
+  const probabilities = session.host.arena.f32.slice(first, first + values.length * classes.length);
+  return { ...predictions, probabilities };
 }
 
 type RunSummary = Pick<TrainOutcome, 'objective' | 'converged' | 'passes' | 'metrics' | 'stalled'>;

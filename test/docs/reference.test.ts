@@ -35,4 +35,10 @@ test('reference: the API page has a section or an alias for every value that the
   );
 });
 
+test('reference: the API page describes the types that custom kernels work with', () => {
+  const page = readFileSync(join(packageFolder, 'docs/reference/api.md'), 'utf8');
+  for (const name of ['Arena', 'Reducer', 'SampleBlock']) assert.match(page, `### ${name} type`);
+  assert.match(page, /^- `kernel`: .*count: i32, rowBytes: i32/m);
+});
+
 test.run();

@@ -4,6 +4,8 @@
 //     const model = await run('./ridge.mjs', { data: rows, target: 'price' });  // on all cores
 //     model.tables.w[0];  model.sums.loss;  await model.predict(others);
 import { fileURLToPath } from 'node:url';
+import { SystemError } from '../../base/errors.ts';
+import { evaluateModel, predictRows } from '../../models/core/evaluate.ts';
 import { loadModel } from '../../models/store/saved.ts';
 import type { Model, Session, TrainedModel } from '../../models/core/model.ts';
 import type { Metrics, ModelOptions } from '../../models/core/options.ts';
@@ -120,22 +122,60 @@ export class ProgramModel {
     return this.summary.metrics;
   }
 
+  /** Labels of the classes, in the order of their indices; empty for a regressor. */
+  get classes(): readonly AnyLabel[] {
+    const { facts } = this.#fitted;
+    return 'classes' in facts ? (readClassLabels(facts) as AnyLabel[]) : [];
+  }
+
   /** Predictions of the program for each row: a number, or a label. */
   async predict(data: ProgramData): Promise<AnyLabel[]> {
     if (Array.isArray(data) && data.length === 0) return [];
     return this.#withData({ data }, async (session, trained, loaded) => {
       const options = { probabilities: false };
-      const predictions = await this.#runnable.model.predict(session, trained, loaded, options);
+      const predictions = await predictRows(
+        session,
+        this.#runnable.model,
+        trained,
+        loaded,
+        options,
+      );
       if (predictions.kind === 'numbers') return Array.from(predictions.values);
-      const classes = readClassLabels(this.#fitted.facts) as AnyLabel[];
+      const { classes } = this;
       return predictions.kind === 'classes' ? Array.from(predictions.best, (i) => classes[i]!) : [];
     });
   }
 
-  /** Evaluates the model on labelled rows: rmse and r2, or accuracy. */
+  /**
+   * Class probabilities of each row, in the order of `classes`.
+   * @throws ERR_CONFIG unless the program declares `probabilities: true`
+   */
+  async predictProbabilities(data: ProgramData): Promise<number[][]> {
+    const { model } = this.#runnable;
+    if (typeof model.noProbabilities === 'string') {
+      throw new SystemError(
+        'ERR_CONFIG',
+        `${model.name} has no probabilities: ${model.noProbabilities}`,
+      );
+    }
+    if (Array.isArray(data) && data.length === 0) return [];
+    return this.#withData({ data }, async (session, trained, loaded) => {
+      const predictions = await model.predict(session, trained, loaded, { probabilities: true });
+      if (predictions.kind !== 'classes') return [];
+      const { best, probabilities, classes } = predictions;
+      return Array.from(best, (_, row) =>
+        classes.map((__, k) => probabilities![row * classes.length + k]!),
+      );
+    });
+  }
+
+  /** Evaluates the model on labelled rows: rmse and r2, or accuracy. With probabilities, also log loss and ROC AUC. */
   score(data: ProgramData, target?: Target): Promise<Metrics> {
-    return this.#withData({ data, target, compared: true }, (session, trained, loaded) =>
-      this.#runnable.model.evaluate(session, trained, loaded),
+    const { model } = this.#runnable;
+    return this.#withData({ data, target, compared: true }, async (session, trained, loaded) =>
+      model.noProbabilities === undefined
+        ? (await evaluateModel(session, model, trained, loaded)).metrics
+        : model.evaluate(session, trained, loaded),
     );
   }
 
@@ -160,7 +200,7 @@ export class ProgramModel {
   }
 }
 
-declareNoOptions(ProgramModel, ['predict', 'score', 'save']);
+declareNoOptions(ProgramModel, ['predict', 'predictProbabilities', 'score', 'save']);
 
 function extractTables({ tensors }: Fitted): TrainedTables {
   const tables = tensors.flatMap(({ values, ...tensor }) => {

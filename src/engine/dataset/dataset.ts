@@ -64,9 +64,11 @@ export type Target = Omit<LabelChoice, 'isGuessed'> & {
   readonly scaling?: LabelScaling;
 };
 
-/** Byte offsets into the shared memory. Offsets that the storage does not use are 0. */
+/** Consecutive rows of samples, as byte offsets into the shared memory. Offsets that the storage does not use are 0. */
 export type SampleBlock = {
+  /** Number of rows. */
   readonly rows: number;
+  /** Number of entries of sparse rows. */
   readonly nonzeros: number;
   /**
    * The label of each row. Regression has f32 values. Classification has i32 indices into `classes`, with −1 for no
@@ -75,9 +77,13 @@ export type SampleBlock = {
   readonly target: number;
   /** Numeric labels as given, an f64 for each row. Absent if `target` has all their digits. */
   readonly exact?: number;
+  /** Dense rows, `data.stride` elements apart: f32, or u8 to be multiplied by `data.scale`. */
   readonly x: number;
+  /** Sparse rows: `rows` + 1 i32. Row r has the entries from rowStart[r] up to rowStart[r + 1]; rowStart[0] need not be 0. */
   readonly rowStart: number;
+  /** Sparse rows: the column of each entry, i32. */
   readonly index: number;
+  /** Sparse rows: the value of each entry, f32. */
   readonly value: number;
 };
 

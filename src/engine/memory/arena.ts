@@ -9,13 +9,19 @@ import type { Kernels } from './signatures.ts';
 
 const UNIT_BYTES = 16;
 
+/**
+ * The shared WebAssembly memory of a host, `ctx.arena`. Addresses are byte offsets into it. Programs use its views, and
+ * get memory from `ctx.array`, `ctx.scratch` and `ctx.buffer`.
+ *
+ *     const first = ctx.arena.f32[ctx.table('w').at / 4];
+ */
 export type Arena = {
   readonly memory: WebAssembly.Memory;
   readonly layout: Layout;
   /** Views over the whole memory; index = byte offset / element size. */
   readonly u8: Uint8Array;
   readonly i32: Int32Array;
-  /** For reading addresses: address.ts. */
+  /** For reading addresses, which may exceed 2³¹. */
   readonly u32: Uint32Array;
   readonly f32: Float32Array;
   readonly f64: Float64Array;

@@ -101,11 +101,11 @@ export type CachePlan = {
  * - `adaRevision`: Δ is an unscaled step, that is, a negative gradient. It is scaled for each parameter by
  *   initialStep / √(1 + Σ squares), and revised for the deltas that others have applied since it was computed
  *   (McMahan & Streeter 2014). Keeps 16 bytes for each parameter next to the table.
- * - `kernel`: an export of the program's own kernel module, called with
- *   (count, rowBytes, rows, deltas, base): for i < count, the row whose number is the i-th i32 at
+ * - `kernel`: an export of the program's own kernel module, with the signature
+ *   `(count: i32, rowBytes: i32, rows: usize, deltas: usize, base: usize): i32`.
+ *   For i < count, the row whose number is the i-th i32 at
  *   `rows` is at base + number · rowBytes and receives the delta row at deltas + i · rowBytes.
  *   It returns −1, or the number of a row that is not finite.
- *
  * - `replace`: the sum of a clock's deltas replaces the whole table: rows without deltas become 0. For programs
  *   without `schedule` whose tables all have staleness 0. A clock that changes nothing leaves the table as it is.
  *

@@ -22,7 +22,7 @@ export type TableView = {
   readonly at: number;
   /**
    * A copy of one row, as it was before this push began: the push's own incs are not included. With access `rows`,
-   * `row` is the index among the declared rows.
+   * `row` is the row's id in `defineSamples` and its siblings, but its position among the declared rows in `defineProgram`.
    *
    *     const weights = ctx.table('weights').get(7); // Float32Array of columns, or Int32Array
    */

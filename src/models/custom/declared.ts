@@ -75,5 +75,5 @@ export function defineProgram(
   };
   return predict === undefined
     ? complete
-    : { ...complete, scorer: createScorerProgram(predict as never) };
+    : { ...complete, scorer: createScorerProgram(predict as never, program.probabilities) };
 }

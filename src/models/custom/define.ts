@@ -316,7 +316,9 @@ function define(kind: Kind, program: object): OwnProgram {
       if (clock % steps === steps - 1) state.sums.publish(ctx, partition, pass + 1);
     },
     ...(load !== undefined && load.length < 2 && { reader: createReaderProgram(load) }),
-    ...(predict !== undefined && { scorer: createScorerProgram(predict as never) }),
+    ...(predict !== undefined && {
+      scorer: createScorerProgram(predict as never, definition.probabilities),
+    }),
   };
 }
 
@@ -385,7 +387,10 @@ export function defineRows<
   State = undefined,
   Own extends OwnState = {},
 >(
-  program: Omit<Learning<O, State, Samples, Row, Own>, 'batch' | 'predict' | 'push' | 'reads'> &
+  program: Omit<
+    Learning<O, State, Samples, Row, Own>,
+    'batch' | 'predict' | 'probabilities' | 'push' | 'reads'
+  > &
     Loading<Row> & {
       reads?(
         ctx: Omit<LoadedContext<ProgramOptions<O>, State, Row, Own>, 'sum' | 'table'>,

@@ -1,11 +1,11 @@
 // Scores rows with the trained tables of a user's program, by calling its `predict`. One clock, data-parallel;
 // every host scores its own rows.
 //
-//   { tables, options } ─▶ scores: rows × f64      sums: errors, labels, squares, right, known
+//   { tables, options } ─▶ scores: rows × f64      probabilities: rows × classes × f32      sums: errors, labels, squares, right, known
 import { formatExcerpt, SystemError } from '../../base/errors.ts';
 import { countRecords, type Dataset } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import type { OwnRows, PartitionWork, Program } from '../../engine/program/program.ts';
+import type { AnyProgram, OwnRows, PartitionWork, Program } from '../../engine/program/program.ts';
 import type { Tensor } from '../core/model.ts';
 import { sumsBytes } from '../core/run.ts';
 import { onDiskRowList, rowList, type Row } from './row-list.ts';
@@ -20,9 +20,19 @@ export type Scoring<Options, Row> = {
    * saved.
    */
   predict?(tables: TrainedTables, row: Row, options: Options): number | ArrayLike<number>;
+  /**
+   * True if `predict` returns a probability for each class. The model then predicts probabilities, and its evaluation
+   * includes the log loss and ROC AUC.
+   */
+  readonly probabilities?: boolean;
 };
 
-export type ScorerOptions = { readonly tensors: readonly Tensor[]; readonly options: unknown };
+export type ScorerOptions = {
+  readonly tensors: readonly Tensor[];
+  readonly options: unknown;
+  /** Number of classes of the model. */
+  readonly classes: number;
+};
 type Score = (tables: TrainedTables, row: unknown, options: unknown) => number | ArrayLike<number>;
 
 /** The program's tables as lists of rows; the ids of users and items are left out. */
@@ -67,31 +77,67 @@ function invalidPredictionError(row: number, actual: unknown): SystemError {
   );
 }
 
+/** Tolerance for the sum of a row's probabilities, which may have been computed in float32. */
+const sumTolerance = 1e-3;
+
+/** @throws ERR_PROGRAM unless `predicted` is a probability distribution over the classes */
+function requireProbabilities(
+  predicted: ReturnType<Score>,
+  classes: number,
+  row: number,
+): ArrayLike<number> {
+  const isList = typeof predicted === 'object';
+  if (isList && predicted.length === classes) {
+    let sum = 0;
+    for (let k = 0; k < classes; k++) sum += predicted[k]! >= 0 ? predicted[k]! : NaN;
+    if (Math.abs(sum - 1) <= sumTolerance) return predicted;
+  }
+  const rule = `predict must return ${classes} probabilities that sum to 1, one per class`;
+  const actual = formatExcerpt(isList ? Array.from(predicted).join(', ') : predicted);
+  const remedy = 'for other scores, remove probabilities: true';
+  throw new SystemError('ERR_PROGRAM', `${rule}, got ${actual} for row ${row}\n${remedy}`);
+}
+
+/** True if the program's `predict` returns class probabilities. */
+export const hasProbabilities = ({ scorer }: AnyProgram): boolean =>
+  scorer !== undefined && 'probabilities' in scorer && scorer.probabilities === true;
+
 /** Index of each sum within a partition's part of `sums`. */
 export const scoreSum = { errors: 0, labels: 1, squares: 2, right: 3, known: 4 } as const;
 
 export function createScorerProgram(
   score: Score,
-): Program<ScorerOptions, PartitionWork, TrainedTables> {
+  probabilities = false,
+): Program<ScorerOptions, PartitionWork, TrainedTables> & { readonly probabilities: boolean } {
   return {
+    probabilities,
     name: 'predictions',
     spread: true,
     tables: () => [],
     clocks: () => 1,
-    buffers: ({ data, partitions }) => [
+    buffers: ({ data, partitions, options }) => [
       { name: 'scores', bytes: Math.max(1, countRecords(data)) * 8 },
+      {
+        name: 'probabilities',
+        bytes: Math.max(1, probabilities ? countRecords(data) * options.classes : 0) * 4,
+      },
       { name: 'sums', bytes: partitions * sumsBytes },
     ],
     start: ({ arena, options }) => toTrainedTables(arena, options.tensors),
     push(ctx, { partition }) {
       const { arena, data, options, state } = ctx;
       const scores = ctx.buffer('scores') / 8;
+      const distributions = ctx.buffer('probabilities') / 4;
       const sums = [0, 0, 0, 0, 0];
       for (const [row, y] of rowsWithLabels(data, ctx)) {
         const predicted = score(state, row, options.options);
         const value = typeof predicted === 'object' ? argmax(predicted) : predicted;
         if (!Number.isFinite(value)) throw invalidPredictionError(row.number, value);
         arena.f64[scores + row.number] = value;
+        if (probabilities) {
+          const distribution = requireProbabilities(predicted, options.classes, row.number);
+          arena.f32.set(distribution, distributions + row.number * options.classes);
+        }
         if (!Number.isFinite(y)) continue;
         sums[scoreSum.errors]! += (y - value) ** 2;
         sums[scoreSum.labels]! += y;

@@ -18,8 +18,8 @@ export type Rows<Row, Block> = Iterable<Row> & {
 };
 
 /**
- * A row of samples. The object and its `x` are reused for every row of a loop: copy any values that you need later.
- * `dot` and `addTo` skip the zeros of sparse data; `x` includes them.
+ * A row of samples. The object and its arrays are reused for every row of a loop: copy any values that you need later.
+ * `indices`, `values`, `dot` and `addTo` skip the zeros of sparse data; `x` includes them.
  */
 export type SampleRow = {
   /** The row's number in the data set, from 0. */
@@ -28,6 +28,10 @@ export type SampleRow = {
   readonly y: number;
   /** Its values, one per column. */
   readonly x: Float32Array;
+  /** Columns of its nonzero values. */
+  readonly indices: Int32Array;
+  /** Its nonzero values, in the order of `indices`. */
+  readonly values: Float32Array;
   /** Σ x[j] · weights[j]. */
   dot(weights: ArrayLike<number>): number;
   /** sums[j] += factor · x[j]. */
@@ -51,6 +55,8 @@ export function invalidateRow<Row extends object>(row: Row, names: readonly (key
   for (const name of names) Object.defineProperty(row, name, { get });
 }
 
+type Nonzeros = Pick<SampleRow, 'indices' | 'values'>;
+
 /** The row object of a loop; `move` sets it to the next row. */
 class SampleCursor implements SampleRow {
   number = -1;
@@ -64,6 +70,9 @@ class SampleCursor implements SampleRow {
   #target = 0;
   #x: Float32Array | undefined;
   #decoded = -1;
+  /** The row's nonzeros once they have been requested, as views of `#buffers`. */
+  #nonzeros: Nonzeros | undefined;
+  #buffers: Nonzeros | undefined;
 
   constructor(arena: Arena, data: RowLayout) {
     this.#arena = arena;
@@ -73,6 +82,7 @@ class SampleCursor implements SampleRow {
   move(number: number, block: SampleBlock, row: number): void {
     const { storage, stride, columns } = this.#data;
     this.number = number;
+    this.#nonzeros = undefined;
     this.#target = block.target / 4 + row;
     if (storage === 'csr') {
       const { i32 } = this.#arena;
@@ -101,6 +111,32 @@ class SampleCursor implements SampleRow {
       this.addTo(this.#x);
     }
     return this.#x;
+  }
+
+  get indices(): Int32Array {
+    return (this.#nonzeros ??= this.#findNonzeros()).indices;
+  }
+
+  get values(): Float32Array {
+    return (this.#nonzeros ??= this.#findNonzeros()).values;
+  }
+
+  #findNonzeros(): Nonzeros {
+    const { storage, scale } = this.#data;
+    const { f32, i32, u8 } = this.#arena;
+    const [from, to, toIndex] = [this.#from, this.#to, this.#toIndex];
+    if (this.#buffers === undefined || this.#buffers.values.length < to - from) {
+      this.#buffers = { indices: new Int32Array(to - from), values: new Float32Array(to - from) };
+    }
+    const { indices, values } = this.#buffers;
+    const cells = storage === 'u8' ? u8 : f32;
+    let count = 0;
+    for (let e = from; e < to; e++) {
+      if (cells[e] === 0) continue;
+      indices[count] = storage === 'csr' ? i32[e + toIndex]! : e - from;
+      values[count++] = cells[e]! * scale;
+    }
+    return { indices: indices.subarray(0, count), values: values.subarray(0, count) };
   }
 
   /** Catches a common mistake: passing a whole table, or a list of rows, where one row is expected. */
@@ -161,7 +197,7 @@ export function sampleRows(
           yield cursor;
         }
       }
-      invalidateRow<SampleRow>(cursor, ['number', 'y', 'x', 'dot', 'addTo']);
+      invalidateRow<SampleRow>(cursor, ['number', 'y', 'x', 'indices', 'values', 'dot', 'addTo']);
     },
   };
 }
