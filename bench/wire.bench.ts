@@ -3,6 +3,7 @@ import { limits } from '../src/base/limits.ts';
 import { createMemory, openArena } from '../src/engine/memory/arena.ts';
 import { chooseVariant, compileKernels, instantiateKernels } from '../src/engine/memory/kernels.ts';
 import { planLayout } from '../src/engine/memory/layout.ts';
+import { listsBytes } from '../src/engine/parameter-server/row-lists.ts';
 import { planTables } from '../src/engine/parameter-server/table.ts';
 import type { TablePlan, FoldContext } from '../src/engine/parameter-server/types.ts';
 import { addPayload } from '../src/engine/parameter-server/wire/apply.ts';
@@ -22,6 +23,7 @@ const place: FoldContext = {
   arena,
   kernels: instantiateKernels(module, memory),
   scratch: arena.allocate(limits.runScratchBytes),
+  lists: arena.allocate(listsBytes),
   scratchBytes: limits.runScratchBytes,
   userKernels: {},
 };

@@ -53,7 +53,7 @@ export {
   type OwnProgram as CustomProgram,
 } from './models/custom/define.ts';
 export type { OptionDeclaration } from './models/custom/options.ts';
-export type { TrainedTables } from './models/custom/scorer.ts';
+export type { Batch } from './models/custom/batches.ts';
 export type { Sums } from './models/custom/sums.ts';
 export { run, type ProgramModel, type ProgramOrModule, type RunOptions } from './apps/api/run.ts';
 export type { ProgramData } from './apps/api/program-data.ts';
@@ -75,6 +75,7 @@ export type { DocumentRow } from './engine/dataset/rows/documents.ts';
 export type { RatingRow } from './engine/dataset/rows/ratings.ts';
 export type { Rows, SampleRow } from './engine/dataset/rows/samples.ts';
 export type { Reducer, TableSpec } from './engine/parameter-server/types.ts';
+export type { Optimizer, TableSpec } from './engine/parameter-server/types.ts';
 export type { TableView } from './engine/parameter-server/views.ts';
 export type { Arena } from './engine/memory/arena.ts';
 export type { LogLine } from './tools/dashboard/log-line.ts';

@@ -51,17 +51,3 @@ export function marks_of_rows(count: i32, rowBytes: i32, values: usize, marks: u
     values += rowBytes;
   }
 }
-
-/** Copies the `rows` within [first, last) to `outRows`, and their positions to `outPicks`. Returns their count. */
-export function rows_within(
-  count: i32, first: i32, last: i32, rows: usize, outRows: usize, outPicks: usize,
-): i32 {
-  let outOffset: usize = 0;
-  for (let i = 0; i < count; i++) {
-    const row = load<i32>(rows + (<usize>i << 2));
-    store<i32>(outRows + outOffset, row);
-    store<i32>(outPicks + outOffset, i);
-    outOffset += <usize>select<i32>(4, 0, row >= first && row < last);
-  }
-  return <i32>(outOffset >>> 2);
-}

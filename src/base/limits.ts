@@ -46,7 +46,9 @@ export const limits = {
   scheduleRejectedShown: 16,
   /** Tables of one run. */
   tablesMax: 32,
-  /** Prefetches of one worker that are under way; their flags fit into one word. */
+  /** Size up to which a push's delta log grows. */
+  deltaBytesMax: 1024 * MiB,
+  /** Prefetch hints of one worker that are under way. */
   prefetchesMax: 16,
   /** Bytes of the description of a table that is created during a run. */
   createdTableBytes: 2048,

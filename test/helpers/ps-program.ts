@@ -120,6 +120,8 @@ export function fuzzProgram(plan: FuzzPlan, report?: Report) {
     deltaBytes: () => 64 * 1024,
     start: () => null,
     barrier: (clock) => isBarrier(plan, clock),
+    // The prefetched rows are random, so reads must also cope with a broken promise.
+    exactPrefetch: plan.prefetches && plan.seed % 2 === 0,
     prefetch: (ctx) => (plan.prefetches ? declare(ctx, tables.length) : {}),
     reads: (ctx) => declare(ctx, 0),
     push(ctx, { partition }) {

@@ -9,8 +9,15 @@ import {
 } from '../../src/engine/memory/kernels.ts';
 import { planLayout } from '../../src/engine/memory/layout.ts';
 import { limits } from '../../src/base/limits.ts';
-import { openDeltaLog, type DeltaLog } from '../../src/engine/parameter-server/delta-log.ts';
+import { foldRows } from '../../src/engine/parameter-server/fold.ts';
+import { markRecordRows } from '../../src/engine/parameter-server/wire/deltas.ts';
+import {
+  allocateLogs,
+  openDeltaLog,
+  type DeltaLog,
+} from '../../src/engine/parameter-server/delta-log.ts';
 import { locateSparseRow } from '../../src/engine/parameter-server/sparse-rows.ts';
+import { listsBytes } from '../../src/engine/parameter-server/row-lists.ts';
 import { planTables } from '../../src/engine/parameter-server/table.ts';
 import { createTableView, type TableView } from '../../src/engine/parameter-server/views.ts';
 import type { TableSpec, TablePlan, FoldContext } from '../../src/engine/parameter-server/types.ts';
@@ -41,6 +48,7 @@ export function createBench(): Bench {
     userKernels: {},
     scratch: arena.allocate(scratchBytes),
     scratchBytes,
+    lists: arena.allocate(listsBytes),
   };
   const start = arena.mark();
   return {
@@ -49,7 +57,7 @@ export function createBench(): Bench {
     reset: () => arena.release(start),
     tables: (specs) => planTables(arena, specs, { consistency: 'ssp', staleness: 1 }),
     log(bytes = LOG_BYTES) {
-      const log = openDeltaLog(arena, arena.allocate(bytes), bytes);
+      const log = openDeltaLog(arena, allocateLogs(arena, bytes), bytes);
       log.clear();
       return log;
     },
@@ -217,3 +225,15 @@ export function sameModels(got: readonly Model[], want: readonly Model[], label:
 
 export const readTables = (bench: Bench, tables: readonly TablePlan[]): Model[] =>
   tables.map((table) => readTable(bench, table));
+
+/** Adds a log to accumulators, and marks its rows. */
+export function accumulate(
+  ctx: FoldContext,
+  deltas: readonly TablePlan[],
+  log: DeltaLog,
+  scope: Parameters<typeof foldRows>[3] & { touched: readonly number[] },
+): void {
+  foldRows(ctx, deltas, log, scope);
+  for (const record of log.records(deltas))
+    markRecordRows(ctx, deltas[record.table]!, record, scope.touched[record.table]!);
+}

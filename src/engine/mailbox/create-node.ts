@@ -54,12 +54,12 @@ export function createNodeWithPorts(
       openRingReader(actor.arena, ringAddress(actor.arena.layout, worker, 'reports')),
     ),
   );
-  /** Prefetches in flight: maps a request id to the worker's prefetch slot. */
-  const prefetches = new Map<number, number>();
+  /** Ids of the prefetches in flight. */
+  const prefetches = new Set<number>();
   const node = new ServerNode(
     {
       run: cluster.run,
-      tables: plan.tables.map(toShardTable),
+      tables: plan.tables.map((table) => toShardTable(plan, table)),
       eager: isEager(plan),
       asynchronous: consistency === 'async',
       ordered: plan.lockStep,
@@ -82,10 +82,8 @@ export function createNodeWithPorts(
         // A request id encodes its worker: see takeRequests.
         grant(id) {
           const worker = id % limits.workersMax;
-          const slot = prefetches.get(id);
-          prefetches.delete(id);
-          if (slot === undefined) control.grant(worker);
-          else control.endPrefetch(worker, slot);
+          if (prefetches.delete(id)) control.endPrefetch(worker);
+          else control.grant(worker);
         },
       },
     },
@@ -94,9 +92,9 @@ export function createNodeWithPorts(
   const takeRequests = (onRequest: (request: RowRequest, worker: number) => void) => {
     requestRings.forEach((ring, worker) => {
       for (let message = ring.take(); message !== undefined; message = ring.take()) {
-        const { id: sequence, at, count, prefetch, ...request } = message;
+        const { id: sequence, at, count, isPrefetch, ...request } = message;
         const id = sequence * limits.workersMax + worker;
-        if (prefetch !== undefined) prefetches.set(id, prefetch);
+        if (isPrefetch) prefetches.add(id);
         const rows = count < 0 ? undefined : actor.arena.i32.slice(at / 4, at / 4 + count);
         onRequest({ ...request, id, rows }, worker);
       }

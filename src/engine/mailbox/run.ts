@@ -116,6 +116,11 @@ export async function runMailbox(
   const utilization = performance.eventLoopUtilization();
   control.attend();
   onStart(participant);
+  // Until the tables have their initial values, packets wait in the dispatcher.
+  for (let seen = control.calls.now(); plan.unfilled.length > 0; seen = control.calls.now()) {
+    if (control.isInitialized() || control.stopped()) break;
+    await notifier.wait(seen, limits.gateWaitMs);
+  }
   const { guarded, getFailure } = connect(participant, dispatcher, { control, run: cluster.run });
   try {
     let quietMs = 0;

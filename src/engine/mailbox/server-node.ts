@@ -393,7 +393,11 @@ export class ServerNode {
     const { rows, table } = request;
     const total = this.#tables[table]?.rows ?? 0;
     const ownedRows = rows.filter((row) => findPartIndex(total, this.#network.size, row) === from);
-    this.#store.markFresh(table, ownedRows, this.#config.eager ? alwaysFreshClock : clock);
+    this.#store.markFresh(
+      table,
+      ownedRows,
+      this.#config.eager && !this.#tables[table]?.onDemand ? alwaysFreshClock : clock,
+    );
   }
 
   /** Tells the shard which of its rows have changed, so that their values go out to other hosts. */

@@ -4,10 +4,14 @@ import { assert } from '../../base/assert.ts';
 import { createPrng } from '../../base/prng.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import type { Steps } from '../../base/steps.ts';
-import type { Arena } from '../memory/arena.ts';
-import { openDeltaLog, recordKind, type DeltaRecord } from '../parameter-server/delta-log.ts';
+import {
+  listRecordRows,
+  openDeltaLog,
+  recordKind,
+  type DeltaRecord,
+} from '../parameter-server/delta-log.ts';
 import { foldRows, clearReplacedTables } from '../parameter-server/fold.ts';
-import type { TablePlan } from '../parameter-server/types.ts';
+import type { FoldContext, TablePlan } from '../parameter-server/types.ts';
 import { addPayload } from '../parameter-server/wire/apply.ts';
 import { takeDeltas, takeTouched, type FlushOptions } from '../parameter-server/wire/deltas.ts';
 import {
@@ -21,8 +25,16 @@ import { setPayload } from '../parameter-server/wire/set.ts';
 import { packLog, packValues } from '../parameter-server/wire/values.ts';
 import { createCacheLookup, createFoldContext, type ActorContext } from '../runtime/context.ts';
 import { adoptTables, openTableDirectory } from '../runtime/created-tables.ts';
+import { isOnDemand } from '../runtime/freshness-gate.ts';
+import { hasOptimizer } from '../parameter-server/optimizers.ts';
+import { selectRows } from '../parameter-server/row-lists.ts';
 import type { ShardTable } from '../parameter-server/shard.ts';
-import { logAddress, findWorkerPartitions, type ClusterPlan } from '../runtime/plan.ts';
+import {
+  logAddress,
+  findWorkerPartitions,
+  type ClusterPlan,
+  type RunPlan,
+} from '../runtime/plan.ts';
 import type { NodeStore, Payloads, TouchedRows } from './ports.ts';
 
 /** Bytes that an early flush takes for each owner; the rest is left for later flushes. */
@@ -31,30 +43,30 @@ const earlyBytesMax = 100 * 1024;
 /** Stream of random numbers for the rows that an early flush draws. */
 const drawStream = -2;
 
-export function toShardTable({ rows, access, cache, reducer }: TablePlan): ShardTable {
+export function toShardTable(plan: RunPlan, table: TablePlan): ShardTable {
+  const { rows, access, cache, reducer } = table;
   return {
     rows,
     isFullyCached: access !== 'rows',
     bounded: cache !== undefined,
     reduced: reducer !== undefined,
+    optimized: hasOptimizer(table),
+    onDemand: isOnDemand(plan, table),
   };
 }
 
 /** The rows of [first, last) that a record of a delta log changes. */
-function findTouchedRows(
-  { i32 }: Arena,
-  { table, kind, first, count, keys }: DeltaRecord,
-  range: Range,
-): TouchedRows[] {
+function findTouchedRows(ctx: FoldContext, record: DeltaRecord, range: Range): TouchedRows[] {
+  const { table, kind, first, count } = record;
   if (kind === recordKind.range) {
     const from = Math.max(first, range.first);
     const rows = Math.min(first + count, range.last) - from;
     return rows > 0 ? [{ table, rows: { first: from, count: rows } }] : [];
   }
-  const all =
-    kind === recordKind.rows ? i32.subarray(keys / 4, keys / 4 + count) : Int32Array.of(first);
-  const rows = all.filter((row) => row >= range.first && row < range.last);
-  return rows.length > 0 ? [{ table, rows: { rows } }] : [];
+  return Array.from(selectRows(ctx, listRecordRows(record), { range, rowBytes: 4 }), (chunk) => ({
+    table,
+    rows: { rows: ctx.arena.i32.slice(chunk.rows / 4, chunk.rows / 4 + chunk.count) },
+  }));
 }
 
 /** The range of a table's rows that host `owner` owns. */
@@ -92,7 +104,7 @@ function createFlush(
   const prng = createPrng(plan.seed, drawStream);
   /**
    * The deltas of all tables for an owner. With a byte limit, a table is not split into steps, because the rows to send
-   * are chosen from all of its rows.
+   * are chosen from all of its rows. Nor is a table with declared rows, few of which have deltas.
    */
   function* packOwnerDeltas(owner: number, options: FlushOptions): Steps<Payloads> {
     const payloads: Uint8Array[] = [];
@@ -102,7 +114,10 @@ function createFlush(
       const range = splitRange(table.rows, size, owner);
       const cached = caches()[table.id];
       const from = { table, deltas: replica.deltas, marks: replica.touched };
-      const rowsPerStep = options.bytesMax === undefined ? countStepRows(table) : table.rows;
+      const rowsPerStep =
+        options.bytesMax === undefined && table.access !== 'rows'
+          ? countStepRows(table)
+          : table.rows;
       for (let first = range.first; first < range.last; first += rowsPerStep) {
         const slice = { first, last: Math.min(range.last, first + rowsPerStep) };
         const taken = cached
@@ -198,7 +213,8 @@ function createLogFlush(
         foldRows(foldContext, tables, log, { selectRows: (table) => [localRange(table)], clock });
         for (const record of log.records(tables)) {
           const spec = tables[record.table];
-          if (spec !== undefined) touched.push(...findTouchedRows(arena, record, localRange(spec)));
+          if (spec !== undefined)
+            touched.push(...findTouchedRows(foldContext, record, localRange(spec)));
         }
         yield;
       }
@@ -258,7 +274,7 @@ export function createNodeStore(
       adoptTables(actor, Infinity).map((created) => {
         const adopted = tables[bytesSent.push(0) - 1];
         assert(adopted !== undefined, 'a table that was taken over is in the plan');
-        return { created, table: toShardTable(adopted) };
+        return { created, table: toShardTable(plan, adopted) };
       }),
     registerTable: (index, description) => created.register(index, description),
     takeEvictedRows() {

@@ -64,6 +64,21 @@ export function allocateCleared(arena: Arena, bytes: number): number {
   return at;
 }
 
+export type BufferAllocator = (bytes: number) => number;
+
+/** A private buffer that every push reuses. It at least doubles when a push needs more. */
+export function createReusableBuffer(arena: Arena): BufferAllocator {
+  let at = 0;
+  let size = 0;
+  return (bytes) => {
+    if (bytes > size) {
+      size = Math.max(bytes, 2 * size, 4096);
+      at = arena.allocate(size);
+    }
+    return at;
+  };
+}
+
 /** Allocated bytes of an arena, and their address. */
 export type ArenaRange = { readonly at: number; readonly bytes: Uint8Array };
 

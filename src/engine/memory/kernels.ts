@@ -81,3 +81,10 @@ export function instantiateKernels(
   }
   return meter === undefined ? instance.kernels : meter(instance.kernels, memory);
 }
+
+/** The kernels that this thread has instantiated over `memory`. */
+export function getThreadKernels(memory: WebAssembly.Memory): Kernels {
+  const instance = instances.get(memory);
+  assert(instance !== undefined, 'the kernels were instantiated');
+  return instance.kernels;
+}

@@ -38,22 +38,19 @@ export const controlLine = {
   arena: 1,
   /** Futex that every clock tick bumps; gates wait on it. */
   tick: 2,
-  /** Readers-writer lock of the tables: −1 writer, n readers. */
+  /** The lock of the tables: see parameter-server/lock.ts. */
   lock: 3,
-  /** Futex that is bumped when the lock is released. */
-  unlocked: 4,
+  /** Number of workers that have filled their share of the tables with initial values. */
+  initialized: 4,
   /** Clocks of the other hosts that this host's shard contains. */
   shardClock: 5,
-  /** Counter that numbers the events of a recorded run, in the order in which they happen. */
-  ticket: 6,
   /**
    * Exit code of the request to end the run early; cell 1: the clock after which a data-parallel run then ends;
    * cell 2: 1 when the program has acted on it.
    */
   ending: 7,
-  /** `bounds`: in a checked run, a lock that lets one program function run at a time. `unbound`: its futex. */
+  /** In a checked run, a lock that lets one program function run at a time. */
   bounds: 8,
-  unbound: 9,
   /** In a profiled run: rank + 1 of the host that this one waits for; cell 1: its clock. */
   awaited: 10,
   /**
@@ -72,11 +69,14 @@ export const controlLine = {
   pushed: 144,
   /** First of `actorsMax` lines: activity of an actor, and how often it made progress. */
   state: 224,
-  /** First of `actorsMax` lines: number of granted row requests of worker a. Cell 1: bitmask of its pending prefetches. */
+  /** First of `actorsMax` lines: number of granted row requests of worker a. Cell 1: its pending prefetches. Then `lockCells`. */
   granted: 304,
   /** First of `limits.tablesMax` lines: clocks of the other hosts that reads of a table see. */
   tableClocks: 384,
 } as const;
+
+/** For each lock, the first of an actor's three cells in its `granted` line. */
+export const lockCells = { lock: 4, bounds: 8 } as const;
 
 /** The workers, the scheduler and the mailbox. */
 export const actorsMax = limits.workersMax + 2;

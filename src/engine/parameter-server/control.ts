@@ -3,7 +3,7 @@
 import { usableCores } from '../../base/cores.ts';
 import { limits } from '../../base/limits.ts';
 import type { Arena } from '../memory/arena.ts';
-import { actorsMax, controlIndex, controlLine } from '../memory/layout.ts';
+import { actorsMax, controlIndex, controlLine, lockCells } from '../memory/layout.ts';
 
 /** Reasons why a run ends early. */
 const stopReason = { none: 0, asked: 1, failed: 2 } as const;
@@ -48,11 +48,13 @@ function reset(i32: Int32Array): void {
       clear(wordIndex(line, actor, 1));
     }
     clear(wordIndex(pushed, actor, stageCell));
+    for (const cell of Object.values(lockCells)) clear(wordIndex(granted, actor, cell));
   }
   for (let table = 0; table < limits.tablesMax; table++)
     clear(wordIndex(controlLine.tableClocks, table));
-  const { shardClock, ticket, lock, bounds, awaited, met } = controlLine;
-  for (const line of [shardClock, ticket, lock, bounds, awaited, met]) clear(controlIndex(line));
+  const { shardClock, initialized, lock, bounds, awaited, met } = controlLine;
+  for (const line of [shardClock, initialized, lock, bounds, awaited, met])
+    clear(controlIndex(line));
   clear(controlIndex(met, 1));
   for (const cell of [stopCell, endingCell, lastClockCell, endedCell]) clear(cell);
   for (const cell of [listeningCell, reportedCell, dueCell]) clear(cell);
@@ -277,13 +279,22 @@ function createRequestCounters(i32: Int32Array) {
     /** Number of a worker's row requests that have been answered, in any order. */
     granted: (worker: number) => Atomics.load(i32, wordIndex(granted, worker)),
     grant: (worker: number) => void Atomics.add(i32, wordIndex(granted, worker), 1),
-    /** Bit mask of a worker's pending prefetches. */
+    /** Number of a worker's pending prefetches. */
     prefetching: (worker: number) => Atomics.load(i32, wordIndex(granted, worker, 1)),
-    beginPrefetch: (worker: number, slot: number) =>
-      void Atomics.or(i32, wordIndex(granted, worker, 1), 1 << slot),
-    /** Wakes no thread, since none waits for a prefetch. */
-    endPrefetch: (worker: number, slot: number) =>
-      void Atomics.and(i32, wordIndex(granted, worker, 1), ~(1 << slot)),
+    beginPrefetch: (worker: number) => void Atomics.add(i32, wordIndex(granted, worker, 1), 1),
+    endPrefetch: (worker: number) => void Atomics.sub(i32, wordIndex(granted, worker, 1), 1),
+  };
+}
+
+/** The barrier after the workers have given the tables their initial values. */
+function createInitialization(i32: Int32Array, workers: number, { wake }: Waits) {
+  const cell = controlIndex(controlLine.initialized);
+  return {
+    markInitialized(): void {
+      Atomics.add(i32, cell, 1);
+      wake();
+    },
+    isInitialized: () => Atomics.load(i32, cell) === workers,
   };
 }
 
@@ -325,6 +336,7 @@ export function openControl({ i32 }: Arena, workers: number) {
     ...createMailboxCalls(i32, waits.callMailbox),
     ...createClocks(i32, workers, waits),
     ...createStageBarrier(i32, workers, waits),
+    ...createInitialization(i32, workers, waits),
     ...createRemoteClocks(i32),
     ...createRequestCounters(i32),
     ...createActivities(i32, waits.stopped),

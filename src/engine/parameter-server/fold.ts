@@ -3,8 +3,10 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { splitRange } from '../../base/ranges.ts';
-import { recordKind, type DeltaLog, type DeltaRecord } from './delta-log.ts';
+import { listRecordRows, recordKind, type DeltaLog, type DeltaRecord } from './delta-log.ts';
+import { hasOptimizer } from './optimizers.ts';
 import { reduceRecord } from './reduce.ts';
+import { selectRows, subtractRange, type RowChunk } from './row-lists.ts';
 import { mergeSparseRow } from './sparse-rows.ts';
 import type { TablePlan, FoldContext, RowRange } from './types.ts';
 
@@ -41,7 +43,7 @@ function foldRange(
 }
 
 /** Folds a record that changes a single row: entries, or a span. */
-function foldRow(ctx: FoldContext, table: TablePlan, record: DeltaRecord): number {
+export function foldRow(ctx: FoldContext, table: TablePlan, record: DeltaRecord): number {
   const { arena, kernels } = ctx;
   const { kind, first, count, keys, values } = record;
   if (table.layout === 'sparse') return mergeSparseRow(ctx, table, record);
@@ -64,7 +66,22 @@ function foldRow(ctx: FoldContext, table: TablePlan, record: DeltaRecord): numbe
   return badRow < 0 ? -1 : first;
 }
 
-function foldRecord(
+/** Adds a chunk of the delta rows at `values`. Returns −1, or a row that is not finite. */
+export function addChunk(
+  ctx: FoldContext,
+  table: TablePlan,
+  chunk: RowChunk,
+  values: number,
+): number {
+  const { rowBytes, at, type } = table;
+  const { count, rows, picks, offset } = chunk;
+  const shape = [Number(type === 'f32'), count, rowBytes / 4, rowBytes, rowBytes] as const;
+  ctx.kernels.rows_preload(count, rowBytes, rows, at);
+  const bad = ctx.kernels.rows_add(...shape, picks, rows, values + offset * rowBytes, at);
+  return bad < 0 ? -1 : ctx.arena.i32[rows / 4 + bad]!;
+}
+
+function addRecord(
   ctx: FoldContext,
   table: TablePlan,
   record: DeltaRecord,
@@ -74,10 +91,12 @@ function foldRecord(
     case recordKind.range:
       return foldRange(ctx, table, record, rows);
     case recordKind.rows: {
-      const { f32_rows_add, i32_rows_add } = ctx.kernels;
-      const add = table.type === 'i32' ? i32_rows_add : f32_rows_add;
-      const { count, keys, values } = record;
-      return add(count, table.rowBytes, keys, values, table.at, rows.first, rows.last);
+      const scope = { range: rows, rowBytes: table.rowBytes };
+      for (const chunk of selectRows(ctx, listRecordRows(record), scope)) {
+        const badRow = addChunk(ctx, table, chunk, record.values);
+        if (badRow >= 0) return badRow;
+      }
+      return -1;
     }
     default: {
       const { kind, first } = record;
@@ -95,16 +114,25 @@ function foldReduced(
   record: DeltaRecord,
   scope: { readonly within: RowRange; readonly clock: number },
 ): number {
-  const { first, last } = table.reducer?.own ?? scope.within;
-  const { within } = scope;
-  const before = { first: within.first, last: Math.min(within.last, first) };
-  const after = { first: Math.max(within.first, last), last: within.last };
-  for (const rows of [before, after]) {
-    if (rows.first >= rows.last) continue;
-    const badRow = foldRecord(ctx, table, record, rows);
+  const copies = hasOptimizer(table) ? [] : subtractRange(scope.within, table.reducer!.own);
+  for (const rows of copies) {
+    const badRow = addRecord(ctx, table, record, rows);
     if (badRow >= 0) return badRow;
   }
   return reduceRecord(ctx, table, record, scope);
+}
+
+/** Folds the rows of a record that lie `within`. @throws ERR_NOT_FINITE naming table, row and clock */
+export function foldRecord(
+  ctx: FoldContext,
+  table: TablePlan,
+  record: DeltaRecord,
+  scope: { readonly within: RowRange; readonly clock: number },
+): void {
+  const badRow = table.reducer
+    ? foldReduced(ctx, table, record, scope)
+    : addRecord(ctx, table, record, scope.within);
+  if (badRow >= 0) throw notFiniteError(table, badRow, scope.clock);
 }
 
 /**
@@ -120,13 +148,8 @@ export function foldRows(
   for (const record of log.records(tables)) {
     const table = tables[record.table];
     assert(table !== undefined, 'a delta names a table of the run');
-    for (const rows of scope.selectRows(table)) {
-      const badRow =
-        table.reducer === undefined
-          ? foldRecord(ctx, table, record, rows)
-          : foldReduced(ctx, table, record, { within: rows, clock: scope.clock });
-      if (badRow >= 0) throw notFiniteError(table, badRow, scope.clock);
-    }
+    for (const within of scope.selectRows(table))
+      foldRecord(ctx, table, record, { within, clock: scope.clock });
   }
 }
 
@@ -152,8 +175,8 @@ export function foldLog(
   log: DeltaLog,
   scope: { readonly share: Share; readonly clock: number },
 ): void {
-  const selectRows = (table: TablePlan) => [
+  const selectShare = (table: TablePlan) => [
     splitRange(table.rows, scope.share.sliceCount, scope.share.index),
   ];
-  foldRows(ctx, tables, log, { selectRows, clock: scope.clock });
+  foldRows(ctx, tables, log, { selectRows: selectShare, clock: scope.clock });
 }

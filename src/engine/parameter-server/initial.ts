@@ -1,35 +1,66 @@
-// Values of tables before the first push. Every host computes the same, so nothing is sent.
+// Values of tables before the first push. They depend only on the seed and the row, so nothing is sent.
 import { createPrng } from '../../base/prng.ts';
 import { SystemError } from '../../base/errors.ts';
-import type { Arena } from '../memory/arena.ts';
-import type { TablePlan, TableSpec } from './types.ts';
+import { splitRange } from '../../base/ranges.ts';
+import type { Steps } from '../../base/steps.ts';
+import { allocateCleared, type Arena } from '../memory/arena.ts';
+import { getThreadKernels } from '../memory/kernels.ts';
+import type { Initial, RowRange, TablePlan } from './types.ts';
 
 const stepRows = 256;
 
-/** Fills every table whose spec has `initial`, yielding between steps. `specs` and `tables` have the same order. */
-export function* fillTables(
-  { f32, i32 }: Arena,
-  specs: readonly TableSpec[],
-  { tables, seed }: { readonly tables: readonly TablePlan[]; readonly seed: number },
-): Generator<void, void> {
-  for (const [id, { name, initial }] of specs.entries()) {
-    const table = tables[id];
-    if (initial === undefined || table === undefined) continue;
-    const { layout, type, columns, at, rowBytes } = table;
-    if (layout !== 'dense') {
-      const rule = `table "${name}": initial is for dense tables`;
-      throw new SystemError('ERR_PROGRAM', `${rule}, this one is sparse`);
-    }
-    const words = type === 'i32' ? i32 : f32;
-    const { first, last } = table.cache?.own ?? { first: 0, last: table.rows };
-    for (let row = first; row < last; row++) {
-      const values = initial(row, createPrng(seed + id, row));
-      if (values.length !== columns) {
-        const rule = `table "${name}": initial must return ${columns} numbers, one per column`;
-        throw new SystemError('ERR_PROGRAM', `${rule}, got ${values.length} for row ${row}`);
+type Fill = {
+  readonly initial: Initial;
+  readonly seed: number;
+  /** Fills only slice `part` out of `parts` of the rows that this host holds. */
+  readonly part: number;
+  readonly parts: number;
+};
+
+const invalid = ({ name }: TablePlan, problem: string) =>
+  new SystemError('ERR_PROGRAM', `table "${name}": initial ${problem}`);
+
+function createRowFiller(
+  arena: Arena,
+  table: TablePlan,
+  { initial, seed }: Fill,
+): (rows: RowRange) => void {
+  const { id, type, columns, at, rowBytes } = table;
+  if (typeof initial === 'function') {
+    const words = type === 'i32' ? arena.i32 : arena.f32;
+    return ({ first, last }) => {
+      for (let row = first; row < last; row++) {
+        const values = initial(row, createPrng(seed + id, row));
+        if (values.length !== columns) {
+          const rule = `must return ${columns} numbers, one per column`;
+          throw invalid(table, `${rule}, got ${values.length} for row ${row}`);
+        }
+        words.set(values, (at + row * rowBytes) / 4);
       }
-      words.set(values, (at + row * rowBytes) / 4);
-      if (row % stepRows === 0) yield;
-    }
+    };
+  }
+  const { uniform = [] } = initial;
+  const widths =
+    typeof uniform === 'number' ? new Array<number>(columns).fill(uniform) : Array.from(uniform);
+  if (type !== 'f32' || widths.length !== columns || !widths.every(Number.isFinite)) {
+    const rule = `is a function or, for f32 values, { uniform } with one or ${columns} numbers`;
+    throw invalid(table, `${rule}, got ${JSON.stringify(initial)}`);
+  }
+  const widthsAt = allocateCleared(arena, rowBytes);
+  arena.f32.set(widths, widthsAt / 4);
+  const kernels = getThreadKernels(arena.memory);
+  const key = createPrng(seed, id).uint32();
+  return ({ first, last }) => kernels.rows_randomize(first, last, rowBytes, key, widthsAt, at);
+}
+
+/** Gives a table its initial values, yielding between steps. */
+export function* fillTable(arena: Arena, table: TablePlan, fill: Fill): Steps {
+  if (table.layout !== 'dense') throw invalid(table, 'is for dense tables, this one is sparse');
+  const fillRows = createRowFiller(arena, table, fill);
+  const held = table.cache?.own ?? { first: 0, last: table.rows };
+  const { first, last } = splitRange(held.last - held.first, fill.parts, fill.part);
+  for (let row = first; row < last; row += stepRows) {
+    fillRows({ first: held.first + row, last: held.first + Math.min(last, row + stepRows) });
+    yield;
   }
 }

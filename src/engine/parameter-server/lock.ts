@@ -1,76 +1,119 @@
-// Readers-writer lock over two shared cells: readers snapshot tables, a writer folds its deltas, so that the deltas
-// of a clock become visible together or not at all. It is held for a copy or an addition, never during user code.
-// One lock covers all tables, since the deltas of a clock may be in several. So with staleness one worker folds at
-// a time.
+// The lock of a host's tables. Readers copy rows and writers fold deltas, so that a push becomes visible as a whole. It is
+// never held during user code.
 //
-//   lock cell: −1 writer, 0 free, n readers        unlocked cell: futex, bumped at every release
+// Each critical section takes a ticket, and sweeps all tables from their first rows to their last. It may enter rows as
+// soon as all conflicting sections with earlier tickets have left them. So many workers fold at the same time, one behind
+// the other, and the result is that of running the sections one by one in ticket order, which a replay does.
+//
+//   position   0 ──────────────────────────────────────── sweepEnd     a fraction of every table's rows
+//   ticket 7                               [ fold ]▶
+//   ticket 8                     [ read ]▶
+//   ticket 9           [ fold ]▶
+//
+//   lock line     { next ticket, futex that is bumped when a section moves }
+//   each thread   { mode, ticket, position before which its section is done }
 import type { Steps } from '../../base/steps.ts';
 import type { Arena } from '../memory/arena.ts';
-import { controlIndex, controlLine } from '../memory/layout.ts';
+import { controlIndex, controlLine, lockCells } from '../memory/layout.ts';
 import { Stopped, type Control } from './control.ts';
+
+export const sweepEnd = 2 ** 30;
+
+/** Leaves the positions held so far, and waits for those up to `position`. */
+export type Advance = (position: number) => void;
+
+type LockKind = 'read' | 'write';
 
 export type TableLock = {
   read<T>(section: () => T): T;
   write<T>(section: () => T): T;
   /** Runs a section that yields between steps. The lock is held until its last step. */
-  inSteps<T>(kind: 'read' | 'write', section: () => Steps<T>): Steps<T>;
+  inSteps<T>(kind: LockKind, section: () => Steps<T>): Steps<T>;
+  /** Runs a section that holds only some rows at a time, at first none. */
+  sweep<T>(kind: LockKind, section: (advance: Advance) => T): T;
 };
 
-/** `lines`: the control lines to use. Default: the lines of the table lock. */
-export function createLock(
-  arena: Arena,
-  control: Control,
-  lines: { readonly held: number; readonly freed: number } = {
-    held: controlLine.lock,
-    freed: controlLine.unlocked,
-  },
-): TableLock {
-  const { i32 } = arena;
-  const cell = controlIndex(lines.held);
-  const unlocked = controlIndex(lines.freed);
+type LockOptions = {
+  readonly thread: number;
+  /** Default: the lock of the tables. */
+  readonly name?: keyof typeof lockCells;
+  readonly onTicket?: ((ticket: number) => void) | undefined;
+};
 
-  const acquire = (nextState: (state: number) => number | undefined): void => {
-    for (;;) {
-      const seen = Atomics.load(i32, unlocked);
-      const state = Atomics.load(i32, cell);
-      const next = nextState(state);
-      if (next === undefined) {
-        if (control.stopped()) throw new Stopped();
-        control.sleep(unlocked, seen);
-      } else if (Atomics.compareExchange(i32, cell, state, next) === state) return;
+const modes = { idle: 0, read: 1, write: 2, takingTicket: 3 } as const;
+
+function openSection({ i32, layout }: Arena, control: Control, options: LockOptions) {
+  const { thread, name = 'lock', onTicket } = options;
+  const counter = controlIndex(controlLine[name]);
+  const futex = counter + 1;
+  const locate = (actor: number) => controlIndex(controlLine.granted + actor, lockCells[name]);
+  const self = locate(thread);
+  let [mode, ticket, held] = [0, 0, 0];
+
+  const publish = (cell: number, value: number) => {
+    Atomics.store(i32, cell, value);
+    Atomics.add(i32, futex, 1);
+    Atomics.notify(i32, futex);
+  };
+  // If the other thread begins a new section between these loads, that section has a later ticket, and its `publish` wakes this one.
+  const isInTheWay = (other: number, position: number): boolean => {
+    const otherMode = Atomics.load(i32, other);
+    if (otherMode === modes.takingTicket) return true;
+    if (otherMode === modes.idle || (otherMode === modes.read && mode === modes.read)) return false;
+    const isEarlier = ((Atomics.load(i32, other + 1) - ticket) | 0) < 0;
+    return isEarlier && Atomics.load(i32, other + 2) < position;
+  };
+  return {
+    enter(kind: LockKind): void {
+      Atomics.store(i32, self, modes.takingTicket);
+      [mode, ticket, held] = [modes[kind], Atomics.add(i32, counter, 1), 0];
+      Atomics.store(i32, self + 1, ticket);
+      Atomics.store(i32, self + 2, 0);
+      publish(self, mode);
+      onTicket?.(ticket);
+    },
+    advance(position: number): void {
+      if (held > 0) publish(self + 2, held);
+      for (let actor = 0; actor < layout.threadCount;) {
+        const seen = Atomics.load(i32, futex);
+        if (!isInTheWay(locate(actor), position)) actor++;
+        else if (control.stopped()) throw new Stopped();
+        else control.sleep(futex, seen);
+      }
+      held = position;
+    },
+    leave: () => publish(self, modes.idle),
+  };
+}
+
+export function createLock(arena: Arena, control: Control, options: LockOptions): TableLock {
+  const { enter, advance, leave } = openSection(arena, control, options);
+  const sweep: TableLock['sweep'] = (kind, section) => {
+    try {
+      enter(kind);
+      return section(advance);
+    } finally {
+      leave();
     }
   };
-  const release = (change: number): void => {
-    Atomics.add(i32, cell, change);
-    Atomics.add(i32, unlocked, 1);
-    Atomics.notify(i32, unlocked);
-  };
-
-  const acquireFor = {
-    read: () => acquire((state) => (state >= 0 ? state + 1 : undefined)),
-    write: () => acquire((state) => (state === 0 ? -1 : undefined)),
-  };
-  const releaseFor = { read: () => release(-1), write: () => release(1) };
-  const withLock =
-    (kind: 'read' | 'write') =>
-    <T>(section: () => T): T => {
-      acquireFor[kind]();
-      try {
+  const withAllRows =
+    (kind: LockKind) =>
+    <T>(section: () => T): T =>
+      sweep(kind, () => {
+        advance(sweepEnd);
         return section();
-      } finally {
-        releaseFor[kind]();
-      }
-    };
-
+      });
   return {
-    read: withLock('read'),
-    write: withLock('write'),
+    read: withAllRows('read'),
+    write: withAllRows('write'),
+    sweep,
     *inSteps(kind, section) {
-      acquireFor[kind]();
       try {
+        enter(kind);
+        advance(sweepEnd);
         return yield* section();
       } finally {
-        releaseFor[kind]();
+        leave();
       }
     },
   };

@@ -1,54 +1,39 @@
 // Snapshots: the copy of the tables that one push reads. It is taken under the read lock, so that it contains either
-// all incs of a clock or none. In a lock-step run nothing is folded while pushes run, so whole tables are read in place
+// all incs of a push or none. If nothing can be folded while a push runs, whole tables are read in place
 // and only declared rows are gathered.
 import { SystemError } from '../../base/errors.ts';
 import { align } from '../memory/address.ts';
-import type { Arena } from '../memory/arena.ts';
+import { createReusableBuffer, type Arena, type BufferAllocator } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
-import { locateRows } from './row-cache.ts';
+import { intersectRanges, selectRows, subtractRange } from './row-lists.ts';
 import { locateSparseRow } from './sparse-rows.ts';
 import { directoryBytes } from './table.ts';
-import type { TablePlan } from './types.ts';
+import type { FoldContext, KernelAccess, RowRange, TablePlan } from './types.ts';
 
 /** Declared rows: `count` row numbers (i32) at address `at`. */
 export type DeclaredRows = { readonly at: number; readonly count: number };
 
-type ReadCopies = {
-  /**
-   * Copies the rows of `table` that the push may read, and returns the address for its view.
-   * @throws ERR_PROGRAM when `rows` names a row that the table does not have
-   */
-  take(table: TablePlan, rows: DeclaredRows | undefined): number;
+/** The rows that a push reads of a table, and the address for its view. */
+type Snapshot = {
+  readonly at: number;
+  /** Copies those within `range`. Absent if there is nothing left to copy. */
+  readonly copy?: (range: RowRange) => void;
 };
-
-export type BufferAllocator = (bytes: number) => number;
-
-/** A private buffer that every push reuses. It at least doubles when a push needs more. */
-export function createReusableBuffer(arena: Arena): BufferAllocator {
-  let at = 0;
-  let size = 0;
-  return (bytes) => {
-    if (bytes > size) {
-      size = Math.max(bytes, 2 * size, 4096);
-      at = arena.allocate(size);
-    }
-    return at;
-  };
-}
 
 /** @throws ERR_PROGRAM when `rows` names a row that the table does not have */
 export function checkRows(
-  arena: Arena,
+  { arena, kernels }: KernelAccess,
   table: TablePlan,
   { at, count }: DeclaredRows,
   caller: string,
 ): void {
-  for (let i = 0; i < count; i++) {
-    const row = arena.i32[at / 4 + i] ?? -1;
-    if (row >= 0 && row < table.rows) continue;
-    const rule = `table "${table.name}" has rows 0 to ${table.rows - 1}`;
-    throw new SystemError('ERR_PROGRAM', `${rule}, ${caller}() declares ${row}`);
-  }
+  const invalid = kernels.rows_outside(count, 0, table.rows, at);
+  if (invalid < 0) return;
+  const rule = `table "${table.name}" has rows 0 to ${table.rows - 1}`;
+  throw new SystemError(
+    'ERR_PROGRAM',
+    `${rule}, ${caller}() declares ${arena.i32[at / 4 + invalid]}`,
+  );
 }
 
 function takeSparse(
@@ -81,37 +66,45 @@ function takeSparse(
   return directory;
 }
 
-/** With `inPlace`, whole tables are read without a copy, except `sorted` ones. `createAllocator` allocates a table's copies. */
-export function createReadCopies(
-  arena: Arena,
-  kernels: Kernels,
+function gatherRows(ctx: FoldContext, table: TablePlan, declared: DeclaredRows, out: number) {
+  const { kernels } = ctx;
+  const { rowBytes, cache } = table;
+  const listed = { list: declared.at, first: 0, count: declared.count };
+  const gather = (range: RowRange, slots?: TablePlan['cache']) => {
+    const { at } = slots ?? table;
+    for (const { count, rows, picks, offset } of selectRows(ctx, listed, { range, rowBytes })) {
+      if (slots) kernels.cache_locate(count, slots.slots, rows, slots.map, rows);
+      kernels.rows_preload(count, rowBytes, rows, at);
+      kernels.rows_copy(count, rowBytes, rows, picks, at, out + offset * rowBytes);
+    }
+  };
+  return (range: RowRange): void => {
+    gather(intersectRanges(range, cache?.own ?? range));
+    if (cache) for (const remote of subtractRange(range, cache.own)) gather(remote, cache);
+  };
+}
+
+/**
+ * Returns a function that begins a snapshot of checked rows; a sparse table is copied at once. With `inPlace`, whole tables are
+ * read without a copy, except `sorted` ones. `createAllocator` allocates a table's copies.
+ */
+export function createSnapshots(
+  ctx: FoldContext,
   inPlace: boolean,
-  createAllocator: (table: TablePlan) => BufferAllocator = () => createReusableBuffer(arena),
-): ReadCopies {
+  createAllocator: (table: TablePlan) => BufferAllocator = () => createReusableBuffer(ctx.arena),
+) {
+  const { arena, kernels } = ctx;
   const pools: BufferAllocator[] = [];
-  const locations = createReusableBuffer(arena);
-  return {
-    take(table, rows) {
-      if (table.access === 'owned' || table.access === 'none') return table.at;
-      if (rows === undefined && inPlace && table.order === 'column') return table.at;
-      const allocate = (pools[table.id] ??= createAllocator(table));
-      if (rows !== undefined) checkRows(arena, table, rows, 'reads');
-      if (table.layout === 'sparse') return takeSparse(arena, kernels, allocate, table, rows);
-      if (rows === undefined) {
-        const bytes = table.rows * table.rowBytes;
-        const copy = allocate(bytes);
-        arena.copy(copy, table.at, bytes);
-        return copy;
-      }
-      const copy = allocate(rows.count * table.rowBytes);
-      if (table.cache === undefined) {
-        kernels.rows_gather(rows.count, table.rowBytes, rows.at, table.at, copy);
-      } else {
-        const positions = locations(rows.count * 4);
-        locateRows(arena, table.cache, rows, positions);
-        kernels.rows_gather(rows.count, table.rowBytes, positions, table.cache.base, copy);
-      }
-      return copy;
-    },
+  return (table: TablePlan, rows: DeclaredRows | undefined): Snapshot => {
+    const { access, rowBytes } = table;
+    if (access === 'owned' || access === 'none') return table;
+    if (rows === undefined && inPlace && table.order === 'column') return table;
+    const allocate = (pools[table.id] ??= createAllocator(table));
+    if (table.layout === 'sparse') return { at: takeSparse(arena, kernels, allocate, table, rows) };
+    const at = allocate((rows?.count ?? table.rows) * rowBytes);
+    if (rows !== undefined) return { at, copy: gatherRows(ctx, table, rows, at) };
+    const copy = ({ first, last }: RowRange) =>
+      arena.copy(at + first * rowBytes, table.at + first * rowBytes, (last - first) * rowBytes);
+    return { at, copy };
   };
 }

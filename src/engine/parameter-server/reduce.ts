@@ -1,26 +1,32 @@
 // Reducers: a rule other than A ← A + Δ, applied where the owner of a row receives deltas. Copies of the row on
-// other hosts show the plain sum until the owner's value arrives.
+// other hosts show the plain sum until the owner's value arrives. An optimizer is a reducer whose deltas are gradients.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { align } from '../memory/address.ts';
 import type { Arena } from '../memory/arena.ts';
 import { recordKind, type DeltaRecord } from './delta-log.ts';
+import { bindOptimizer, countStateBytes, findOptimizerProblem } from './optimizers.ts';
+import { intersectRanges, selectRows, type ListedRows } from './row-lists.ts';
 import type { TablePlan, TableSpec, FoldContext, RowRange, ReducerPlan } from './types.ts';
 
 /** The reason why a table cannot have its reducer, or undefined. */
 export function findReducerProblem(spec: TableSpec): string | undefined {
-  const { reducer, type = 'f32', layout = 'dense', access, columns } = spec;
+  const { optimizer, reducer = optimizer, type = 'f32', layout = 'dense', access, columns } = spec;
+  const problem = findOptimizerProblem(spec);
+  if (problem !== undefined) return problem;
+  const what = optimizer ? 'an optimizer' : 'a reducer';
   if (reducer === undefined) return undefined;
-  if (layout !== 'dense' || access === 'owned') return 'a reducer requires dense rows with deltas';
+  if (layout !== 'dense' || access === 'owned') return `${what} requires dense rows with deltas`;
   if (reducer === 'replace') {
     return spec.cacheRows === undefined ? undefined : 'replace cannot be combined with cacheRows';
   }
   if (columns > limits.reducedColumnsMax) {
-    return `a table with a reducer has at most ${limits.reducedColumnsMax} columns`;
+    return `a table with ${what} has at most ${limits.reducedColumnsMax} columns`;
   }
   if (typeof reducer === 'object' && 'kernel' in reducer) return undefined;
-  if (type !== 'f32') return 'this reducer requires f32 values';
+  if (type !== 'f32') return `${optimizer ? what : 'this reducer'} requires f32 values`;
   if (reducer === 'nonnegative') return undefined;
+  if ('kind' in reducer)
+    return optimizer ? undefined : 'an optimizer goes into the field `optimizer`';
   const [step, field] =
     'softThreshold' in reducer
       ? [reducer.softThreshold, 'softThreshold']
@@ -35,11 +41,11 @@ export function planReducer(
   ownedRows: RowRange,
   rowBytes: number,
 ): ReducerPlan | undefined {
-  const { reducer: rule } = spec;
+  const { optimizer, reducer: rule = optimizer } = spec;
   if (rule === undefined || rule === 'replace') return undefined;
-  const hasState = typeof rule === 'object' && 'adaRevision' in rule;
-  if (!hasState) return { how: rule, own: ownedRows, state: 0, stateBytes: 0 };
-  const stateBytes = 16 + 4 * rowBytes;
+  const revisionBytes = typeof rule === 'object' && 'adaRevision' in rule ? 16 + 4 * rowBytes : 0;
+  const stateBytes = optimizer ? countStateBytes(optimizer, rowBytes) : revisionBytes;
+  if (stateBytes === 0) return { how: rule, own: ownedRows, state: 0, stateBytes };
   const bytes = (ownedRows.last - ownedRows.first) * stateBytes;
   const at = arena.allocate(bytes);
   arena.clear(at, bytes);
@@ -47,14 +53,7 @@ export function planReducer(
 }
 
 /** `count` rows of deltas at `values`, `stride` bytes apart. */
-type DeltaRows = {
-  /** Address of the row numbers (i32). 0 means consecutive rows from `first` on. */
-  readonly list: number;
-  readonly first: number;
-  readonly count: number;
-  readonly values: number;
-  readonly stride: number;
-};
+type DeltaRows = ListedRows & { readonly values: number; readonly stride: number };
 
 type Reduce = (count: number, rows: number, deltas: number) => number;
 
@@ -65,6 +64,7 @@ function bindReducer(ctx: FoldContext, table: TablePlan, plan: ReducerPlan, cloc
   if (rule === 'nonnegative') {
     return (count, rows, deltas) => kernels.rows_add_nonnegative(count, rowBytes, rows, deltas, at);
   }
+  if ('kind' in rule) return bindOptimizer(kernels, table, rule);
   if ('softThreshold' in rule) {
     const { softThreshold: threshold } = rule;
     return (count, rows, deltas) =>
@@ -84,9 +84,6 @@ function bindReducer(ctx: FoldContext, table: TablePlan, plan: ReducerPlan, cloc
   throw new SystemError('ERR_PROGRAM', `${message}, which has no "${rule.kernel}"`);
 }
 
-/** Bytes of rows that are read at a time. */
-const chunkBytes = 512 * 1024;
-
 /**
  * Applies the table's reducer to the delta rows that this host owns and that lie in `within`. Returns −1, or a row that
  * is not finite. Uses the scratch of `ctx`.
@@ -99,49 +96,33 @@ export function reduceRows(
 ): number {
   const { reducer: plan, rowBytes, columns } = table;
   if (plan === undefined) return -1;
-  const { arena, kernels, scratch } = ctx;
-  const { i32 } = arena;
-  const first = Math.max(plan.own.first, scope.within.first);
-  const last = Math.min(plan.own.last, scope.within.last);
-  const rowsPerChunk = Math.max(1, Math.min(4096, Math.floor(chunkBytes / rowBytes)));
-  const [list, counts, repacked] = [
-    scratch,
-    scratch + 4 * rowsPerChunk,
-    scratch + align(8 * rowsPerChunk, 16),
-  ];
-  const reduce = bindReducer(ctx, table, plan, scope.clock);
-  for (let done = 0; done < deltas.count; done += rowsPerChunk) {
-    const n = Math.min(rowsPerChunk, deltas.count - done);
-    for (let i = 0; i < n; i++) {
-      const rowId = deltas.list === 0 ? deltas.first + done + i : i32[deltas.list / 4 + done + i];
-      i32[list / 4 + i] = rowId ?? 0;
-    }
-    let values = deltas.values + done * deltas.stride;
-    if (deltas.stride !== rowBytes) {
-      arena.wipe(repacked, n * rowBytes);
-      kernels.rows_repack(n, columns * 4, deltas.stride, rowBytes, values, repacked);
-      values = repacked;
-    }
-    kernels.rows_nonzeros(n, columns, rowBytes, 0, values, counts);
-    const shouldReduce = (i: number) => {
-      const row = i32[list / 4 + i] ?? 0;
-      return i < n && row >= first && row < last && i32[counts / 4 + i] !== 0;
-    };
-    for (let from = 0; from < n; from++) {
-      if (!shouldReduce(from)) continue;
-      let to = from + 1;
-      while (shouldReduce(to)) to++;
-      const badRow = reduce(to - from, list + 4 * from, values + from * rowBytes);
-      if (badRow >= 0) return badRow;
-      from = to;
-    }
+  const { kernels, scratch } = ctx;
+  const { values, stride } = deltas;
+  const range = intersectRanges(plan.own, scope.within);
+  let reduce: Reduce | undefined;
+  for (const { count, rows, picks, offset } of selectRows(ctx, deltas, { range, rowBytes })) {
+    const n = kernels.rows_compact(
+      count,
+      columns,
+      stride,
+      rows,
+      picks,
+      values + offset * stride,
+      scratch,
+    );
+    if (n === 0) continue;
+    kernels.rows_preload(n, rowBytes, rows, table.at);
+    if (plan.stateBytes > 0) kernels.rows_preload(n, plan.stateBytes, rows, plan.state);
+    reduce ??= bindReducer(ctx, table, plan, scope.clock);
+    const badRow = reduce(n, rows, scratch);
+    if (badRow >= 0) return badRow;
   }
   return -1;
 }
 
 /** A zeroed scratch row for deltas, outside the part of the scratch that `reduceRows` uses. */
 function zeroScratchRow(ctx: FoldContext, { rowBytes }: TablePlan): number {
-  const at = ctx.scratch + 3 * chunkBytes;
+  const at = ctx.scratch + 8 * limits.reducedColumnsMax;
   ctx.arena.wipe(at, rowBytes);
   return at;
 }

@@ -20,6 +20,10 @@ export type ShardTable = {
   readonly bounded?: boolean;
   /** True if the owner combines deltas with a reducer instead of adding them. The sender then needs the row back. */
   readonly reduced?: boolean;
+  /** True if the deltas are gradients. A host cannot add its own to its copy, so the values for it need its clock too. */
+  readonly optimized?: boolean;
+  /** True if rows are sent only in answer to requests, even by an eager shard. */
+  readonly onDemand?: boolean;
 };
 
 export type ShardConfig = {
@@ -226,9 +230,11 @@ export class Shard {
     return this.#peers.flatMap((_, rank) => (rank === this.#config.rank ? [] : [rank]));
   }
 
-  /** Clocks that values for `to` contain: the clocks of all other hosts; in an ordered run, of all hosts. */
+  /** Clocks that values for `to` contain: the clocks of all other hosts; in an ordered run or with an optimizer, of all hosts. */
   #clockFor(to: number): number {
-    return this.#config.ordered ? this.#clocks.min() : this.#clocks.minExcept(to);
+    const { ordered, rank } = this.#config;
+    const needsAll = ordered || (to !== rank && this.#tables.some(({ optimized }) => optimized));
+    return needsAll ? this.#clocks.min() : this.#clocks.minExcept(to);
   }
 
   #onBatch(input: Extract<ShardInput, { kind: 'batch' }>): readonly ShardOutput[] {
@@ -315,7 +321,8 @@ export class Shard {
     const hasAdvanced = clock > peer.pushedClock || includes > peer.pushedEpoch;
     // A confirmation is due after half of `epochsMax` batches: a client with too many unconfirmed batches stalls.
     const mustConfirm = includes >= peer.pushedEpoch + Math.ceil(epochsMax / 2);
-    const changed = () => peer.dirty.some((rows) => !rows.isEmpty());
+    const changed = () =>
+      peer.dirty.some((rows, table) => !this.#tables[table]?.onDemand && !rows.isEmpty());
     const due =
       finished ||
       ready.length > 0 ||
@@ -323,7 +330,7 @@ export class Shard {
       ((asynchronous || early) && eager && changed());
     if (!due) return [];
     for (const request of ready) peer.pendingReads.splice(peer.pendingReads.indexOf(request), 1);
-    const rows = finished ? this.#finalRows(peer) : this.#takeDirty(peer, eager ? 'all' : ready);
+    const rows = finished ? this.#finalRows(peer) : this.#takeDirty(peer, ready);
     peer.pushedClock = clock;
     peer.pushedEpoch = includes;
     // Without eager pushes, only an answer states how fresh its rows are.
@@ -343,23 +350,25 @@ export class Shard {
     });
   }
 
-  #takeDirty(peer: PeerState, requests: 'all' | readonly ReadRequest[]): readonly PushedRows[] {
-    const taken: PushedRows[] = [];
-    peer.dirty.forEach((dirty, table) => {
-      if (dirty.isEmpty()) return;
-      const rows = cloneRowSet(dirty);
-      if (requests !== 'all') {
-        const requested = new RowSet(rows.rows);
-        for (const request of requests) {
-          if (request.table !== table) continue;
-          requested.addList(request.rows === 'all' ? { first: 0, count: rows.rows } : request.rows);
+  #takeDirty(peer: PeerState, requests: readonly ReadRequest[]): readonly PushedRows[] {
+    return peer.dirty.flatMap((dirty, table) => {
+      const isPushed = this.#config.eager && !this.#tables[table]?.onDemand;
+      const lists = isPushed
+        ? ['all' as const]
+        : requests.filter((request) => request.table === table).map(({ rows }) => rows);
+      if (lists.length === 0 || dirty.isEmpty()) return [];
+      const rows = new RowSet(dirty.rows);
+      for (const list of lists) {
+        if (list === 'all') {
+          rows.addAll(dirty);
+          dirty.clear();
+        } else {
+          addCached(rows, dirty, list);
+          removeList(dirty, list);
         }
-        rows.intersect(requested);
-        for (const row of rows.toRows()) dirty.delete(row);
-      } else dirty.clear();
-      if (!rows.isEmpty()) taken.push({ table, rows });
+      }
+      return rows.isEmpty() ? [] : [{ table, rows }];
     });
-    return taken;
   }
 }
 

@@ -37,12 +37,14 @@ export type TableSpec = {
   readonly cacheRows?: number;
   /** Rule by which the owner of a row applies deltas; by default it adds them. */
   readonly reducer?: Reducer;
+  /** With an optimizer, the deltas are gradients, and the owner of a row takes the step. For dense f32 tables. */
+  readonly optimizer?: Optimizer;
   /** Values of a dense table before the first push; default 0. Only for tables that the program's `tables` declares. */
   readonly initial?: Initial;
 };
 
 export type TablePlan = Required<
-  Omit<TableSpec, 'staleness' | 'layout' | 'reducer' | 'cacheRows' | 'initial'>
+  Omit<TableSpec, 'staleness' | 'layout' | 'reducer' | 'optimizer' | 'cacheRows' | 'initial'>
 > & {
   readonly id: number;
   readonly layout: 'dense' | 'sparse';
@@ -62,8 +64,36 @@ export type TablePlan = Required<
   readonly at: number;
 };
 
-/** Initial values of a row, one for each column. `prng` depends on the run's seed and the row. */
-export type Initial = (row: number, prng: Prng) => ArrayLike<number>;
+/**
+ * A function that returns the initial values of a row, one for each column; `prng` depends on the run's seed and the row.
+ * Or, much faster, random values within ±`uniform`, which is one number or one for each column.
+ */
+export type Initial =
+  | ((row: number, prng: Prng) => ArrayLike<number>)
+  | { readonly uniform: number | ArrayLike<number> };
+
+/**
+ * The optimizer of a table. It updates only rows with a nonzero gradient, and applies the penalties once per update. Its state
+ * stays on the row's owner: it is checkpointed, but neither sent to readers nor saved with the model.
+ */
+export type Optimizer = {
+  /** The update rule. AdaGrad keeps one number per parameter; FTRL-Proximal and Adam keep two. */
+  readonly kind: 'sgd' | 'adagrad' | 'ftrl' | 'adam';
+  /** The learning rate. */
+  readonly learningRate: number;
+  /** L1 penalty, applied by soft thresholding; default 0. In FTRL, both penalties apply to the sum of all gradients. */
+  readonly l1?: number;
+  /** L2 penalty; default 0. */
+  readonly l2?: number;
+  /** AdaGrad and FTRL: initial sum of squared gradients; default 0.1. */
+  readonly initialAccumulator?: number;
+  /** Adam: decay of the first moments; default 0.9. */
+  readonly beta1?: number;
+  /** Adam: decay of the second moments; default 0.999. */
+  readonly beta2?: number;
+  /** Adam: added to the denominator; default 1e-8. */
+  readonly epsilon?: number;
+};
 
 export type FoldContext = {
   readonly arena: Arena;
@@ -73,7 +103,11 @@ export type FoldContext = {
   /** Scratch for merging sparse rows, and for reducers: reserved when it is first read. */
   readonly scratch: number;
   readonly scratchBytes: number;
+  /** A small buffer for lists of rows (row-lists.ts): reserved when it is first read. */
+  readonly lists: number;
 };
+
+export type KernelAccess = Pick<FoldContext, 'arena' | 'kernels'>;
 
 /** The half-open range of rows [first, last). */
 export type RowRange = { readonly first: number; readonly last: number };
@@ -83,7 +117,7 @@ export type CachePlan = {
   /** Address of the first own row. */
   readonly base: number;
   readonly slots: number;
-  /** Address of slot 0. */
+  /** Address of slot 0. A spare slot after the last takes the values of rows that have none. */
   readonly at: number;
   /** An i32 for each row: its slot + 1, or 0. */
   readonly map: number;
@@ -120,7 +154,7 @@ export type Reducer =
   | { readonly kernel: string };
 
 /** How a delta is added. `replace` has no such rule: it clears the table before a clock, see `clearReplacedTables` in fold.ts. */
-type ReducerRule = Exclude<Reducer, 'replace'>;
+type ReducerRule = Exclude<Reducer, 'replace'> | Optimizer;
 
 export type ReducerPlan = {
   readonly how: ReducerRule;

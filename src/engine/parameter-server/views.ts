@@ -3,7 +3,7 @@
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
-import type { DeltaLog } from './delta-log.ts';
+import { checkChangedRows, type DeltaLog } from './delta-log.ts';
 import { rankEntries, locateSparseRow, type Entries } from './sparse-rows.ts';
 import type { TablePlan } from './types.ts';
 
@@ -174,6 +174,8 @@ function createWrites(
     },
     incRows(rowsAt, count) {
       checkDense('incRows');
+      const invalid = kernels.rows_outside(count, 0, table.rows, rowsAt);
+      if (invalid >= 0) checkChangedRows(table, arena.i32[rowsAt / 4 + invalid] ?? -1, 1);
       return writer().rows(table, rowsAt, count);
     },
   };

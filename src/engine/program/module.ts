@@ -36,6 +36,8 @@ const knownKeys = [
   ...modelKeys,
   'name',
   'endsEarly',
+  'foldsEachPush',
+  'exactPrefetch',
   'spread',
   'scorer',
   'reader',

@@ -290,7 +290,10 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    * hosts can hold N times as much state as one.
    */
   pieces?(setup: Setup<Options>): Readonly<Record<string, number>>;
-  /** Bytes of deltas that one push may write; default: the size of all dense tables, plus 1 MiB. */
+  /**
+   * Bytes of deltas that one push may write. By default the log grows on demand; with a `schedule`, it has the size of all
+   * dense tables plus 1 MiB, at most 64 MiB.
+   */
   deltaBytes?(setup: Setup<Options>): number;
   /** Bytes of `ctx.scratch`, for each thread that uses it; default 20 MiB. */
   scratchBytes?(setup: Setup<Options>): number;
@@ -314,6 +317,16 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    * fetches are already pending. Called after `reads`; the row numbers are copied at once.
    */
   prefetch?(ctx: PushContext<Options, State>, work: Work): Reads;
+  /**
+   * True if `prefetch` names exactly the rows that the partition's next push reads. That push then waits for them, and owners
+   * send a host only the rows that it names, instead of every change of every row that it has read.
+   */
+  readonly exactPrefetch?: boolean;
+  /**
+   * True: if all tables allow staleness, a push becomes visible on its host at once, so that the worker's next partition builds on
+   * it. By default, all pushes of a worker's clock become visible together.
+   */
+  readonly foldsEachPush?: boolean;
   /** Computes an update on a worker: reads tables, and adds deltas to them. It must not wait. */
   push(ctx: PushContext<Options, State>, work: Work): Partial;
   /**

@@ -99,7 +99,6 @@ export function createActor<Summary, Program>(
       const { control, ...hooks } = meter?.follow(baseControl, plan, thread) ?? {
         control: baseControl,
       };
-      const baseLock = createLock(arena, control);
       control.setActivity(thread, 'starting');
       try {
         const program = await load(plan.program);
@@ -108,9 +107,8 @@ export function createActor<Summary, Program>(
           memory,
           meter && ((instance) => meter.ownKernels(instance, userModule!, arena)),
         );
-        const lock = plan.tickets
-          ? recordLockOrder(baseLock, arena, plan.tickets, thread)
-          : baseLock;
+        const onTicket = plan.tickets && recordLockOrder(arena, plan.tickets, thread);
+        const lock = createLock(arena, control, { thread, onTicket });
         const replayLog = plan.tickets && recordWorker();
         const nowMs = () => performance.now();
         const gauge = plan.gauges !== undefined && openGauge(arena, plan.gauges, thread);

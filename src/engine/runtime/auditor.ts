@@ -22,7 +22,8 @@ export type StalenessViolation = {
   readonly worker: number;
   readonly clock: number;
   readonly required: number;
-  readonly writer: number;
+  /** Absent for rows whose owner stated only the slowest writer's clock. */
+  readonly writer?: number;
   readonly seen: number;
 };
 
@@ -41,8 +42,9 @@ export function findStalenessViolation(
 
 export function formatViolation(violation: StalenessViolation): string {
   const { worker, clock, required, writer, seen } = violation;
+  const source = writer === undefined ? 'another host' : `worker ${writer}`;
   return (
-    `worker ${worker} at clock ${clock} read a table with ${seen} clocks of worker ${writer}, ` +
+    `worker ${worker} at clock ${clock} read a table with ${seen} clocks of ${source}, ` +
     `its bound promises ${required}: this is a bug in Perpetuum, please report it with the command`
   );
 }

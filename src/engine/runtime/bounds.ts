@@ -8,7 +8,7 @@
 //
 // Runs without checks do not use this file.
 import { SystemError } from '../../base/errors.ts';
-import type { Arena } from '../memory/arena.ts';
+import type { Arena, BufferAllocator } from '../memory/arena.ts';
 import {
   findOverrun,
   writeGuards,
@@ -17,11 +17,10 @@ import {
   type Region,
 } from '../memory/guards.ts';
 import { openPieces } from '../memory/pieces.ts';
-import { controlLine, userConstants } from '../memory/layout.ts';
+import { userConstants } from '../memory/layout.ts';
 import { Stopped, type Activity } from '../parameter-server/control.ts';
 import type { DeltaLog } from '../parameter-server/delta-log.ts';
 import { createLock } from '../parameter-server/lock.ts';
-import type { BufferAllocator } from '../parameter-server/read-copies.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
 import type { ProgramActorContext } from './context.ts';
 import type { ProgramArrays } from './program-arrays.ts';
@@ -186,8 +185,8 @@ export function createBoundsChecker(
   if (plan.check !== true) return unchecked;
   const { u8 } = arena;
   const exclusiveLock = createLock(arena, control, {
-    held: controlLine.bounds,
-    freed: controlLine.unbound,
+    thread,
+    name: 'bounds',
   });
   writeGuards(arena, programScratch(actor));
   const copies = new Map<number, Copy>();

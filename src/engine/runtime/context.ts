@@ -10,6 +10,7 @@ import type { WorkerReplayLog } from './record/worker-log.ts';
 import type { Control } from '../parameter-server/control.ts';
 import type { MeteredControl } from './meter/thread-meter.ts';
 import type { TableLock } from '../parameter-server/lock.ts';
+import { listsBytes } from '../parameter-server/row-lists.ts';
 import { createRowCache } from '../parameter-server/row-cache.ts';
 import type { CachedTable } from '../parameter-server/wire/slots.ts';
 import { createTableView, type MutableView, type TableView } from '../parameter-server/views.ts';
@@ -19,6 +20,7 @@ import { runtimeScratch, programScratch } from './scratch.ts';
 import { toProgress } from './progress-values.ts';
 import { listHostWorkers, ledgerTable, type RunPlan } from './plan.ts';
 import { openShardedState } from './spaces.ts';
+import { withInternalKernels } from '../program/internals.ts';
 import type { FileRequest, Snapshot } from '../program/passes.ts';
 import type { AnyProgram, Context } from '../program/program.ts';
 
@@ -58,11 +60,15 @@ export type ProgramActorContext = ActorContext & {
 /** The memory and kernels that this thread uses for folding. */
 export function createFoldContext(actor: ActorContext): FoldContext {
   const { arena, kernels, userKernels } = actor;
+  let lists: number | undefined;
   return {
     arena,
     kernels,
     userKernels,
     scratchBytes: limits.runScratchBytes,
+    get lists() {
+      return (lists ??= arena.allocate(listsBytes));
+    },
     get scratch() {
       return runtimeScratch(actor);
     },
@@ -81,12 +87,13 @@ export function perTable<T>(plan: RunPlan, create: (table: TablePlan) => T): () 
 /** Caches of other hosts' rows, by table; undefined for a table without a cache. */
 export function createCacheLookup({
   arena,
+  kernels,
   plan,
 }: ActorContext): () => readonly (CachedTable | undefined)[] {
   return perTable(plan, (table) => {
     const replica = plan.cluster?.replicas[table.id];
     if (table.cache === undefined || replica === undefined) return undefined;
-    const cache = createRowCache(arena, table, table.cache, replica);
+    const cache = createRowCache({ arena, kernels }, table, table.cache, replica);
     return { cache, deltas: replica.deltas, marks: replica.touched };
   });
 }
@@ -107,6 +114,7 @@ export function createContext(
   const { arena, kernels, userKernels, plan, thread, events, control } = actor;
   return {
     ...createSetup(plan),
+    ...withInternalKernels(kernels),
     arena,
     kernels: (actor.publicKernels as Kernels | undefined) ?? kernels,
     userKernels,

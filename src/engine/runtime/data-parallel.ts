@@ -3,32 +3,27 @@
 // Two ways to fold:
 //   lock-step (every table bsp)   push all ─ gate ─ every worker folds its share of the rows of ALL
 //                                 logs, in partition order ─ clock.  Deterministic, no lock.
-//   bounded staleness             push ─ lock ─ fold the own logs ─ unlock ─ clock.
+//   bounded staleness             push ─ fold the own logs, concurrently with other workers (stale-fold.ts) ─ clock.
 //
 // With other hosts, lock-step logs are folded by the mailboxes of the rows' owners, in the same order; under
 // bounded staleness a fold also adds up the changes for the owners of other rows.
+import { upTo } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
-import { openDeltaLog } from '../parameter-server/delta-log.ts';
-import { foldLog, foldRows, clearReplacedTables } from '../parameter-server/fold.ts';
+import { listSegments, openDeltaLog } from '../parameter-server/delta-log.ts';
+import { foldLog, clearReplacedTables } from '../parameter-server/fold.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
-import { accumulate } from '../parameter-server/wire/deltas.ts';
-import { foldSlots } from '../parameter-server/wire/slots.ts';
+import { initializeTables } from './initialize.ts';
+import { createStaleFold } from './stale-fold.ts';
 import { adoptTables } from './created-tables.ts';
-import {
-  createCacheLookup,
-  createFoldContext,
-  perTable,
-  createSetup,
-  type ProgramActorContext,
-} from './context.ts';
+import { createFoldContext, createSetup, type ProgramActorContext } from './context.ts';
 import type { Loop, Step } from './loop.ts';
 import {
   firstClock,
   createPassCheckpointer,
   needsPauseToSave,
 } from './checkpoint/between-passes.ts';
-import { logAddress, findOwnedRows, findWorkerPartitions } from './plan.ts';
+import { logAddress, findWorkerPartitions } from './plan.ts';
 import { countClocks } from '../program/module.ts';
 import type { PartitionWork } from '../program/program.ts';
 import { createPusher } from './pusher.ts';
@@ -48,11 +43,13 @@ export type WorkerSummary = {
 export type WorkerRecord = { readonly worker: number; readonly bytes: Uint8Array };
 
 /**
- * Folds the deltas of a finished clock into the tables; yields the conditions that the fold waits for. Returns true
+ * Folds the deltas of a lock-step clock into the tables; yields the conditions that the fold waits for. Returns true
  * if no worker had deltas: the next clock may then begin without waiting at the gate.
  */
-function createFolder(actor: ProgramActorContext): (clock: number) => Generator<Step, boolean> {
-  const { plan, control, thread: worker, arena, lock } = actor;
+function createLockStepFold(
+  actor: ProgramActorContext,
+): (clock: number) => Generator<Step, boolean> {
+  const { plan, control, thread: worker, arena } = actor;
   const { cluster } = plan;
   const partitions = findWorkerPartitions(plan, worker);
   const foldContext = createFoldContext(actor);
@@ -60,31 +57,6 @@ function createFolder(actor: ProgramActorContext): (clock: number) => Generator<
     openDeltaLog(arena, logAddress(plan, partition), plan.logs.bytes),
   );
   const localLogs = allLogs.slice(partitions.first, partitions.last);
-  const replicas = perTable(plan, ({ id }) => cluster?.replicas[id]);
-  const listAccumulators = () => replicas().flatMap((replica) => replica?.deltas ?? []);
-  const listMarks = () => replicas().flatMap((replica) => (replica ? [replica.touched] : []));
-  const caches = createCacheLookup(actor);
-  const foldable = ({ rows, cache }: TablePlan) => [cache?.own ?? { first: 0, last: rows }];
-  const remoteRows = ({ id, rows }: TablePlan) => {
-    const owned = findOwnedRows(cluster, rows);
-    if (caches()[id] !== undefined) return [];
-    return [
-      { first: 0, last: owned.first },
-      { first: owned.last, last: rows },
-    ];
-  };
-  const foldLocalLogs = (clock: number) => {
-    for (const log of localLogs) {
-      foldRows(foldContext, plan.tables, log, { selectRows: foldable, clock });
-      if (!cluster) continue;
-      if (caches().some(Boolean)) foldSlots(foldContext, plan.tables, caches(), log, clock);
-      accumulate(foldContext, listAccumulators(), log, {
-        touched: listMarks(),
-        selectRows: remoteRows,
-        clock,
-      });
-    }
-  };
   const foldShare = (clock: number) => {
     const share = { index: worker, sliceCount: plan.workers };
     clearReplacedTables(foldContext, plan.tables, share);
@@ -98,12 +70,6 @@ function createFolder(actor: ProgramActorContext): (clock: number) => Generator<
     return control.shardClock() > clock && !plan.tables.some(isBehind);
   };
   return function* (clock) {
-    if (!plan.lockStep) {
-      control.setActivity(worker, 'folding');
-      lock.write(() => foldLocalLogs(clock));
-      control.setClock(worker, clock + 1);
-      return false;
-    }
     if (localLogs.some((log) => !log.isEmpty())) control.setLogged(worker, clock);
     control.setPushed(worker, clock + 1);
     const isReady = cluster ? () => isFolded(clock) : () => control.minPushed() > clock;
@@ -122,11 +88,12 @@ const sampledWords = 61;
 function hashLogSample({ arena, plan }: ProgramActorContext, partitions: Range): number {
   let sum = 0;
   for (let p = partitions.first; p < partitions.last; p++) {
-    const startMs = logAddress(plan, p) / 4;
-    const words = (arena.i32[startMs] ?? 0) / 4;
-    const stride = Math.max(1, Math.floor(words / sampledWords));
-    for (let i = 0; i < words; i += stride) {
-      sum = Math.imul(sum ^ (arena.i32[startMs + i] ?? 0), 0x01000193);
+    for (const segment of listSegments(arena.i32, logAddress(plan, p))) {
+      const words = arena.i32[segment / 4]! / 4;
+      const stride = Math.max(1, Math.floor(words / sampledWords));
+      // Skips the header, which has addresses.
+      for (let i = 4; i < words; i += stride)
+        sum = Math.imul(sum ^ arena.i32[segment / 4 + i]!, 0x01000193);
     }
   }
   return (sum ^ (sum >>> 15)) & 0xfff_ffff;
@@ -168,14 +135,42 @@ function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
   };
 }
 
+/** Folds a worker's logs: all of a clock together, or one by one with `Program.foldsEachPush`. */
+function createFolder(actor: ProgramActorContext, partitions: Range) {
+  const { arena, plan, control, thread, replayLog } = actor;
+  const [foldLockStep, foldStale] = [createLockStepFold(actor), createStaleFold(actor)];
+  const foldsEachPush =
+    actor.program.foldsEachPush === true &&
+    plan.tables.every(({ policy }) => policy.consistency !== 'bsp');
+  const logs = upTo(partitions.last - partitions.first).map((i) =>
+    openDeltaLog(arena, logAddress(plan, partitions.first + i), plan.logs.bytes),
+  );
+  return {
+    *endPush({ partition, clock }: PartitionWork): Generator<Step, void> {
+      if (!foldsEachPush || partition === partitions.last - 1) return;
+      if (replayLog?.isReplaying) yield { kind: 'ready' };
+      foldStale([logs[partition - partitions.first]!], clock);
+    },
+    /** Returns true if the next clock need not wait at the gate. */
+    *endClock(clock: number): Generator<Step, boolean> {
+      replayLog?.check(clock, hashLogSample(actor, partitions));
+      if (replayLog?.isReplaying) yield { kind: 'ready' };
+      if (plan.lockStep) return yield* foldLockStep(clock);
+      foldStale(foldsEachPush ? logs.slice(-1) : logs, clock);
+      control.setClock(thread, clock + 1);
+      return false;
+    },
+  };
+}
+
 /** A worker's loop over all clocks. Its summary is complete when the generator ends or is stopped. */
 export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerSummary> {
   const { plan, control, thread: worker, nowMs } = actor;
   const pusher = createPusher(actor);
   const length = createRunLength(actor, () => pusher.hasEnded);
   const pushStages = createStagedPush(actor, pusher);
-  const endClock = createFolder(actor);
   const partitions = findWorkerPartitions(plan, worker);
+  const { endPush, endClock } = createFolder(actor, partitions);
   const { gate } = pusher;
   const { replayLog } = actor;
   const checkpointer = createPassCheckpointer(actor);
@@ -183,6 +178,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
   let isReady = false;
 
   function* steps(): Generator<Step, void> {
+    yield* initializeTables(actor);
     if (checkpointer && clock > 0) yield* checkpointer.restore();
     for (; clock < length.clocks(clock); clock++) {
       if (checkpointer) yield* checkpointer.barrier(clock);
@@ -208,11 +204,10 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
           pusher.push(work);
           yield { kind: 'pushed', clock, partition };
         }
+        yield* endPush(work);
       }
       pusher.updateLedger();
       gate.recordClockTimes(clock, { waitedMs, busyMs: nowMs() - startMs - waitedMs });
-      replayLog?.check(clock, hashLogSample(actor, partitions));
-      if (replayLog?.isReplaying) yield { kind: 'ready' };
       isReady = yield* endClock(clock);
       pusher.createdTables.check(clock);
     }

@@ -15,17 +15,13 @@ import {
   type Policy,
 } from '../parameter-server/freshness.ts';
 import type { RequestDecision } from './record/worker-log.ts';
-import type { RowCache } from '../parameter-server/row-cache.ts';
-import {
-  checkRows,
-  createReusableBuffer,
-  type DeclaredRows,
-} from '../parameter-server/read-copies.ts';
+import { checkRows, type DeclaredRows } from '../parameter-server/read-copies.ts';
+import { anyAge, createRemoteRows } from './remote-rows.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
-import { createCacheLookup, createSetup, type ProgramActorContext } from './context.ts';
+import { createSetup, type ProgramActorContext } from './context.ts';
 import { firstClock } from './checkpoint/between-passes.ts';
-import { findOwnedRows, type ClusterPlan, type RunPlan } from './plan.ts';
+import { findOwnedRows, type RunPlan } from './plan.ts';
 import type { Reads } from '../program/program.ts';
 
 export type Gate = {
@@ -38,6 +34,8 @@ export type Gate = {
   prefetch(clock: number, reads: Reads): void;
   /** How many of the slowest writer's clocks a push would see if it read these rows without waiting. */
   visibleClock(reads: Reads): number;
+  /** The same for the remote rows of a table, if they are sent on request: each then has its own age. */
+  fetchedClock(table: TablePlan, reads: Reads): number | undefined;
   /** True if the pushes of `clock` see all clocks before it. */
   isBarrier(clock: number): boolean;
   /** Lets fetched rows leave the cache, once the push has its copy of them. */
@@ -54,89 +52,11 @@ export function isEager({ policy, lockStep }: RunPlan): boolean {
   return lockStep || policy.consistency !== 'ssp';
 }
 
-type Caches = ReturnType<typeof createCacheLookup>;
-
-/** Pins the cached rows that a push reads, until the push has copied them. */
-function createPins({ arena, lock }: ProgramActorContext, caches: Caches) {
-  const pinned: { cache: RowCache; rows: Int32Array }[] = [];
-  return {
-    pin(table: number, { at, count }: DeclaredRows): void {
-      const cache = caches()[table]?.cache;
-      if (cache === undefined) return;
-      const rows = arena.i32.slice(at / 4, at / 4 + count);
-      lock.write(() => {
-        for (const row of rows) {
-          if (cache.isOwned(row)) continue;
-          cache.claim(row);
-          cache.pin(row);
-        }
-      });
-      pinned.push({ cache, rows });
-    },
-    release(): void {
-      for (const { cache, rows } of pinned.splice(0)) {
-        for (const row of rows) if (!cache.isOwned(row)) cache.unpin(row);
-      }
-    },
-  };
-}
+/** True if a host gets a row of `table` only when it asks for that row. */
+export const isOnDemand = (plan: RunPlan, { access }: TablePlan): boolean =>
+  access === 'rows' && (plan.exactPrefetch || !isEager(plan));
 
 const noRows: DeclaredRows = { at: 0, count: 0 };
-
-type PrefetchRows = DeclaredRows & { readonly prefetch: number };
-
-/**
- * Picks remote rows that have the updates of fewer than `needed` clocks. The list of rows stays allocated until
- * they have arrived. Returns undefined if no row is picked, or all prefetches are in use.
- */
-function createPrefetchPicker(actor: ProgramActorContext, cluster: ClusterPlan, caches: Caches) {
-  const { arena, control, thread, lock } = actor;
-  const pools = Array.from({ length: limits.prefetchesMax }, () => createReusableBuffer(arena));
-  const pinned = pools.map((): { cache: RowCache; rows: Int32Array } | undefined => undefined);
-  /** Pins rows in the cache until they have arrived; leaves out rows for which the cache has no free slot. */
-  const pin = (cache: RowCache, rows: Int32Array) =>
-    lock.write(() =>
-      rows.filter((row) => {
-        if (cache.tryClaim(row) === undefined) return false;
-        cache.pin(row);
-        return true;
-      }),
-    );
-  const release = (busy: number) => {
-    pinned.forEach((entry, slot) => {
-      if (entry === undefined || (busy & (1 << slot)) !== 0) return;
-      for (const row of entry.rows) entry.cache.unpin(row);
-      pinned[slot] = undefined;
-    });
-  };
-  return (
-    table: TablePlan,
-    { at, count }: DeclaredRows,
-    needed: number,
-  ): PrefetchRows | undefined => {
-    const replica = cluster.replicas[table.id];
-    if (replica === undefined) return undefined;
-    const owned = findOwnedRows(cluster, table.rows);
-    const clocks = replica.rowClocks / 4;
-    const missing = arena.i32
-      .subarray(at / 4, at / 4 + count)
-      .filter((row) => row < owned.first || row >= owned.last)
-      .filter((row) => (arena.i32[clocks + row] ?? 0) <= needed);
-    const busy = control.prefetching(thread);
-    release(busy);
-    const free = pools.findIndex((_, slot) => (busy & (1 << slot)) === 0);
-    const pool = pools[free];
-    if (missing.length === 0 || pool === undefined) return undefined;
-    const cache = caches()[table.id]?.cache;
-    const rows = cache ? pin(cache, missing) : missing;
-    if (rows.length === 0) return undefined;
-    if (cache) pinned[free] = { cache, rows };
-    const list = pool(rows.byteLength);
-    arena.i32.set(rows, list / 4);
-    control.beginPrefetch(thread, free);
-    return { at: list, count: rows.length, prefetch: free };
-  };
-}
 
 /** Requests of a worker to other hosts, queued until its mailbox takes them. */
 function createRequester({ arena, control, thread }: ProgramActorContext) {
@@ -187,8 +107,8 @@ function createBarrierTest(actor: ProgramActorContext, setup: ReturnType<typeof 
 }
 
 /** Number of clocks whose updates a cached row must have. 0 if owners send eagerly: a cached row then stays fresh. */
-const requiredRowClock = (plan: RunPlan, required: number) =>
-  isEager(plan) ? 0 : Math.max(0, required);
+const requiredRowClock = (plan: RunPlan, table: TablePlan, required: number) =>
+  isOnDemand(plan, table) ? Math.max(0, required) : 0;
 
 /** The bound of a push: its table's bound, or a tighter one with adaptive staleness or at a barrier. */
 function createStalenessBound(
@@ -221,109 +141,127 @@ function createStalenessBound(
   };
 }
 
-/** Checks the freshness of the remote rows that a push reads. */
-function createAgeChecks(
-  { arena, control, kernels, plan }: ProgramActorContext,
-  pins: ReturnType<typeof createPins>,
-) {
-  const eager = isEager(plan);
-  /** Number of clocks whose updates have reached the stalest remote row that the push reads. */
-  const findOldestClock = (
-    { replicas, ...topology }: ClusterPlan,
-    { id, name, rows }: TablePlan,
-    reads: Reads,
-  ) => {
-    const { at, count } = reads[name] ?? noRows;
-    const replica = replicas[id];
-    // With a schedule every host has all rows, as the scheduler last shared them.
-    if (replica === undefined) return Infinity;
-    const owned = findOwnedRows({ replicas, ...topology }, rows);
-    return kernels.rows_oldest(count, at, replica.rowClocks, owned.first, owned.last) - 1;
-  };
-  /** True if rows that a push reads of `table` must be fetched from other hosts. */
-  const isMissing = (
-    cluster: ClusterPlan,
-    table: TablePlan,
-    reads: Reads,
-    required: number,
-  ): boolean => {
-    if (table.access !== 'rows') return !eager && control.tableClock(table.id) < required;
+/** Number of clocks whose updates have reached the stalest of the remote rows. */
+function findOldestClock(
+  { kernels, plan: { cluster } }: ProgramActorContext,
+  table: TablePlan,
+  reads: Reads,
+): number {
+  const { at, count } = reads[table.name] ?? noRows;
+  const replica = cluster?.replicas[table.id];
+  // With a schedule every host has all rows, as the scheduler last shared them.
+  if (replica === undefined) return Infinity;
+  const { first, last } = findOwnedRows(cluster, table.rows);
+  return kernels.rows_oldest(count, at, replica.rowClocks, first, last) - 1;
+}
+
+type Requests = {
+  readonly bound: ReturnType<typeof createStalenessBound>;
+  readonly requester: ReturnType<typeof createRequester>;
+};
+
+const listReadTables = ({ tables }: RunPlan) =>
+  tables.filter(({ access }) => access !== 'none' && access !== 'owned');
+
+/** Asks for the rows that the next push lacks. */
+function createFetch(
+  actor: ProgramActorContext,
+  { bound, requester }: Requests,
+): Pick<Gate, 'request' | 'release'> {
+  const { plan, control, replayLog } = actor;
+  const remote = createRemoteRows(actor);
+  const isMissing = (table: TablePlan, reads: Reads, required: number): boolean => {
+    if (table.access !== 'rows') return !isEager(plan) && control.tableClock(table.id) < required;
     const rows = reads[table.name] ?? noRows;
-    checkRows(arena, table, rows, 'reads');
-    pins.pin(table.id, rows);
-    // With eager pushes, a row only has to arrive once.
-    return findOldestClock(cluster, table, reads) < requiredRowClock(plan, required);
+    checkRows(actor, table, rows, 'reads');
+    remote.pin(table, rows);
+    return findOldestClock(actor, table, reads) < requiredRowClock(plan, table, required);
   };
-  return { findOldestClock, isMissing };
+  const listRequested = (table: TablePlan, rows: DeclaredRows, required: number): DeclaredRows => {
+    if (table.access !== 'rows') return { at: 0, count: -1 };
+    // Which rows are fresh depends on timing, which a recording does not have.
+    return remote.selectStale(
+      table,
+      rows,
+      replayLog ? anyAge : requiredRowClock(plan, table, required),
+    );
+  };
+  return {
+    release: remote.release,
+    request(clock, reads) {
+      if (plan.cluster === undefined) return;
+      const decide = (): RequestDecision => {
+        let tables = 0;
+        for (const table of listReadTables(plan)) {
+          const required = requiredClock(bound.resolve(table.policy, clock), clock);
+          if (isMissing(table, reads, required)) tables |= 1 << table.id;
+        }
+        return { tables, staleness: bound.adapted() ?? -1 };
+      };
+      const { tables, staleness } = replayLog ? replayLog.decide(decide) : decide();
+      const maxStaleness = staleness < 0 ? undefined : staleness;
+      for (const table of listReadTables(plan)) {
+        if ((tables & (1 << table.id)) === 0) continue;
+        const required = requiredClock(bound.resolve(table.policy, clock, maxStaleness), clock);
+        const rows = listRequested(table, reads[table.name] ?? noRows, required);
+        requester.enqueueAwaited({ table: table.id, ...rows, required });
+      }
+      requester.offer();
+    },
+  };
 }
 
 /** Asks for the rows that later pushes read, without waiting for them. */
 function createPrefetch(
   actor: ProgramActorContext,
-  {
-    bound,
-    requester,
-    caches,
-  }: {
-    readonly bound: ReturnType<typeof createStalenessBound>;
-    readonly requester: ReturnType<typeof createRequester>;
-    readonly caches: Caches;
-  },
+  { bound, requester }: Requests,
 ): Gate['prefetch'] {
-  const { arena, plan } = actor;
-  const pick = plan.cluster && createPrefetchPicker(actor, plan.cluster, caches);
+  const { plan, control, thread } = actor;
+  const remote = createRemoteRows(actor);
+  // An exact prefetch stands in for eager updates, so it also refreshes rows that are within the bound.
+  const refreshesAll = plan.exactPrefetch && isEager(plan);
+  let issued = 0;
   return (clock, reads) => {
+    if (control.prefetching(thread) === 0) {
+      remote.release();
+      issued = 0;
+    }
     for (const [name, rows] of Object.entries(reads)) {
       const table = plan.tables.find((candidate) => candidate.name === name);
       if (table?.access !== 'rows') {
         const rule = 'prefetch() names rows of tables with access "rows"';
         throw new SystemError('ERR_PROGRAM', `${rule}, got table "${name}"`);
       }
-      checkRows(arena, table, rows, 'prefetch');
+      checkRows(actor, table, rows, 'prefetch');
+      if (plan.cluster === undefined || (!plan.exactPrefetch && issued >= limits.prefetchesMax))
+        continue;
+      issued += 1;
       const required = requiredClock(bound.resolve(table.policy, clock), clock);
-      const missing = pick?.(table, rows, requiredRowClock(plan, required));
-      if (missing === undefined) continue;
-      requester.enqueue({ table: table.id, ...missing, required });
+      const stale = remote.selectStale(
+        table,
+        rows,
+        refreshesAll ? anyAge : requiredRowClock(plan, table, required),
+      );
+      const missing = remote.pinSome(table, stale);
+      if (missing.count === 0) continue;
+      control.beginPrefetch(thread);
+      requester.enqueue({ table: table.id, ...missing, required, isPrefetch: true });
     }
     requester.offer();
   };
 }
 
-/** Tells how many of the slowest writer's clocks a push would see without waiting. */
-function createVisibleClockReader(
-  { plan, control }: ProgramActorContext,
-  listReadTables: () => readonly TablePlan[],
-  findOldestClock: ReturnType<typeof createAgeChecks>['findOldestClock'],
-): Gate['visibleClock'] {
-  const { cluster } = plan;
-  const eager = isEager(plan);
-  return (reads) => {
-    const local = control.minClock();
-    if (cluster === undefined) return local;
-    const cached = listReadTables().map((table) => {
-      // Rows fetched on request each have their own age. Rows sent eagerly share the clock of their table.
-      const isOnDemand = !eager && table.access === 'rows';
-      return isOnDemand ? findOldestClock(cluster, table, reads) : control.tableClock(table.id);
-    });
-    return Math.min(local, control.shardClock(), ...cached);
-  };
-}
-
 export function createGate(actor: ProgramActorContext): Gate {
-  const { plan, control, program, replayLog } = actor;
+  const { plan, control, program, thread } = actor;
   const { cluster } = plan;
   const currentPolicy = () => readPolicy(plan.tables, plan.policy);
-  const eager = isEager(plan);
-  const isRead = ({ access }: TablePlan) => access !== 'none' && access !== 'owned';
-  const listReadTables = () => plan.tables.filter(isRead);
   const requester = createRequester(actor);
-  const caches = createCacheLookup(actor);
   const setup = createSetup(plan);
   const inStep = program.inStep?.(setup) ?? false;
   const isBarrier = createBarrierTest(actor, setup);
   const bound = createStalenessBound(actor, currentPolicy(), isBarrier);
-  const pins = createPins(actor, caches);
-  const { findOldestClock, isMissing } = createAgeChecks(actor, pins);
+  const fetchedClock = (table: TablePlan, reads: Reads) =>
+    isOnDemand(plan, table) ? findOldestClock(actor, table, reads) : undefined;
 
   return {
     isOpen(clock) {
@@ -335,39 +273,26 @@ export function createGate(actor: ProgramActorContext): Gate {
       if (!isFresh(tightest, control.minClock())) return false;
       if (inStep && control.minClock() < clock) return false;
       if (cluster === undefined) return true;
+      requester.offer();
+      if (plan.exactPrefetch && control.prefetching(thread) > 0) return false;
       if (!isFresh(tightest, control.shardClock())) return false;
       return (
-        !eager ||
-        listReadTables().every(({ id, policy: tablePolicy }) =>
-          isFresh(tablePolicy, control.tableClock(id)),
-        )
+        !isEager(plan) ||
+        listReadTables(plan).every(({ id, policy }) => isFresh(policy, control.tableClock(id)))
       );
     },
-    request(clock, reads) {
-      if (cluster === undefined) return;
-      const decide = (): RequestDecision => {
-        let tables = 0;
-        for (const table of listReadTables()) {
-          const required = requiredClock(bound.resolve(table.policy, clock), clock);
-          if (isMissing(cluster, table, reads, required)) tables |= 1 << table.id;
-        }
-        return { tables, staleness: bound.adapted() ?? -1 };
-      };
-      const { tables, staleness } = replayLog ? replayLog.decide(decide) : decide();
-      const maxStaleness = staleness < 0 ? undefined : staleness;
-      for (const { id, name, policy: tablePolicy, access } of listReadTables()) {
-        if ((tables & (1 << id)) === 0) continue;
-        const rows = access === 'rows' ? (reads[name] ?? noRows) : { at: 0, count: -1 };
-        const required = requiredClock(bound.resolve(tablePolicy, clock, maxStaleness), clock);
-        requester.enqueueAwaited({ table: id, ...rows, required });
-      }
-      requester.offer();
-    },
+    ...createFetch(actor, { bound, requester }),
     isAnswered: requester.isAnswered,
-    prefetch: createPrefetch(actor, { bound, requester, caches }),
-    visibleClock: createVisibleClockReader(actor, listReadTables, findOldestClock),
+    prefetch: createPrefetch(actor, { bound, requester }),
+    fetchedClock,
+    visibleClock(reads) {
+      if (cluster === undefined) return control.minClock();
+      const cached = listReadTables(plan).map(
+        (table) => fetchedClock(table, reads) ?? control.tableClock(table.id),
+      );
+      return Math.min(control.minClock(), control.shardClock(), ...cached);
+    },
     isBarrier,
-    release: () => pins.release(),
     recordClockTimes: bound.finished,
   };
 }

@@ -91,8 +91,8 @@ export type RowRequestMessage = {
   /** −1: all rows of the table. */
   readonly count: number;
   readonly required: number;
-  /** Number of the worker's prefetch; undefined if the worker waits for these rows. */
-  readonly prefetch?: number;
+  /** Absent if the worker waits for these rows. */
+  readonly isPrefetch?: true;
 };
 
 export type Event =

@@ -1,33 +1,14 @@
 // Selects the data rows of a push: the current clock's slice of its partition. In a scheduled program a push has no
 // partition of its own, and gets the rows of all partitions of its worker.
 import { SystemError } from '../../base/errors.ts';
-import { splitRange, type Range } from '../../base/ranges.ts';
+import type { Range } from '../../base/ranges.ts';
 import type { Dataset } from '../dataset/dataset.ts';
 import { documentRows } from '../dataset/rows/documents.ts';
 import { ratingRows } from '../dataset/rows/ratings.ts';
 import { sampleRows, type Rows } from '../dataset/rows/samples.ts';
 import type { Arena } from '../memory/arena.ts';
+import { findRowRange, type RowSlice } from '../program/row-slices.ts';
 import type { OwnRows, OwnState, PartitionedRows } from '../program/program.ts';
-
-/** A range of partitions, and slice number `part` out of `parts` slices of their rows. */
-export type RowSlice = {
-  readonly partitions: Range;
-  readonly part: number;
-  readonly parts: number;
-};
-
-/** Row range of a slice. A pass takes `parts` clocks, and each clock visits one slice of the rows. */
-function findRowRange(
-  rows: number,
-  partitions: number,
-  { partitions: range, part, parts }: RowSlice,
-): Range {
-  if (range.first === range.last) return { first: 0, last: 0 };
-  const { first } = splitRange(rows, partitions, range.first);
-  const count = splitRange(rows, partitions, range.last - 1).last - first;
-  const within = splitRange(count, parts, part);
-  return { first: first + within.first, last: first + within.last };
-}
 
 const readers = { samples: 'rows', ratings: 'ratings', corpus: 'documents' } as const;
 

@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import { SystemError, toFault, withLocation } from '../../base/errors.ts';
 import type { Dataset } from '../dataset/dataset.ts';
+import { align } from '../memory/address.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
 import { createGuardedArena } from '../memory/guards.ts';
 import { planPieces, type PiecesPlan } from '../memory/pieces.ts';
@@ -12,7 +13,9 @@ import type { LockOrderBuffer } from './record/lock-order.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import { planBoard } from './scheduled/board.ts';
 import { planScratch, type ScratchPlan } from './scratch.ts';
-import { fillTables } from '../parameter-server/initial.ts';
+import { allocateLogs } from '../parameter-server/delta-log.ts';
+import { localInitializers } from '../program/internals.ts';
+import { fillTable } from '../parameter-server/initial.ts';
 import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
 import { countClocks, requireList } from '../program/module.ts';
 import type { Snapshot } from '../program/passes.ts';
@@ -58,6 +61,10 @@ export type RunPlan = ScratchPlan & {
   /** A planted bug, for the tests of the auditor: reads start one clock too early. */
   readonly canary: 'early-read' | undefined;
   readonly tables: readonly TablePlan[];
+  /** Tables that the workers fill with initial values when they start: see initialize.ts. */
+  readonly unfilled: readonly number[];
+  /** See `Program.exactPrefetch`. */
+  readonly exactPrefetch: boolean;
   /** Number of tables that `tables()` declared; later ones were created during the run. */
   readonly planned: number;
   /** Address of the directory of created tables: see created-tables.ts. */
@@ -76,7 +83,12 @@ export type RunPlan = ScratchPlan & {
    * Delta logs of this host's partitions. In a scheduled run, logs belong to workers instead, and the scheduler's host
    * has the logs of all hosts' workers. See logAddress.
    */
-  readonly logs: { readonly at: number; readonly bytes: number; readonly first: number };
+  readonly logs: {
+    readonly at: number;
+    readonly bytes: number;
+    readonly first: number;
+    readonly grows: boolean;
+  };
   /** In a scheduled run: address of the workers' barrier for collectives, see scheduled/board.ts. */
   readonly board: number;
   /** In a scheduled run: address of the workers' signal counters, see scheduled/signals.ts. */
@@ -188,6 +200,8 @@ export const ledgerTable = '#ledger';
 
 type PlannedKey =
   | 'planned'
+  | 'unfilled'
+  | 'exactPrefetch'
   | 'scheduled'
   | 'board'
   | 'signals'
@@ -212,6 +226,8 @@ export type RunRequest = Omit<RunPlan, PlannedKey> & {
   readonly local?: boolean;
   /** True if the run continues an earlier run of this job, which paused for a checkpoint. */
   readonly goesOn?: boolean;
+  /** True if the workers have threads of their own, on which they can initialize tables. */
+  readonly hasThreads?: boolean;
   /** Maximum useful number of workers in a run on one host; default: one per thread. */
   readonly workers?: number;
 };
@@ -235,7 +251,7 @@ function ledgerSpec(workers: number, specs: readonly TableSpec[], run: Policy): 
 
 function planReplica(arena: Arena, table: TablePlan, lockStep: boolean): ReplicaPlan {
   const allocate = (bytes: number) => allocateCleared(arena, bytes);
-  const bytes = (table.cache?.slots ?? table.rows) * table.rowBytes;
+  const bytes = (table.cache ? table.cache.slots + 1 : table.rows) * table.rowBytes;
   const deltas = lockStep
     ? undefined
     : { ...table, reducer: undefined, cache: undefined, at: allocate(bytes) };
@@ -393,9 +409,8 @@ function planShardedState(
   return Object.fromEntries(counts.map(([name, count]) => [name, planPieces(arena, count)]));
 }
 
-/** Default size of a push's delta log, for programs without `deltaBytes`. */
-function defaultDeltaBytes(tables: readonly TablePlan[], { program }: RunRequest): number {
-  // Only users' programs create tables while they run.
+/** Default size of a push's delta log, for scheduled programs without `deltaBytes`. Their logs are sent as they are, so they cannot grow. */
+function defaultDeltaBytes({ tables, program }: RunPlan): number {
   if (tables.length === 0 && 'builtIn' in program) return 0;
   const dense = tables.filter((table) => table.layout === 'dense' && table.access !== 'owned');
   const denseBytes = dense.reduce((sum, table) => sum + table.rows * table.rowBytes, 0);
@@ -415,15 +430,24 @@ function findLoggedRange(plan: RunPlan): Range {
   return listHostWorkers(plan)[cluster?.rank ?? 0] ?? { first: 0, last: workers };
 }
 
-/** Allocates the delta logs of this host, of `bytes` each. */
-function planLogs(arena: Arena, plan: RunPlan, bytes: number): RunPlan['logs'] {
+/** Allocates the delta logs of this host. `declared`: the program's `deltaBytes`. */
+function planLogs(arena: Arena, plan: RunPlan, declared: number | undefined): RunPlan['logs'] {
   const { first, last } = findLoggedRange(plan);
-  const count = (last - first) * (plan.pipeline + 1);
-  const at = arena.allocate(bytes * count);
-  // Empties the logs: a resumed run sends the logs of its first clock before it has written any.
-  for (let log = 0; log < count; log++) arena.i32[(at + log * bytes) / 4] = 0;
-  return { at, bytes, first };
+  const grows = declared === undefined && !plan.scheduled;
+  const bytes = align(grows ? 0 : (declared ?? defaultDeltaBytes(plan)), 4096) + 4096;
+  return {
+    at: allocateLogs(arena, bytes, (last - first) * (plan.pipeline + 1)),
+    bytes,
+    first,
+    grows,
+  };
 }
+
+/** Tables with declared rows are the large ones. On several hosts, their `initial` must not depend on the order of calls anyway. */
+const listUnfilled = (specs: readonly TableSpec[]): readonly number[] =>
+  specs.flatMap(({ access, initial }, id) =>
+    access === 'rows' && initial && !localInitializers.has(initial) ? [id] : [],
+  );
 
 /** Allocates tables, buffers and logs in the arena and writes down where they are. */
 function allocatePlan(
@@ -456,9 +480,7 @@ function allocatePlan(
   );
   if (topology !== undefined && program.schedule !== undefined) checkShareable(program, tables);
   const buffers = planBuffers(arena, program, { setup, call, programArena });
-  const deltaBytes =
-    querySize(program, 'deltaBytes', { setup, call }) ?? defaultDeltaBytes(tables, request);
-  const bytes = Math.ceil(deltaBytes / 4096) * 4096 + 4096;
+  const deltaBytes = querySize(program, 'deltaBytes', { setup, call });
   const clocks = call('clocks', () => countClocks(program, setup));
   const isScheduled = program.schedule !== undefined;
   const pipeline = checkPipeline(program, call('pipeline', () => program.pipeline?.(setup)) ?? 0);
@@ -483,6 +505,8 @@ function allocatePlan(
   const planned = {
     tables,
     planned: tables.length,
+    unfilled: request.hasThreads === true && !isScheduled ? listUnfilled(specs) : [],
+    exactPrefetch: program.exactPrefetch === true,
     created,
     ...buffers,
     pieces: call('pieces', () => planShardedState(arena, program, setup)),
@@ -493,8 +517,8 @@ function allocatePlan(
   checkReplaced(tables, lockStep && !isScheduled && !request.audit);
   const run = { workers, scheduler: threads, cluster, pipeline, scheduled: isScheduled };
   const base = { ...request, partitions, ...run, ...planned, lockStep };
-  const plan = { ...base, logs: { at: 0, bytes, first: 0 } };
-  return { plan: { ...plan, logs: planLogs(arena, plan, bytes) }, specs };
+  const plan = { ...base, logs: { at: 0, bytes: 0, first: 0, grows: false } };
+  return { plan: { ...plan, logs: planLogs(arena, plan, deltaBytes) }, specs };
 }
 
 /** Bytes that are cleared in one step. */
@@ -517,7 +541,16 @@ export function* planRun(
       yield;
     }
   }
-  const filling = fillTables(arena, specs, plan);
-  while (createProgramCaller(program)('initial values', () => filling.next()).done !== true) yield;
+  const call = createProgramCaller(program);
+  for (const [id, { initial }] of specs.entries()) {
+    if (initial === undefined || plan.unfilled.includes(id)) continue;
+    const filling = fillTable(arena, plan.tables[id]!, {
+      initial,
+      seed: plan.seed,
+      part: 0,
+      parts: 1,
+    });
+    while (call('initial values', () => filling.next()).done !== true) yield;
+  }
   return plan;
 }

@@ -58,7 +58,8 @@ function createLogLookup({ arena, plan }: ProgramActorContext, bounds: BoundsChe
   const logs = new Map<number, DeltaLog>();
   return ({ partition, clock }: PushSlot): DeltaLog => {
     const at = logAddress(plan, partition, clock);
-    const log = logs.get(at) ?? bounds.guard(openDeltaLog(arena, at, plan.logs.bytes));
+    const log =
+      logs.get(at) ?? bounds.guard(openDeltaLog(arena, at, plan.logs.bytes, plan.logs.grows));
     logs.set(at, log);
     return log;
   };
@@ -116,7 +117,8 @@ export function createPusher(actor: ProgramActorContext, sendEarly?: SendEarly):
       const reads = requireSync(program.reads?.(ctx, work), 'reads') ?? {};
       prepared = { log, reads };
       gate.request(slot.clock, reads);
-      const prefetched = program.prefetch?.(ctx, work);
+      const isNeedless = plan.exactPrefetch && plan.cluster === undefined;
+      const prefetched = isNeedless ? undefined : program.prefetch?.(ctx, work);
       if (prefetched !== undefined) gate.prefetch(slot.clock + 1, prefetched);
     },
     push(work, stage = 0, count = 1) {

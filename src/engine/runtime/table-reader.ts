@@ -3,13 +3,15 @@
 import { SystemError } from '../../base/errors.ts';
 import type { Reads } from '../program/program.ts';
 import type { DeltaLog } from '../parameter-server/delta-log.ts';
-import { resolveReadPolicy } from '../parameter-server/freshness.ts';
-import { createReadCopies } from '../parameter-server/read-copies.ts';
+import { requiredClock, resolveReadPolicy } from '../parameter-server/freshness.ts';
+import type { Advance } from '../parameter-server/lock.ts';
+import { checkRows, createSnapshots } from '../parameter-server/read-copies.ts';
+import { planSweep } from '../parameter-server/sweep.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
 import { findStalenessViolation, countLag, formatViolation, computeLag } from './auditor.ts';
 import type { BoundsChecker } from './bounds.ts';
-import type { ProgramActorContext, Views } from './context.ts';
+import { createFoldContext, type ProgramActorContext, type Views } from './context.ts';
 import type { Gate } from './freshness-gate.ts';
 import { ledgerTable, toGlobalWorker } from './plan.ts';
 
@@ -29,15 +31,43 @@ function declaredRows(table: TablePlan, reads: Reads) {
   throw new SystemError('ERR_PROGRAM', `${rule}, but reads() declares none of it`);
 }
 
+/** Returns a function that copies the rows of a push, and returns their addresses by table. */
+function createCopier(actor: ProgramActorContext, bounds: BoundsChecker) {
+  const { arena, plan, lock } = actor;
+  const { tables, workers, lockStep } = plan;
+  const isOnlyWriter = workers === 1 && plan.cluster === undefined && !plan.scheduled;
+  const inPlace = (lockStep || isOnlyWriter) && plan.check !== true;
+  const beginSnapshot = createSnapshots(createFoldContext(actor), inPlace, bounds.createAllocator);
+  return (reads: Reads): readonly number[] => {
+    const read = tables.filter(({ access }) => access === 'rows' || access === 'snapshot');
+    const accesses = read.map((table) => {
+      const rows = declaredRows(table, reads);
+      if (rows) checkRows(actor, table, rows, 'reads');
+      return { table, list: rows?.at ?? 0, first: 0, count: rows?.count ?? table.rows };
+    });
+    const isOneStep = lockStep || read.some(({ layout }) => layout === 'sparse');
+    const steps = planSweep(arena, accesses, isOneStep ? 1 : workers);
+    const copy = (advance?: Advance) => {
+      let snapshots: readonly ReturnType<typeof beginSnapshot>[] | undefined;
+      for (const { position, selectRows } of steps) {
+        advance?.(position);
+        snapshots ??= tables.map((table) => beginSnapshot(table, declaredRows(table, reads)));
+        for (const table of read) snapshots[table.id]!.copy?.(selectRows(table));
+      }
+      return snapshots!.map(({ at }) => at);
+    };
+    return lockStep ? copy() : lock.sweep('read', copy);
+  };
+}
+
 export function createTableReader(
   actor: ProgramActorContext,
   { views, bounds, gate }: { views: Views; bounds: BoundsChecker; gate: Gate },
 ): TableReader {
-  const { arena, kernels, plan, lock, program } = actor;
+  const { plan, program } = actor;
   const worker = toGlobalWorker(plan, actor.thread);
   const workers = plan.cluster?.workers ?? plan.workers;
-  const inPlace = plan.lockStep && plan.check !== true;
-  const copies = createReadCopies(arena, kernels, inPlace, bounds.createAllocator);
+  const copyRows = createCopier(actor, bounds);
   const lags: number[] = [];
   const countRead = (clock: number, seen: number) => {
     const lag = computeLag(clock, seen);
@@ -52,19 +82,26 @@ export function createTableReader(
     const violation = findStalenessViolation(policy, { worker, clock, ledger: seen });
     if (violation) throw new SystemError('ERR_STALENESS', formatViolation(violation));
   };
+  // Rows that are sent on request do not travel with the ledger, so the clocks that their owners stated are checked too.
+  const auditFetchedRows = (clock: number, reads: Reads) => {
+    for (const table of plan.tables) {
+      const required = requiredClock(resolveReadPolicy(table.policy, gate.isBarrier(clock)), clock);
+      const seen = gate.fetchedClock(table, reads) ?? Infinity;
+      if (seen < required)
+        throw new SystemError('ERR_STALENESS', formatViolation({ worker, clock, required, seen }));
+    }
+  };
   // A scheduled push starts after all earlier pushes are folded, so there is no lag to measure.
   const isMeasured = program.schedule === undefined;
 
   return {
     lags,
     open(clock, reads, log) {
-      const take = () => {
-        // In lock-step no worker reads before all have folded.
-        if (isMeasured && !plan.audit)
-          countRead(clock, plan.lockStep ? clock : gate.visibleClock(reads));
-        return plan.tables.map((table) => copies.take(table, declaredRows(table, reads)));
-      };
-      const addresses = plan.lockStep ? take() : lock.read(take);
+      // In lock-step no worker reads before all have folded.
+      if (isMeasured && !plan.audit)
+        countRead(clock, plan.lockStep ? clock : gate.visibleClock(reads));
+      if (isMeasured && plan.audit && !actor.replayLog?.isReplaying) auditFetchedRows(clock, reads);
+      const addresses = copyRows(reads);
       gate.release();
       plan.tables.forEach((table, index) => {
         const rows = declaredRows(table, reads);

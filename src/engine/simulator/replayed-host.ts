@@ -21,6 +21,7 @@ import type { RunRecording } from '../runtime/record/run-recording.ts';
 import { playWorker } from '../runtime/record/worker-log.ts';
 import { openControl } from '../parameter-server/control.ts';
 import type { TableLock } from '../parameter-server/lock.ts';
+import { instantiateKernels } from '../memory/kernels.ts';
 import { resetRings } from '../memory/ring.ts';
 import { createInlineContext, type ActorEnvironment } from '../supervisor/inline.ts';
 
@@ -60,6 +61,7 @@ export class ReplayedHost {
     const control = openControl(arena, threads);
     control.reset();
     resetRings(arena);
+    instantiateKernels(options.module, arena.memory);
     this.plan = runToCompletion(planRun(arena, program, request, threads, topology));
     const host = { arena, control, nowMs: () => 0 };
     const createContext = (thread: number): ProgramActorContext => ({
@@ -160,7 +162,12 @@ export class ReplayedHost {
       this.#lockPosition += 1;
       return section();
     };
-    return { read: enter, write: enter, inSteps: (_, section) => enter(section) };
+    return {
+      read: enter,
+      write: enter,
+      inSteps: (_, section) => enter(section),
+      sweep: (_, section) => enter(() => section(() => undefined)),
+    };
   }
 
   /** Runs the next critical section of the worker whose turn it is; returns false if it is no worker's turn. */

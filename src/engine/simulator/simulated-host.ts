@@ -19,6 +19,7 @@ import type { AnyProgram } from '../program/program.ts';
 import { runActorStep } from '../runtime/program-fault.ts';
 import { createSchedulerLoop, type SchedulerSummary } from '../runtime/scheduler-loop.ts';
 import { createWorkerLoop } from '../runtime/worker-loop.ts';
+import { instantiateKernels } from '../memory/kernels.ts';
 import { resetRings } from '../memory/ring.ts';
 import { createInlineContext, type ActorEnvironment } from '../supervisor/inline.ts';
 import { openControl } from '../parameter-server/control.ts';
@@ -97,6 +98,7 @@ export class SimulatedHost implements NetworkListener {
     this.#control.reset();
     // A single host has no cluster.
     const cluster = topology.size > 1 ? topology : undefined;
+    instantiateKernels(options.module, arena.memory);
     this.plan = runToCompletion(planRun(arena, program, request, threads, cluster));
     const clock = time.hostClock(topology.rank);
     const host = { arena, control: this.#control, nowMs: () => clock.nowMs() };

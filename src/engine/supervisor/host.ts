@@ -295,8 +295,8 @@ export class Host {
     const { check, recording } = this.#options;
     const topology = membership?.nextRun(this.#world);
     try {
-      const checkedRequest = check === true ? { ...request, check } : request;
-      const steps = planRun(this.arena, program, checkedRequest, this.threads, topology);
+      const hostRequest = { ...request, hasThreads: true, ...(check === true && { check }) };
+      const steps = planRun(this.arena, program, hostRequest, this.threads, topology);
       const plan = await runCooperatively(steps, signal);
       return recording === true ? planLockOrder(this.arena, program, plan) : plan;
     } catch (error) {

@@ -61,7 +61,7 @@ export function createInlineContext(
     ...(isCustom && {
       publicKernels: instantiatePublicKernels(compileFrozenKernels(), { kernels, memory }),
     }),
-    lock: createLock(arena, control),
+    lock: createLock(arena, control, { thread }),
   };
 }
 

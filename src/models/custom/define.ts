@@ -19,7 +19,11 @@ import type {
   Setup,
   TableSpec,
 } from '../../engine/program/program.ts';
-import { estimateDeltaBytes, createIncrementBuffer } from './increments.ts';
+import { SystemError } from '../../base/errors.ts';
+import { getInternalKernels } from '../../engine/program/internals.ts';
+import { findRowRange } from '../../engine/program/row-slices.ts';
+import { createBatches, type Batch } from './batches.ts';
+import { createIncrementBuffer } from './increments.ts';
 import { createNamedRows, type NamedRows } from './named-rows.ts';
 import type { Declarations, ProgramOptions } from './options.ts';
 import { createReaderProgram, loadFileRows, type FileShare } from './reader.ts';
@@ -44,6 +48,8 @@ export type LearningContext<Options, State, Data, Own = OwnState> = Omit<
    *     ctx.sum({ loss, rows });
    */
   sum(values: Sums): void;
+  /** With `reads: 'features'`: the rows of this push for kernels, with features mapped to positions among the table rows read. */
+  batch(): Batch;
 };
 
 /** The definition of a data-parallel algorithm, for `defineSamples`, `defineRatings` and `defineDocuments`. */
@@ -131,6 +137,7 @@ type State = {
   readonly loaded: Map<number, readonly unknown[]>;
   readonly tables: readonly TableSpec[];
   readonly increments: ReturnType<typeof createIncrementBuffer>;
+  readonly batches: ReturnType<typeof createBatches> | undefined;
   readonly named: ReturnType<typeof createNamedRows>;
   /** Number of passes that have begun, and sums of the last complete pass. */
   passes: number;
@@ -191,6 +198,14 @@ function createUserContext(
   return {
     ...ctx,
     state: own,
+    batch() {
+      const batch = ctx.state.batches?.current();
+      if (batch !== undefined) return batch;
+      throw new SystemError(
+        'ERR_PROGRAM',
+        "ctx.batch() needs `reads: 'features'` in defineSamples",
+      );
+    },
     sum: (values) => sums.add(partition, values),
     table: (name) => increments.table(ctx.table(name), tables, name),
     ...(load !== undefined && { rows: () => loadPartitionRows(load, ctx, partition) as never }),
@@ -206,8 +221,40 @@ function adaptReads({ reads, load }: AnyLearning): Pick<OwnProgram, 'reads'> {
         ...createUserContext(ctx, load, work.partition),
         prng: ctx.prngAt(work.clock),
       };
-      return ctx.state.named.declare(ctx, requireSync(reads(userContext, work), 'reads'));
+      return ctx.state.named.declare(requireSync(reads(userContext, work), 'reads'));
     },
+  };
+}
+
+/** `reads: 'features'`: a push reads the table rows of its batch's features, and prefetches those of the next batch. */
+function createFeatureReads(
+  countSteps: (setup: Setup<PassOptions>) => number,
+): Pick<OwnProgram, 'reads' | 'prefetch' | 'exactPrefetch'> {
+  const findRows = (setup: Setup<PassOptions>, partition: number, clock: number) => {
+    const [partitions, parts] = [{ first: partition, last: partition + 1 }, countSteps(setup)];
+    return findRowRange(countRecords(setup.data), setup.partitions, {
+      partitions,
+      part: clock % parts,
+      parts,
+    });
+  };
+  const toReads = ({ tables, done }: State, { features: at, featureCount }: Batch) =>
+    Object.fromEntries(
+      tables
+        .filter(({ access }) => access === 'rows')
+        .map(({ name }) => [name, { at, count: done ? 0 : featureCount }]),
+    );
+  return {
+    exactPrefetch: true,
+    reads(ctx, { partition, clock }) {
+      const batch = ctx.state.batches!.begin(partition, findRows(ctx, partition, clock));
+      return ctx.state.named.declareDistinct(toReads(ctx.state, batch));
+    },
+    prefetch: (ctx, { partition, clock }) =>
+      toReads(
+        ctx.state,
+        ctx.state.batches!.prepareNext(partition, findRows(ctx, partition, clock + 1)),
+      ),
   };
 }
 
@@ -255,9 +302,33 @@ function withSums(
   ];
 }
 
+function createState(
+  ctx: Context<unknown>,
+  declared: Pick<State, 'own' | 'tables'>,
+  readsFeatures: boolean,
+): State {
+  const named = createNamedRows(ctx);
+  const source = { arena: ctx.arena, kernels: getInternalKernels(ctx), data: ctx.data as Samples };
+  return {
+    ...declared,
+    sums: createPassSums(),
+    loaded: new Map(),
+    passes: 0,
+    before: undefined,
+    done: false,
+    named,
+    batches: readsFeatures ? createBatches(source) : undefined,
+    increments: createIncrementBuffer(ctx.arena, named.findPosition),
+  };
+}
+
 function define(kind: Kind, program: object): OwnProgram {
-  const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'own', 'reads'];
-  checkFunctions(program, names, 2);
+  const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'own'];
+  const readsFeatures =
+    kind.input === 'samples' &&
+    !('load' in program) &&
+    Reflect.get(program, 'reads') === 'features';
+  checkFunctions(program, readsFeatures ? names : [...names, 'reads'], 2);
   const definition = program as AnyLearning;
   const { name = defaultProgramName, options = {}, batch, stop, predict, load } = definition;
   const { passes = stop === undefined ? 10 : 100 } = definition;
@@ -286,22 +357,10 @@ function define(kind: Kind, program: object): OwnProgram {
     ...(definition.own !== undefined && { own: definition.own }),
     // A pass begins when all workers have finished the previous one, so that its sums are complete.
     barrier: (clock, setup) => clock % countSteps(setup) === 0,
-    deltaBytes: (setup) => estimateDeltaBytes(allTables(setup)),
-    ...adaptReads(definition),
-    start(ctx) {
-      const named = createNamedRows();
-      return {
-        own: definition.start?.(ctx),
-        sums: createPassSums(),
-        loaded: new Map(),
-        passes: 0,
-        before: undefined,
-        done: false,
-        tables: allTables(ctx),
-        named,
-        increments: createIncrementBuffer(ctx.arena, named.placeOf),
-      };
-    },
+    foldsEachPush: definition.reads !== undefined,
+    ...(readsFeatures ? createFeatureReads(countSteps) : adaptReads(definition)),
+    start: (ctx) =>
+      createState(ctx, { own: definition.start?.(ctx), tables: allTables(ctx) }, readsFeatures),
     push(ctx, work) {
       const { state } = ctx;
       const { partition, clock } = work;
@@ -342,13 +401,16 @@ function define(kind: Kind, program: object): OwnProgram {
  * class. 'number': `y` is a number. 'none': labels are not read.
  *
  * `shuffle`: true shuffles the rows once across all partitions and hosts. Steps on a `batch` need it for sorted files.
+ *
+ * `reads: 'features'`: tables with access `rows` have a row for each feature, and a push reads those of `ctx.batch()`.
  */
 export function defineSamples<
   const O extends Declarations = {},
   State = undefined,
   Own extends OwnState = {},
 >(
-  program: Learning<O, State, Samples, SampleRow, Own> & {
+  program: Omit<Learning<O, State, Samples, SampleRow, Own>, 'reads'> & {
+    readonly reads?: Learning<O, State, Samples, SampleRow, Own>['reads'] | 'features';
     readonly labels?: Labelling;
     readonly shuffle?: boolean;
   },

@@ -1,6 +1,5 @@
 // Tables for pushes in the short form. Increments are first added up for each row of a table, so that a push may
 // increment for every data row, but writes each row of a table only once.
-import { align } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { PushContext, TableSpec } from '../../engine/program/program.ts';
 
@@ -8,15 +7,6 @@ type View = ReturnType<PushContext<unknown, unknown>['table']>;
 
 /** Widest row that is written as a whole, even if only some columns were incremented. */
 const narrowColumnsMax = 64;
-
-const rowBytes = (columns: number) => align(columns * 4, 16) + 16;
-
-/** Size of the delta log: one increment per dense table row, plus 1 MiB for partial rows; at most 64 MiB. */
-export function estimateDeltaBytes(tables: readonly TableSpec[]): number {
-  const dense = tables.filter(({ layout = 'dense' }) => layout === 'dense');
-  const once = dense.reduce((sum, { rows, columns }) => sum + rows * rowBytes(columns), 0);
-  return Math.min(once + 2 ** 20, 2 ** 26);
-}
 
 function areFinite(values: ArrayLike<number>): boolean {
   for (let i = 0; i < values.length; i++) if (!Number.isFinite(values[i])) return false;

@@ -41,7 +41,7 @@ test('mailbox: a stop during a wait for the table lock is no fault, and is not r
     control.stop('failed');
     throw new Stopped();
   };
-  const lock = { read: stopped, write: stopped, inSteps: stopped };
+  const lock = { read: stopped, write: stopped, inSteps: stopped, sweep: stopped };
   const kinds: unknown[] = [];
   const { network, link } = createLink(kinds);
   control.setClock(0, 1);

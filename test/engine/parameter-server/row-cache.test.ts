@@ -8,7 +8,7 @@ import { defineProgram, type PartitionWork } from '../../../src/engine/program/p
 import type { Consistency } from '../../../src/engine/parameter-server/freshness.ts';
 import { foldRows } from '../../../src/engine/parameter-server/fold.ts';
 import { createRowCache } from '../../../src/engine/parameter-server/row-cache.ts';
-import { createReadCopies } from '../../../src/engine/parameter-server/read-copies.ts';
+import { createSnapshots } from '../../../src/engine/parameter-server/read-copies.ts';
 import { planTables } from '../../../src/engine/parameter-server/table.ts';
 import type { TablePlan } from '../../../src/engine/parameter-server/types.ts';
 import { createTableView } from '../../../src/engine/parameter-server/views.ts';
@@ -151,8 +151,9 @@ test('row cache: own rows of a table far beyond 4 GiB are read, written and pack
   arena.f32[view.incRows(list, 2) / 4] = 7;
   arena.f32[view.incRange(900_007, 1) / 4 + 65_535] = 8;
   foldRows(place, [huge], log, { selectRows: () => [own], clock: 0 });
-  const snapshots = createReadCopies(arena, place.kernels, true);
-  view.bindTo(snapshots.take(huge, { at: list, count: 2 }), log, 2, list);
+  const snapshot = createSnapshots(place, true)(huge, { at: list, count: 2 });
+  snapshot.copy!({ first: 0, last: huge.rows });
+  view.bindTo(snapshot.at, log, 2, list);
   const found = [...view.each()].map(([row, values]) => [
     row,
     [...values].flatMap((value, column) => (value === 0 ? [] : [[column, value]])),
@@ -194,29 +195,45 @@ test('row cache: CLOCK: what was used is spared once, pins and own deltas hold, 
   }));
   const touched = arena.allocate(128);
   const rowClocks = arena.allocate(400);
-  const cache = createRowCache(arena, table!, table!.cache!, { touched, rowClocks });
+  const cache = createRowCache(bench.place, table!, table!.cache!, { touched, rowClocks });
+  const at = arena.allocate(16);
+  const one = (number: number) => {
+    arena.i32[at / 4] = number;
+    return { at, count: 1 };
+  };
+  const findSlot = (row: number) => {
+    cache.locate(one(row), at);
+    return arena.i32[at / 4]!;
+  };
+  const pin = (row: number) => cache.claim(one(row), at);
+  const unpin = (row: number) => cache.unpin(one(findSlot(row)));
+  const use = (row: number) => {
+    pin(row);
+    unpin(row);
+    return findSlot(row);
+  };
   const listResident = () =>
-    Array.from({ length: 100 }, (_, row) => row).filter((row) => cache.findSlot(row) >= 0);
-  for (const row of [60, 61, 62]) cache.claim(row);
+    Array.from({ length: 100 }, (_, row) => row).filter((row) => findSlot(row) < 3);
+  for (const row of [60, 61, 62]) use(row);
   arena.i32[rowClocks / 4 + 60] = 5;
-  cache.claim(63);
+  use(63);
   assert.equal(listResident(), [61, 62, 63], 'all were used: the hand went round once');
   assert.equal([...cache.takeEvicted()], [60]);
   assert.equal([...cache.takeEvicted()], []);
-  cache.claim(61);
-  cache.claim(64);
+  use(61);
+  use(64);
   assert.equal(listResident(), [61, 63, 64], '61 was used again, 62 was not');
   assert.equal([...cache.takeEvicted()], [], 'the owner never thought that 62 is here');
-  cache.pin(61);
+  pin(61);
   arena.u8[touched + 63] = 1;
-  for (const row of [70, 71, 72]) cache.claim(row);
+  for (const row of [70, 71, 72]) use(row);
   assert.equal(listResident(), [61, 63, 72], 'pinned, and with own deltas');
-  cache.pin(72);
-  assert.is(cache.tryClaim(73), undefined);
-  assert.throws(() => cache.claim(73), /cacheRows/);
-  cache.unpin(61);
-  const slot = cache.findSlot(61);
-  assert.is(cache.claim(73), slot);
+  pin(72);
+  assert.is(cache.tryClaim(one(73), at), 0);
+  assert.throws(() => use(73), /cacheRows/);
+  unpin(61);
+  const slot = findSlot(61);
+  assert.is(use(73), slot);
   assert.equal(listResident(), [63, 72, 73]);
 });
 

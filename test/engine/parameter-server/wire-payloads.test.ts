@@ -10,7 +10,6 @@ import type { TablePlan } from '../../../src/engine/parameter-server/types.ts';
 import { createTableView } from '../../../src/engine/parameter-server/views.ts';
 import { addPayload } from '../../../src/engine/parameter-server/wire/apply.ts';
 import {
-  accumulate,
   takeDeltas,
   takeTouched,
   type FlushOptions,
@@ -18,7 +17,7 @@ import {
 import { checkPayload, parseSections } from '../../../src/engine/parameter-server/wire/format.ts';
 import { setPayload } from '../../../src/engine/parameter-server/wire/set.ts';
 import { packLog, packValues } from '../../../src/engine/parameter-server/wire/values.ts';
-import { createBench, readTables } from '../../helpers/wire.ts';
+import { accumulate, createBench, readTables } from '../../helpers/wire.ts';
 
 const bench = createBench();
 const { place, arena } = bench;

@@ -5,11 +5,12 @@ import { createPrng, type Prng } from '../../../src/base/prng.ts';
 import { foldLog, wholeTable } from '../../../src/engine/parameter-server/fold.ts';
 import type { TablePlan, RowRange } from '../../../src/engine/parameter-server/types.ts';
 import { addPayload } from '../../../src/engine/parameter-server/wire/apply.ts';
-import { accumulate, takeDeltas } from '../../../src/engine/parameter-server/wire/deltas.ts';
+import { takeDeltas } from '../../../src/engine/parameter-server/wire/deltas.ts';
 import { checkPayload } from '../../../src/engine/parameter-server/wire/format.ts';
 import { setPayload } from '../../../src/engine/parameter-server/wire/set.ts';
 import { packLog, packValues } from '../../../src/engine/parameter-server/wire/values.ts';
 import {
+  accumulate,
   addIncs,
   anyNumbers,
   emptyModel,

@@ -3,48 +3,23 @@
 import { concatArrays } from '../../../base/concat.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
-import { recordKind, type DeltaLog } from '../delta-log.ts';
-import { foldRows } from '../fold.ts';
+import { recordKind, type DeltaRecord } from '../delta-log.ts';
 import { locateSparseRow } from '../sparse-rows.ts';
 import type { TablePlan, FoldContext, RowRange } from '../types.ts';
 import { encodings, valueBytes, type Encoding } from './format.ts';
 import { packList, packRowIds, type PackSource } from './pack-rows.ts';
 import { listRows, createPayloadWriter, getStaging, type PayloadWriter } from './writer.ts';
 
-/** For each table of a run, the address of its marks (one u8 per row). */
-type Marks = readonly number[];
-
-/**
- * Adds the records of `log` that lie in `selectRows` to the accumulators `deltas`, which have the shapes of the run's
- * tables. Marks every row of the log. Call it under the write lock, together with fold().
- * @throws ERR_NOT_FINITE naming table, row and clock.
- */
-export function accumulate(
+/** Marks the rows that a record changes. `marks`: a u8 for each row of the table. */
+export function markRecordRows(
   ctx: FoldContext,
-  deltas: readonly TablePlan[],
-  log: DeltaLog,
-  scope: {
-    readonly touched: Marks;
-    readonly selectRows: (table: TablePlan) => readonly RowRange[];
-    readonly clock: number;
-  },
+  { rowBytes }: TablePlan,
+  { kind, first, count, keys, values }: DeltaRecord,
+  marks: number,
 ): void {
-  foldRows(ctx, deltas, log, scope);
-  for (const { table, kind, first, count, keys, values } of log.records(deltas)) {
-    const marks = scope.touched[table];
-    const rowBytes = deltas[table]?.rowBytes;
-    assert(marks !== undefined && rowBytes !== undefined, 'a table of a delta has marks');
-    switch (kind) {
-      case recordKind.range:
-        ctx.kernels.marks_of_rows(count, rowBytes, values, marks + first);
-        break;
-      case recordKind.rows:
-        ctx.kernels.marks_set(count, 1, keys, marks);
-        break;
-      default:
-        ctx.arena.u8[marks + first] = 1;
-    }
-  }
+  if (kind === recordKind.range) ctx.kernels.marks_of_rows(count, rowBytes, values, marks + first);
+  else if (kind === recordKind.rows) ctx.kernels.marks_set(count, 1, keys, marks);
+  else ctx.arena.u8[marks + first] = 1;
 }
 
 /**

@@ -3,8 +3,8 @@ import { assert } from '../../../base/assert.ts';
 import { notFiniteError } from '../fold.ts';
 import { mergeSparseRow, locateSparseRow } from '../sparse-rows.ts';
 import type { TablePlan, FoldContext } from '../types.ts';
-import { stageSection, type StagedSection } from './apply.ts';
-import { sectionKind, parseSections, toDataView, type Section } from './format.ts';
+import type { StagedSection } from './apply.ts';
+import { sectionKind, toDataView, type Section } from './format.ts';
 import { lowerBound, type RowSpan, type WrittenRows } from './written-rows.ts';
 import { getStaging } from './writer.ts';
 import { recordKind } from '../delta-log.ts';
@@ -90,7 +90,8 @@ function addRange(values: DeltaValues, first: number, count: number, set: Writte
   }
   const all = set.rows();
   const rows = all.subarray(lowerBound(all, first), lowerBound(all, last));
-  if (rows.length > 0) addPicked(values, { rows, sourceRows: rows.map((row) => row - first) });
+  if (rows.length > 0)
+    addPicked(values, { rows, sourceRows: first === 0 ? rows : rows.map((row) => row - first) });
   for (const part of set.parts) {
     if (part.row < first || part.row >= last) continue;
     const at = values.at + (part.row - first) * values.stride;
@@ -161,7 +162,7 @@ function addEntrySection(values: DeltaValues, staged: StagedSection, set: Writte
 }
 
 /** True if the section contains a row of `set`. Does not copy the section. */
-function intersects(
+export function intersects(
   payload: Uint8Array,
   { kind, first, count, body }: Section,
   set: WrittenRows,
@@ -184,38 +185,32 @@ function intersects(
   return false;
 }
 
-/** Adds the deltas of a payload, but only to rows that were just overwritten. */
+/** Adds the deltas of a sent section, but only to rows that were just overwritten. */
 export function addReplay(
   ctx: FoldContext,
-  payload: Uint8Array,
-  tables: readonly TablePlan[],
-  sets: ReadonlyMap<number, WrittenRows>,
+  staged: StagedSection,
+  set: WrittenRows,
   clock: number,
 ): void {
-  for (const section of parseSections(payload)) {
-    const set = sets.get(section.table);
-    if (set === undefined || !intersects(payload, section, set)) continue;
-    const staged = stageSection(ctx, payload, section, tables);
-    const { table } = staged;
-    const values = { place: ctx, table, at: staged.values, stride: table.columns * 4, clock };
-    switch (section.kind) {
-      case sectionKind.range:
-        addRange(values, section.first, section.count, set);
-        break;
-      case sectionKind.rows:
-        addListed(values, staged, set);
-        break;
-      case sectionKind.entries:
-        addEntrySection(values, staged, set);
-        break;
-      default: {
-        const from = ctx.arena.i32[staged.keys / 4] ?? 0;
-        const source = { at: staged.values, from, to: from + section.count };
-        const row = section.first;
-        const whole = { row, column: 0, count: table.columns };
-        if (set.has(row)) addColumns(values, whole, source);
-        for (const part of set.parts) if (part.row === row) addColumns(values, part, source);
-      }
+  const { section, table } = staged;
+  const values = { place: ctx, table, at: staged.values, stride: table.columns * 4, clock };
+  switch (section.kind) {
+    case sectionKind.range:
+      addRange(values, section.first, section.count, set);
+      break;
+    case sectionKind.rows:
+      addListed(values, staged, set);
+      break;
+    case sectionKind.entries:
+      addEntrySection(values, staged, set);
+      break;
+    default: {
+      const from = ctx.arena.i32[staged.keys / 4] ?? 0;
+      const source = { at: staged.values, from, to: from + section.count };
+      const row = section.first;
+      const whole = { row, column: 0, count: table.columns };
+      if (set.has(row)) addColumns(values, whole, source);
+      for (const part of set.parts) if (part.row === row) addColumns(values, part, source);
     }
   }
 }

@@ -1,6 +1,7 @@
 // Sets rows of other hosts to the values that their owner sent. Then adds this host's own deltas that the values do not
 // contain yet, so that a host reads its own writes.
 import { assert } from '../../../base/assert.ts';
+import { hasOptimizer } from '../optimizers.ts';
 import { directoryBytes } from '../table.ts';
 import type { TablePlan, FoldContext } from '../types.ts';
 import {
@@ -10,10 +11,10 @@ import {
   type StagedSection,
   type Touched,
 } from './apply.ts';
-import { addAccumulated, addReplay } from './overlay.ts';
+import { addAccumulated, addReplay, intersects } from './overlay.ts';
 import { createWrittenRows, type WrittenRows } from './written-rows.ts';
 import { sectionKind, parseSections, type Section } from './format.ts';
-import { setSlots, type CachedTable } from './slots.ts';
+import { toSlotSection, type CachedTable } from './slots.ts';
 
 function clearSparse({ arena }: FoldContext, staged: StagedSection): void {
   const { section, table, keys } = staged;
@@ -66,7 +67,7 @@ type LocalDeltas = {
 };
 
 /**
- * Sets the rows of a checked payload of values, then adds own deltas to exactly these rows. Returns the rows,
+ * Sets the rows of a checked payload of values, then adds own deltas to exactly these rows. Returns the rows or slots,
  * section by section. @throws ERR_NOT_FINITE naming table, row and clock.
  */
 export function setPayload(
@@ -78,18 +79,17 @@ export function setPayload(
   const sets = new Map<number, WrittenRows>();
   const hasNoDeltas =
     local.replay.length === 0 && local.accumulators.every((table) => table === undefined);
-  const sections = parseSections(payload);
-  const isCached = ({ table }: Section) => local.cached?.[table] !== undefined;
-  if (local.cached !== undefined && sections.some(isCached)) {
-    const { cached, replay: unappliedPayloads, clock } = local;
-    setSlots(ctx, payload, sections.filter(isCached), { tables, cached, unappliedPayloads, clock });
-  }
-  const touched = sections.flatMap((section) => {
-    if (isCached(section)) return [];
-    const staged = stageSection(ctx, payload, section, tables);
+
+  const stage = (source: Uint8Array, section: Section) => {
+    const staged = stageSection(ctx, source, section, tables);
+    const cache = local.cached?.[section.table]?.cache;
+    return cache ? toSlotSection(ctx, staged, cache) : staged;
+  };
+  const touched = parseSections(payload).map((section) => {
+    const staged = stage(payload, section);
     setSection(ctx, staged, local.clock);
     const rows = listTouchedRows(ctx, staged);
-    if (hasNoDeltas) return rows;
+    if (hasNoDeltas || hasOptimizer(tables[section.table]!)) return rows;
     const set = sets.get(section.table) ?? createWrittenRows();
     sets.set(section.table, set);
     if (section.kind === sectionKind.part) {
@@ -99,10 +99,20 @@ export function setPayload(
     else set.addRange(rows);
     return rows;
   });
-  if (hasNoDeltas) return touched;
-  for (const delta of local.replay) addReplay(ctx, delta, tables, sets, local.clock);
+  for (const delta of sets.size === 0 ? [] : local.replay) {
+    for (const section of parseSections(delta)) {
+      const set = sets.get(section.table);
+      if (set === undefined) continue;
+      const isCached = local.cached?.[section.table] !== undefined;
+      if (isCached || intersects(delta, section, set))
+        addReplay(ctx, stage(delta, section), set, local.clock);
+    }
+  }
   for (const [id, set] of sets) {
-    const [table, accumulator] = [tables[id], local.accumulators[id]];
+    const [table, accumulator] = [
+      local.cached?.[id]?.cache.slotTable ?? tables[id],
+      local.accumulators[id],
+    ];
     assert(table !== undefined, 'the payload was checked');
     if (accumulator !== undefined) addAccumulated(ctx, table, accumulator, set, local.clock);
   }

@@ -1,4 +1,5 @@
 // The rows of a table that a payload has set: ranges, single rows, and parts of wide rows.
+import { concatArrays } from '../../../base/concat.ts';
 
 type Range = { readonly first: number; readonly count: number };
 export type RowSpan = { readonly row: number; readonly column: number; readonly count: number };
@@ -19,12 +20,14 @@ export function lowerBound(rows: Int32Array, row: number): number {
 export function createWrittenRows() {
   const ranges: Range[] = [];
   const parts: RowSpan[] = [];
-  let rows = new Int32Array(0);
+  const lists: Int32Array[] = [];
+  let sorted: Int32Array | undefined;
+  const listRows = () => (sorted ??= concatArrays(lists, Int32Array).sort());
   return {
     ranges: ranges as readonly Range[],
     parts: parts as readonly RowSpan[],
     /** Row numbers, ascending. */
-    rows: () => rows,
+    rows: listRows,
     addRange(range: Range): void {
       const before = ranges.at(-1);
       ranges.push(range);
@@ -32,14 +35,13 @@ export function createWrittenRows() {
       ranges.sort((a, b) => a.first - b.first);
     },
     addRows(more: Int32Array): void {
-      const all = new Int32Array(rows.length + more.length);
-      all.set(rows);
-      all.set(more, rows.length);
-      rows = all.sort();
+      lists.push(more);
+      sorted = undefined;
     },
     addPart: (part: RowSpan): number => parts.push(part),
     /** True if the whole row was set. */
     has(row: number): boolean {
+      const rows = listRows();
       if (rows[lowerBound(rows, row)] === row) return true;
       let [low, high] = [0, ranges.length];
       while (low < high) {

@@ -22,7 +22,7 @@ export type RunRecording =
 export function planLockOrder(arena: Arena, program: AnyProgram, plan: RunPlan): RunPlan {
   if (plan.lockStep || program.schedule !== undefined) return plan;
   const cached = plan.tables.find(({ cache }) => cache !== undefined);
-  if (cached !== undefined || program.prefetch !== undefined) {
+  if (cached !== undefined || (plan.cluster && program.prefetch)) {
     const what = cached ? `a row cache (table "${cached.name}")` : 'prefetch';
     const rule = `--record does not support row caches or prefetch, and ${program.name} has ${what}`;
     throw new SystemError('ERR_CONFIG', `${rule}\nremove --record, or train with bsp`);

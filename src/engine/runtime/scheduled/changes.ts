@@ -1,6 +1,6 @@
 // The scheduler's access to tables, which it reads and writes in place. It folds both its own deltas and the workers'
 // deltas: no other thread folds.
-import { openDeltaLog } from '../../parameter-server/delta-log.ts';
+import { allocateLogs, openDeltaLog } from '../../parameter-server/delta-log.ts';
 import { foldLog, wholeTable } from '../../parameter-server/fold.ts';
 import type { BoundsChecker } from '../bounds.ts';
 import { createFoldContext, createViews, type ProgramActorContext } from '../context.ts';
@@ -15,7 +15,7 @@ export function createSchedulerTables(
   const { logs, tables, pipeline } = plan;
   const views = createViews(actor);
   const foldContext = createFoldContext(actor);
-  const schedulerLog = openDeltaLog(arena, arena.allocate(logs.bytes), logs.bytes);
+  const schedulerLog = openDeltaLog(arena, allocateLogs(arena, logs.bytes), logs.bytes);
   schedulerLog.clear();
   const guardedLog = bounds.guard(schedulerLog);
   tables.forEach((table, index) => views.all()[index]?.bindTo(table.at, guardedLog, table.rows));

@@ -1,0 +1,73 @@
+// The rows of other hosts that a worker reads or prefetches: lists them, and keeps them pinned in the host's row caches.
+import { createReusableBuffer, type BufferAllocator } from '../memory/arena.ts';
+import type { DeclaredRows } from '../parameter-server/read-copies.ts';
+import { directoryPosition, type RowCache } from '../parameter-server/row-cache.ts';
+import type { TablePlan } from '../parameter-server/types.ts';
+import { createCacheLookup, type ActorContext } from './context.ts';
+import { findOwnedRows } from './plan.ts';
+
+/** As the `required` clock, selects rows of any age. */
+export const anyAge = 0x7fff_ffff;
+
+/** Lists and pins last until `release`. */
+export function createRemoteRows(actor: ActorContext) {
+  const { arena, kernels, lock, plan } = actor;
+  const caches = createCacheLookup(actor);
+  const buffers: BufferAllocator[] = [];
+  let used = 0;
+  const allocate = (count: number) =>
+    (buffers[used++] ??= createReusableBuffer(arena))(4 * count + 4);
+  const pinned: { readonly cache: RowCache; readonly slots: DeclaredRows }[] = [];
+  const withDirectory = <T>(section: () => T): T =>
+    lock.sweep('write', (advance) => {
+      advance(directoryPosition);
+      return section();
+    });
+  /** The rows of other hosts that have not arrived, or have the updates of fewer than `required` clocks. */
+  const selectStale = (
+    { id, rows }: TablePlan,
+    { at, count }: DeclaredRows,
+    required: number,
+  ): DeclaredRows => {
+    const { first, last } = findOwnedRows(plan.cluster, rows);
+    const clocks = plan.cluster?.replicas[id]?.rowClocks;
+    const out = allocate(count);
+    // With a schedule every host has all rows, as the scheduler last shared them.
+    if (clocks === undefined) return { at: out, count: 0 };
+    return { at: out, count: kernels.rows_stale(count, first, last, required, at, clocks, out) };
+  };
+  return {
+    selectStale,
+    /** Pins those of the rows that other hosts own. @throws ERR_LIMIT if the cache cannot hold them */
+    pin(table: TablePlan, rows: DeclaredRows): void {
+      const cache = caches()[table.id]?.cache;
+      if (cache === undefined) return;
+      const remote = selectStale(table, rows, anyAge);
+      withDirectory(() => cache.claim(remote, remote.at));
+      pinned.push({ cache, slots: remote });
+    },
+    /** Pins and returns the first of these remote rows. Half of the cache is left for rows that are needed now. */
+    pinSome(table: TablePlan, { at, count }: DeclaredRows): DeclaredRows {
+      const cache = caches()[table.id]?.cache;
+      if (cache === undefined) return { at, count };
+      const held = pinned.reduce(
+        (sum, pin) => sum + (pin.cache === cache ? pin.slots.count : 0),
+        0,
+      );
+      const quota = cache.holdsAllRows
+        ? count
+        : Math.floor(table.cache!.slots / 2 / plan.workers) - held;
+      const slots = allocate(count);
+      const claimed = withDirectory(() =>
+        cache.tryClaim({ at, count: Math.min(count, quota) }, slots),
+      );
+      pinned.push({ cache, slots: { at: slots, count: claimed } });
+      return { at, count: claimed };
+    },
+    release(): void {
+      used = 0;
+      if (pinned.length === 0) return;
+      withDirectory(() => pinned.splice(0).forEach(({ cache, slots }) => cache.unpin(slots)));
+    },
+  };
+}

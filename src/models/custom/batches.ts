@@ -1,0 +1,123 @@
+// Mini-batches for `reads: 'features'`. A batch that was built early, to prefetch its table rows, is kept for its push.
+import type { Range } from '../../base/ranges.ts';
+import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
+import { align } from '../../engine/memory/address.ts';
+import {
+  allocateCleared,
+  createReusableBuffer,
+  type Arena,
+  type BufferAllocator,
+} from '../../engine/memory/arena.ts';
+import type { Kernels } from '../../engine/memory/signatures.ts';
+
+/**
+ * The rows of a push as one sparse matrix (CSR), for kernels. In place of its feature, each entry has the position of that
+ * feature's row, both at `table.at` and at `table.incRows(features, featureCount)`.
+ */
+export type Batch = {
+  /** Number of rows. */
+  readonly rows: number;
+  /** Index of the first row in the data set. */
+  readonly first: number;
+  /** Address of rows + 1 offsets (i32): row i has the entries from rowStart[i] up to rowStart[i + 1]. */
+  readonly rowStart: number;
+  /** Address of each entry's position (i32) in `features`. */
+  readonly position: number;
+  /** Address of each entry's value (f32). */
+  readonly value: number;
+  /** Address of each row's label: a class index (i32) or a number (f32). */
+  readonly target: number;
+  /** Address of each row's sample weight (f32); 0 without weights. */
+  readonly weight: number;
+  /** Address of the distinct features (i32), ascending. */
+  readonly features: number;
+  /** Number of distinct features. */
+  readonly featureCount: number;
+};
+
+type Source = { readonly arena: Arena; readonly kernels: Kernels; readonly data: Samples };
+
+/** Copies the entries of a block. The i32 at `rowStart` is the number of entries before them. */
+function appendBlock(
+  { arena, kernels, data }: Source,
+  block: SampleBlock,
+  { rowStart, position, value }: Pick<Batch, 'rowStart' | 'position' | 'value'>,
+): void {
+  const { storage, columns, stride, scale } = data;
+  const { rows, nonzeros, x } = block;
+  if (storage !== 'csr') {
+    const shape = [Number(storage === 'u8'), rows, columns, stride, scale] as const;
+    kernels.batch_append_dense(...shape, x, rowStart, position, value);
+    return;
+  }
+  const [to, from] = [arena.i32[rowStart / 4]!, arena.i32[block.rowStart / 4]!];
+  arena.copy(rowStart, block.rowStart, 4 * (rows + 1));
+  kernels.i32_shift(rows + 1, to - from, rowStart);
+  arena.copy(position + 4 * to, block.index + 4 * from, 4 * nonzeros);
+  arena.copy(value + 4 * to, block.value + 4 * from, 4 * nonzeros);
+  if (scale !== 1) kernels.f32_scale(nonzeros, scale, value + 4 * to);
+}
+
+function createBatchBuilder(source: Source) {
+  const { arena, kernels, data } = source;
+  const lines = align(Math.ceil(data.columns / 256), 16);
+  const [cells, used] = [allocateCleared(arena, 64 * lines), allocateCleared(arena, lines)];
+  return ({ first, last }: Range, allocate: BufferAllocator): Batch => {
+    const rows = last - first;
+    const blocks = sliceSamples(arena, data, { first, last });
+    const capacity =
+      data.storage === 'csr'
+        ? blocks.reduce((sum, { nonzeros }) => sum + nonzeros, 0)
+        : rows * data.columns;
+    const [rowBytes, entryBytes] = [align(4 * rows + 4, 16), align(4 * capacity, 16)];
+    const rowStart = allocate(3 * (rowBytes + entryBytes));
+    const [target, position] = [rowStart + rowBytes, rowStart + 3 * rowBytes];
+    const [value, features] = [position + entryBytes, position + 2 * entryBytes];
+    arena.i32[rowStart / 4] = 0;
+    let row = 0;
+    for (const block of blocks) {
+      appendBlock(source, block, { rowStart: rowStart + 4 * row, position, value });
+      arena.copy(target + 4 * row, block.target, 4 * block.rows);
+      row += block.rows;
+    }
+    const weight = data.weights ? target + rowBytes : 0;
+    if (data.weights) {
+      const from = data.weights.at / 8 + first - data.first;
+      arena.f32.set(arena.f64.subarray(from, from + rows), weight / 4);
+    }
+    const entries = arena.i32[rowStart / 4 + rows]!;
+    const featureCount = kernels.batch_localize(entries, lines, position, cells, used, features);
+    return { rows, first, rowStart, position, value, target, weight, features, featureCount };
+  };
+}
+
+type Built = { readonly batch: Batch; readonly buffer: BufferAllocator };
+
+/** The batches of a worker. It holds the current one, and at most one more for each partition. */
+export function createBatches(source: Source) {
+  const buildBatch = createBatchBuilder(source);
+  const free: BufferAllocator[] = [];
+  const upcoming = new Map<number, Built>();
+  let current: Built | undefined;
+  const build = (rows: Range): Built => {
+    const buffer = free.pop() ?? createReusableBuffer(source.arena);
+    return { batch: buildBatch(rows, buffer), buffer };
+  };
+  return {
+    current: () => current?.batch,
+    /** Begins a push of `partition`. */
+    begin(partition: number, rows: Range): Batch {
+      if (current) free.push(current.buffer);
+      current = upcoming.get(partition) ?? build(rows);
+      upcoming.delete(partition);
+      return current.batch;
+    },
+    /** Builds the batch of the partition's next push. */
+    prepareNext(partition: number, rows: Range): Batch {
+      const built = build(rows);
+      upcoming.set(partition, built);
+      return built.batch;
+    },
+  };
+}
