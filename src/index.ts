@@ -74,8 +74,7 @@ export type { Corpus, Ratings, SampleBlock, Samples } from './engine/dataset/dat
 export type { DocumentRow } from './engine/dataset/rows/documents.ts';
 export type { RatingRow } from './engine/dataset/rows/ratings.ts';
 export type { Rows, SampleRow } from './engine/dataset/rows/samples.ts';
-export type { Reducer, TableSpec } from './engine/parameter-server/types.ts';
-export type { Optimizer, TableSpec } from './engine/parameter-server/types.ts';
+export type { Optimizer, Reducer, TableSpec } from './engine/parameter-server/types.ts';
 export type { TableView } from './engine/parameter-server/views.ts';
 export type { Arena } from './engine/memory/arena.ts';
 export type { LogLine } from './tools/dashboard/log-line.ts';
