@@ -246,6 +246,11 @@ test('result of train: readable, with the next command', () => {
   ]);
 });
 
+test('result of train: the bytes sent are attributed to host 0', () => {
+  const done = { command: 'train', result: { ...result, bytesSent: 2e6 } } as const;
+  assert.match(formatResult(done, trainJob('train mlr a'), detailed), /sent +2.0 MB by host 0/);
+});
+
 test('result of train: a relative tolerance says of what; a path shows what was chosen', () => {
   const values = Array.from({ length: 50 }, (_, i) => ({
     lambda: 100 - i,

@@ -122,7 +122,7 @@ function formatDetails(done: TrainDone): string {
     rows.push(['staleness', formatStaleness(done.stalenessHistogram)]);
   }
   rows.push(['memory', formatBytes(done.memoryBytesMax)]);
-  if (done.bytesSent > 0) rows.push(['sent', formatBytes(done.bytesSent)]);
+  if (done.bytesSent > 0) rows.push(['sent', `${formatBytes(done.bytesSent)} by host 0`]);
   rows.push(['model hash', done.modelHash.slice(0, 12)]);
   const policy = `${consistency}, staleness ${staleness}`;
   const where = `${done.hosts > 1 ? `${done.hosts} hosts × ` : ''}${threads} ${plural}`;

@@ -38,7 +38,12 @@ function listColumns(runs: readonly NamedRun[]): readonly Column[] {
     { name: 'time', format: ({ at }) => formatTimeSpan(at) },
     { name: 'passes completed', format: (run) => text(passes(run), formatInteger) },
     ...(sent
-      ? [{ name: 'sent', format: ({ end }: Run) => text(end?.done?.bytesSent, formatByteSize) }]
+      ? [
+          {
+            name: 'sent by host 0',
+            format: ({ end }: Run) => text(end?.done?.bytesSent, formatByteSize),
+          },
+        ]
       : []),
   ];
 }
