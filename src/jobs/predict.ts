@@ -20,6 +20,7 @@ import { createPreviewCollector } from './preview.ts';
 import { readRatings, readSamples, withLoaders, type ReadContext } from './input.ts';
 import type { EvaluateJob, JobDone, JobHooks, PredictJob } from './job.ts';
 import { computeRankingBudget, createScoringSpillPolicy } from './memory/scoring.ts';
+import { preloadTables } from './memory/preload-tables.ts';
 import { withFormatQueue } from './format-queue.ts';
 import { withOutput } from './output.ts';
 import { listFormatTasks, type PredictionFormat, type RowNames } from './predictions.ts';
@@ -186,12 +187,13 @@ export function evaluateJob(job: EvaluateJob, hooks: JobHooks): Promise<JobDone>
         requireWeights(job, data, tableOptions.group !== undefined);
         if (job.page) requireSingleTarget(trained.facts, '--page');
         const rows = countRecords(data);
+        const loaded = await preloadTables(session, { trained, data, memory: job.memory });
         let report: ReportWithCurves | undefined;
         const listeners = {
           maxBytes: computeRankingBudget(host, job, rows),
           ...(job.page && { onCurves: (charts: ReportWithCurves) => (report = charts) }),
         };
-        const evaluation = await evaluateModel(session, model, trained, data, listeners);
+        const evaluation = await evaluateModel(session, model, loaded, data, listeners);
         if (job.page) await writePage(job, job.page, { model: trained.model, report });
         const { top = 10 } = job.ranking ?? {};
         const ranked =
@@ -336,6 +338,7 @@ export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =
         return withRows(job, applied, readOptions, async ({ model, data }) => {
           const dataset = data as Dataset;
           warnAboutSpreadsheets(job, dataset, session);
+          const loaded = await preloadTables(session, { trained, data, memory: job.memory });
           const parts =
             dataset.kind === 'corpus'
               ? [[0, dataset] as const]
@@ -345,7 +348,7 @@ export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =
               const predictions =
                 inverse === true
                   ? await restoreRows(session, { model, trained }, part as Samples)
-                  : await predictRows(session, model, trained, part as never, {
+                  : await predictRows(session, model, loaded, part as never, {
                       probabilities: probabilities || ids,
                     });
               const names = findRowNames(dataset, first);

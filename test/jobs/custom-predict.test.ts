@@ -3,7 +3,8 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, defineSamples, run, type SampleRow } from '../../src/index.ts';
+import { limits } from '../../src/base/limits.ts';
+import { close, defineSamples, load, run, type SampleRow } from '../../src/index.ts';
 import { lastEvent, packageFolder, perpetuum, withFolder } from '../helpers/command.ts';
 
 test.after(close);
@@ -48,6 +49,33 @@ test('custom predict: indices and values are the nonzeros of x, for dense and sp
     for (const input of [{ data: file }, dense]) {
       const model = await run(program, input);
       assert.equal((await model.predict(input.data)).slice(0, 3), [1, 2, 0]);
+    }
+  }));
+
+test('custom predict: a table on disk is loaded for many sparse rows, but not for a few', () =>
+  withFolder(async (folder) => {
+    const [few, many] = [join(folder, 'few.svm'), join(folder, 'many.svm')];
+    writeFileSync(few, '1 3:1 9000:1\n');
+    writeFileSync(many, '1 3:1 9000:1\n2 5:1\n'.repeat(20));
+    let isLoaded = false;
+    const program = defineSamples({
+      ...untrained,
+      labels: 'number',
+      tables: () => [{ name: 'w', rows: 9000, columns: 1, initial: (row) => [row] }],
+      predict({ w }, { indices }) {
+        isLoaded = w![0]!.buffer instanceof SharedArrayBuffer;
+        return indices.reduce((sum, column) => sum + w![column]![0]!, 0);
+      },
+    });
+    await (await run(program, { data: many })).save(join(folder, 'model'));
+    const { residentBytes } = limits;
+    Object.assign(limits, { residentBytes: 1000 });
+    const model = await load(join(folder, 'model'), program).finally(() =>
+      Object.assign(limits, { residentBytes }),
+    );
+    for (const file of [many, few]) {
+      assert.is((await model.predict(file))[0], 2 + 8999);
+      assert.is(isLoaded, file === many);
     }
   }));
 

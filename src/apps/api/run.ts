@@ -10,6 +10,7 @@ import { loadModel } from '../../models/store/saved.ts';
 import type { Model, Session, TrainedModel } from '../../models/core/model.ts';
 import type { Metrics, ModelOptions } from '../../models/core/options.ts';
 import { createProgramModel } from '../../jobs/custom-model.ts';
+import { preloadTables } from '../../jobs/memory/preload-tables.ts';
 import { checkPredicts } from '../../jobs/predict.ts';
 import { openProgram } from '../../jobs/user-program.ts';
 import { isShortForm } from '../../models/custom/define.ts';
@@ -195,7 +196,7 @@ export class ProgramModel {
       checkPredicts(model, trained);
       const known = { fitted: this.#fitted, trained };
       const { data } = await loadProgramData({ session, model }, { ...snapshot, known });
-      return body(session, trained, data as never);
+      return body(session, await preloadTables(session, { trained, data }), data as never);
     });
   }
 }

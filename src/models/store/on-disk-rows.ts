@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
 import {
   detectChange,
   hashFile,
@@ -14,7 +15,7 @@ import {
   type FileStamp,
   type OpenFile,
 } from './safetensors.ts';
-import { corruptFileError, tensorSize } from './tensors.ts';
+import { corruptFileError, tensorBytes, tensorSize } from './tensors.ts';
 import type { ModelCard, WeightsPart } from './card.ts';
 import type { Tensor, OnDiskRows } from '../core/model.ts';
 import { pendingWeightsName, isLeftover, weightsName } from './model-folder.ts';
@@ -144,6 +145,16 @@ export function* copyRows(tensor: OnDiskTensor, into: Uint8Array): Generator<voi
     readRows({ first, last: Math.min(rows, first + step) }, into.subarray(first * rowBytes));
     yield;
   }
+}
+
+/** Copies a tensor from its files into the arena. */
+export function* loadTensor(arena: Arena, tensor: OnDiskTensor): Generator<void, Tensor> {
+  const { files: _, ...named } = tensor;
+  const bytes = tensorBytes(tensor);
+  // Kernels read texts 8 bytes at a time, so the memory after the tensor must be readable.
+  const at = arena.allocate(bytes + 8);
+  yield* copyRows(tensor, arena.u8.subarray(at, at + bytes));
+  return { ...named, at };
 }
 
 /** Header key for the first row of each tensor in a part. The name comes from torch.distributed.checkpoint. */

@@ -18,7 +18,7 @@ import { isAddress } from '../../base/files/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { serializeCard, parseCard, readCardMetadata } from './card.ts';
-import { copyRows, openTensors } from './on-disk-rows.ts';
+import { loadTensor, openTensors } from './on-disk-rows.ts';
 import type { Tensor, TrainedModel } from '../core/model.ts';
 import {
   pendingWeightsName,
@@ -160,12 +160,7 @@ async function readWeights(
         loaded.push(tensor);
         continue;
       }
-      const { files: _, ...named } = tensor;
-      const bytes = tensorBytes(tensor);
-      // Kernels read texts 8 bytes at a time, so the memory after the tensor must be readable.
-      const at = arena.allocate(bytes + 8);
-      await runCooperatively(copyRows(tensor, arena.u8.subarray(at, at + bytes)), undefined);
-      loaded.push({ ...named, at });
+      loaded.push(await runCooperatively(loadTensor(arena, tensor), undefined));
     }
     // A model in parts needs no hash of a whole file: each block was checked when it was read.
     const hash = parts ? modelHash : await runCooperatively(hashFile(files[0]!), undefined);
