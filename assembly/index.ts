@@ -122,6 +122,7 @@ export { boost_find } from './trees/find';
 export { boost_begin, boost_grow } from './trees/grow-local';
 export { sparse_bins, sparse_column, sparse_fill, sparse_open, sparse_rest, sparse_turn } from './trees/sparse';
 export { rank_pairs, rank_score } from './trees/rank';
+export * from './models/fm';
 export { near_entries, near_search_sparse } from './models/near-sparse';
 export { near_search_tree } from './models/near-tree';
 export { near_scale, near_search, near_votes, near_shares } from './models/neighbours';

@@ -12,7 +12,8 @@ import { viewBufferF64, lockStep, sumPartitions } from '../models/core/run.ts';
 import { computeMeanLoss, type OwnProgram } from '../models/custom/define.ts';
 import { partsBuffer, type ReaderOptions } from '../models/custom/reader.ts';
 import { hasProbabilities, scoreSum, type ScorerOptions } from '../models/custom/scorer.ts';
-import { readPassCount, readPassTotals as sumsOf, type ReadRow } from '../models/custom/sums.ts';
+import { readPassCount, readPassTotals as sumsOf } from '../models/custom/sums.ts';
+import { createTableReader } from '../models/custom/trained-tables.ts';
 import type { AnyProgram } from '../engine/program/program.ts';
 import type { ProgramSource } from '../engine/runtime/plan.ts';
 import type { RunHooks, RunResult } from '../engine/supervisor/host.ts';
@@ -170,22 +171,12 @@ export async function predictWithProgram(
 
 type RunSummary = Pick<TrainOutcome, 'objective' | 'converged' | 'passes' | 'metrics' | 'stalled'>;
 
-/** Returns a function that reads a row of the run's tables from the host's memory. */
-function createRowReader({ host: { arena } }: Session, { plan }: RunResult): ReadRow {
-  return (name, row) => {
-    const table = plan.tables.find((each) => each.name === name);
-    if (table === undefined) return [];
-    const from = (table.at + row * table.rowBytes) / 4;
-    return arena.i32.subarray(from, from + table.columns);
-  };
-}
-
 /** If the loss grows by more than this factor in a pass, the cause is not rounding or batch noise. */
 const growth = 1.01;
 
 /** The sums of the last pass, and whether the program's `stop` rule says it has converged. */
 export function summarizeRun(session: Session, { model }: OwnProgram, done: RunResult): RunSummary {
-  const read = createRowReader(session, done);
+  const read = createTableReader(session, done);
   const { partitions } = done.plan;
   const passes = readPassCount(read);
   const [now = {}, before] = [0, 1].map((back) => sumsOf(read, partitions, passes - back));
@@ -234,7 +225,7 @@ export async function computeLoss(
       data: localData(data),
       options: { ...options, passes: 1 },
     });
-    return comm.allGather(sumsOf(createRowReader(session, done), done.plan.partitions, 1) ?? {});
+    return comm.allGather(sumsOf(createTableReader(session, done), done.plan.partitions, 1) ?? {});
   });
   // Every host has all ratings and has visited them all, so one host's sums are enough.
   const shares = data.kind === 'ratings' ? all.slice(0, 1) : all;

@@ -5,6 +5,7 @@ import type { Arena } from '../engine/memory/arena.ts';
 import { hasNumericClasses } from '../models/core/labels.ts';
 import type { Session, Tensor } from '../models/core/model.ts';
 import type { ModelOptions } from '../models/core/options.ts';
+import { denseTensor, stepBytes, typeField } from '../models/custom/trained-tables.ts';
 import type { RunResult } from '../engine/supervisor/host.ts';
 import { locateSparseRow } from '../engine/parameter-server/sparse-rows.ts';
 
@@ -14,28 +15,8 @@ type Table = RunResult['plan']['tables'][number];
 const listUserTables = ({ plan }: RunResult) =>
   plan.tables.filter(({ name }) => !name.startsWith('#'));
 
-const typeField = ({ type }: Table) => (type === 'i32' ? { type: 'I32' as const } : {});
-
-/** Bytes and rows to process in one step. The thread yields to the event loop between steps. */
-const [stepBytes, stepRows] = [2 ** 24, 2 ** 12];
-
-/**
- * Turns a dense table into a tensor in place: the run is over, so its rows can be packed without padding. With
- * cacheRows, a host has only its own rows.
- */
-function* denseTensor({ host: { kernels } }: Session, table: Table): Generator<void, Tensor> {
-  const { name, rows, columns, rowBytes, cache } = table;
-  const { own, base: at } = cache ?? { own: { first: 0, last: rows }, base: table.at };
-  const count = own.last - own.first;
-  const bytes = columns * 4;
-  const rowsPerStep = bytes === rowBytes ? 0 : Math.ceil(stepBytes / rowBytes);
-  for (let row = 0; row < count && rowsPerStep > 0; row += rowsPerStep) {
-    const [from, to] = [at + row * rowBytes, at + row * bytes];
-    kernels.rows_repack(Math.min(rowsPerStep, count - row), bytes, rowBytes, bytes, from, to);
-    yield;
-  }
-  return { name, shape: [rows, columns], at, ...(cache && { own }), ...typeField(table) };
-}
+/** Rows to process in one step. The thread yields to the event loop between steps. */
+const stepRows = 2 ** 12;
 
 /** A sparse table as compressed rows: row r has the entries from rowStart[r] up to rowStart[r + 1]. */
 function* sparseTensors({ host: { arena } }: Session, table: Table): Generator<void, Tensor[]> {

@@ -51,10 +51,11 @@ async function resolveModel(directory: string, trained: TrainedModel): Promise<A
  * built-in model whose card has no checksum is read in full.
  */
 const createLazyReadTest =
-  (which: 'predictsByRows' | 'recommendsByRows'): OnDiskSelector =>
+  (which: 'predictsByRows' | 'recommendsByRows' | 'servesByRows'): OnDiskSelector =>
   async ({ card: { model, facts }, sealed }) =>
     'program' in facts || (sealed && (await findModel(model))?.[which]) || false;
 export const predictsByRows = createLazyReadTest('predictsByRows');
+export const servesByRows = createLazyReadTest('servesByRows');
 export const recommendsByRows = createLazyReadTest('recommendsByRows');
 
 /** @throws ERR_CHECKPOINT if this version does not know the model, or if it was changed after it was saved */

@@ -20,6 +20,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyModel>>> = {
   svm: async () => (await import('./linear/svm/model.ts')).svm,
   svr: async () => (await import('./linear/svm/svr.ts')).svr,
   neighbours: async () => (await import('./neighbours/model.ts')).neighbours,
+  fm: async () => (await import('./factors/fm/model.ts')).fm,
   dnn: async () => (await import('./nets/dnn.ts')).dnn,
   kmeans: async () => (await import('./clusters/kmeans.ts')).kmeans,
   pca: async () => (await import('./factors/pca/model.ts')).pca,

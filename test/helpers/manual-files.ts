@@ -131,6 +131,7 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
   'examples/data/digits.csv.gz': gzipSync(digits),
   'examples/data/sotu.tsv.gz': gzipSync(example('sotu.tsv.gz')),
   'examples/svm.kernel.ts': readFileSync(join(packageFolder, 'examples/svm.kernel.ts')),
+  'fm.kernel.wasm': readFileSync(join(packageFolder, 'build/wasm/fm.kernel.wasm')),
   'svm.kernel.wasm': readFileSync(join(packageFolder, 'build/wasm/svm.kernel.wasm')),
   'slope.kernel.wasm': readFileSync(join(packageFolder, 'build/wasm/slope.kernel.wasm')),
   'data.csv': lines(60, (i) => `${i % 7},${number()},${number()},${number()}`),

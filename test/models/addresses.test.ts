@@ -80,6 +80,7 @@ const runs: readonly Run[] = [
   ['sparse-coding', 'classes', { atoms: 3 }],
   ['svm', 'classes'],
   ['svr', 'numbers'],
+  ['fm', 'numbers'],
 ];
 
 const input = {

@@ -194,6 +194,8 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     { file: 'class', stated: 'squared', other: 'hinge' },
     { file: 'class', stated: 'hinge', other: 'squared', beside: { kernel: 'rbf' } },
   ],
+  'fm batch-size': [{ file: 'class', stated: 32, other: 8 }],
+  'fm held-out': [{ file: 'noise', stated: 0, other: 0.3 }],
   'svr lambda': [
     {
       file: 'number',
@@ -277,7 +279,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
 };
 
 /** Options whose default depends on the data in ways that help does not describe. */
-const byData = ['cnn layers', 'mf shrinkage', 'svm gamma'];
+const byData = ['cnn layers', 'fm cache-rows', 'mf shrinkage', 'svm gamma'];
 /** Held by the tests below. */
 const apart = [
   'lasso lambda',

@@ -45,6 +45,7 @@ const lines: readonly (readonly [least: number, line: string])[] = [
   [3, `random-forest ${classes} --trees 40`],
   [2, `svm ${classes} --tolerance 1e-9`],
   [1, `svm ${classes} --calibration-folds 2 --tolerance 1e-9`],
+  [2, `fm ${numbers} --consistency bsp --passes 4`],
   [2, `svr ${numbers} --loss hinge --tolerance 1e-6`],
   [5, `lasso ${numbers} --path 9`],
   [5, `elastic-net ${numbers} --folds 3 --path 9 --schedule random`],

@@ -52,6 +52,7 @@ const lines: readonly (readonly [least: number, line: string])[] = [
   [2, `svm ${classes} --multi-class crammer-singer --passes 40 --partitions 3`],
   [1, `svm ${classes} --calibration-folds 2 --tolerance 1e-9`],
   [2, `svm ${classes} --loss squared`],
+  [2, `fm ${numbers} --consistency bsp --passes 4 --held-out 0.2`],
   [2, `svr ${numbers} --loss hinge --tolerance 1e-6 --partitions 2`],
   [5, `lasso ${numbers} --path 9`],
   [5, `elastic-net ${numbers} --folds 3 --path 9 --schedule random --partitions 3`],

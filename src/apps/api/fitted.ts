@@ -208,6 +208,25 @@ export function findWarmStart({ warmStart }: FitOptions, model: string): Fitted 
   return fitted?.model === model && !('targets' in fitted.facts) ? fitted : undefined;
 }
 
+/** Reads the tensors that were left on disk for `predictOne`. */
+function loadServedTensors(fitted: Fitted): Fitted {
+  if (fitted.code?.servesByRows === undefined) return fitted;
+  const tensors = fitted.tensors.map(({ files, ...tensor }) =>
+    files ? { ...tensor, values: readFloatTensor(fitted, tensor.name)! } : tensor,
+  );
+  return { ...fitted, tensors };
+}
+
+/** Adds `readRow` to the tensors that are on disk. */
+export function addRowReaders(fitted: Fitted): Fitted {
+  const tensors = fitted.tensors.map((tensor) => {
+    if (tensor.files === undefined) return tensor;
+    const { readRow } = getTensorReader({ ...tensor, at: 0, files: tensor.files });
+    return { ...tensor, readRow: (row: number) => new Float32Array(readRow(row).buffer) };
+  });
+  return { ...fitted, tensors };
+}
+
 /** Copies the `warmStart` model, if there is one, into the host. */
 function copyWarmStart(
   host: JobHost,
@@ -216,7 +235,7 @@ function copyWarmStart(
   if (warmStart === undefined) return {};
   const fitted = fittedByModel.get(warmStart);
   if (fitted !== undefined)
-    return { from: { ...copyModelToHost(host, fitted), options: fitted.options } };
+    return { from: { ...copyModelToHost(host, loadServedTensors(fitted)), options: fitted.options } };
   throw new SystemError('ERR_CONFIG', 'warmStart must be a model returned by fit or load');
 }
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Ranged } from '../../models/anywhere/row-model.ts';
 import { SystemError } from '../../base/errors.ts';
 import { findPackageFiles } from '../../base/package-files.ts';
-import { openModel, recommendsByRows } from '../../jobs/saved-model.ts';
+import { openModel, recommendsByRows, servesByRows } from '../../jobs/saved-model.ts';
 import { listTargetNames, splitTargets } from '../../models/core/targets.ts';
 import type { ClassModel } from './class-model.ts';
 import { findLoadSpec } from './estimator-class.ts';
@@ -43,9 +43,9 @@ type SupervisedModel = (ClassModel<AnyLabel> | NumberModel) &
     predictOne<R extends OneRow>(row: R, checks: WithInterval): Ranged;
   };
 
-/** Opens a model but leaves large tensors on disk, since a recommendation reads only the rows of a few users. */
-const openLazily: typeof openModel = (directory, arena) =>
-  openModel(directory, arena, recommendsByRows, true);
+/** Opens a model but leaves large tensors on disk, since a request reads only a few of their rows. */
+const openLazily = (select: typeof servesByRows): typeof openModel => (directory, arena) =>
+  openModel(directory, arena, select, true);
 
 /** The estimator classes, keyed by the model name in model.json. */
 const estimatorsByModel = new Map(
@@ -131,7 +131,7 @@ export async function load(directory: string, ...rest: unknown[]): Promise<objec
       `${directory} holds a pipeline: use load(…, PipelineModel)`,
     );
   }
-  const fitted = await loadFitted(directory, type === estimators.Mf ? openLazily : openModel);
+  const fitted = await loadFitted(directory, openLazily(type === estimators.Mf ? recommendsByRows : servesByRows));
   if (fitted.facts['program'] !== undefined) {
     const rule = `${directory} contains ${fitted.model}, a custom algorithm`;
     throw new SystemError('ERR_CONFIG', `${rule}: use load(…, program), or pass its module`);

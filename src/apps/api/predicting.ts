@@ -7,6 +7,7 @@
 //     const digits = await new Cnn({ layers: 'conv 16, pool, 64' }).fit(pixels, labels);
 import { auto } from '../../models/auto/model.ts';
 import type { OptionTable, Settings } from '../../models/core/options.ts';
+import { fm } from '../../models/factors/fm/model.ts';
 import { elasticNet, lasso } from '../../models/linear/lasso/model.ts';
 import { logistic } from '../../models/linear/logistic/model.ts';
 import { mlr } from '../../models/linear/mlr/model.ts';
@@ -45,6 +46,8 @@ export type ForestFitOptions = Options<typeof randomForest> & ThresholdOptions;
 export type BoostingFitOptions = Options<typeof boosting> & ThresholdOptions;
 /** Options of `Neighbours` and `NeighboursRegressor`. */
 export type NeighboursFitOptions = Options<typeof neighbours> & ThresholdOptions;
+/** Options of `Fm` and `FmRegressor`. */
+export type FmFitOptions = Options<typeof fm> & ThresholdOptions;
 /** Options of `Dnn`, `DnnRegressor` and `Autoencoder`. */
 export type DnnFitOptions = Options<typeof dnn> & ThresholdOptions;
 /** Options of `Cnn` and `CnnRegressor`. */
@@ -155,6 +158,20 @@ export type Neighbours = InstanceType<typeof Neighbours>;
  */
 export const NeighboursRegressor = defineRegressor<NeighboursFitOptions>(neighbours);
 export type NeighboursRegressor = InstanceType<typeof NeighboursRegressor>;
+
+/**
+ * A factorization machine for classification: a linear model with low-rank pairwise interactions.
+ * @example const model = await new Fm({ rank: 8 }).fit(customers, 'churned');
+ */
+export const Fm = defineClassifier<FmFitOptions>(fm);
+export type Fm = InstanceType<typeof Fm>;
+
+/**
+ * A factorization machine for regression.
+ * @example const model = await new FmRegressor({ rank: 8 }).fit(houses, 'price');
+ */
+export const FmRegressor = defineRegressor<FmFitOptions>(fm);
+export type FmRegressor = InstanceType<typeof FmRegressor>;
 
 /**
  * A multilayer perceptron for classification.

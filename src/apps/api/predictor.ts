@@ -25,6 +25,7 @@ import {
   type ShapOptions,
 } from './explain-request.ts';
 import {
+  addRowReaders,
   readFloatTensor,
   registerFitted,
   withModelOnHost,
@@ -187,7 +188,7 @@ export class Predictor<P> {
   /** Applies `checks` to the row, and returns the model that predicts single rows in the caller's thread. */
   prepareRowModel(row: object, checks: RowChecks): RowModel {
     this.#checkOptions(checks);
-    this.#rowModel ??= openModel(dropDateLabel(this.fitted), allModels);
+    this.#rowModel ??= openModel(addRowReaders(dropDateLabel(this.fitted)), allModels);
     if (checks.strict === true && typeof row === 'object' && row !== null && !isNumberArray(row)) {
       (this.#check ??= createRowCheck(this.fitted, checks))?.(row as Row, 'row');
     }

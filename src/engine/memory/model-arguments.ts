@@ -174,6 +174,8 @@ export const modelArguments = {
   sparse_fill: ['count', 'rows', 'gradients', 'starts', 'entries', 'first', 'last', 'offsets', 'cells', 'total'],
   rank_pairs: ['first', 'last', 'starts', 'top', 'ties', 'directory', 'weights', 'scores', 'seed', 'held', 'pairs', 'sums', 'work'],
   rank_score: ['first', 'last', 'starts', 'top', 'ties', 'directory', 'scores', 'stride', 'sums', 'work'],
+  fm_gradient: ['rows', 'rank', 'classes', 'rowBytes', 'mean', 'deviation', 'seed', 'held', 'rowStart', 'position', 'value', 'target', 'weight', 'penalties', 'table', 'intercept', 'gradient', 'interceptGradient', 'totals', 'work'],
+  fm_scores: ['storage', 'count', 'd', 'rank', 'outputs', 'scale', 'deviation', 'directory', 'centres', 'scales', 'centred', 'marks', 'before', 'table', 'intercept', 'scores', 'position', 'value', 'sums', 'work'],
   near_entries: ['storage', 'count', 'directory', 'd', 'scale', 'scales', 'starts', 'columns', 'values', 'work'],
   near_search_sparse: ['storage', 'count', 'directory', 'd', 'scale', 'scales', 'first', 'last', 'starts', 'columns', 'values', 'own', 'k', 'lists', 'candidates', 'work'],
   near_search_tree: ['count', 'd', 'rows', 'first', 'last', 'points', 'own', 'k', 'lists', 'work'],

@@ -8,7 +8,10 @@ import { readTensors } from './tensors.ts';
 export type SavedModel = {
   readonly model: string;
   readonly facts: Readonly<Record<string, unknown>>;
-  readonly tensors: readonly Pick<NamedTensor, 'name' | 'values'>[];
+  readonly tensors: readonly (Pick<NamedTensor, 'name' | 'values'> & {
+    /** Present instead of the values if the tensor is on disk. */
+    readonly readRow?: (row: number) => Float32Array;
+  })[];
 };
 
 /** A class, a number, or several numbers. */

@@ -86,12 +86,12 @@ export const vectorModelOpener =
 
 /** Models whose output is a score for each class, or, if there are no classes, the predicted number. */
 export const scoreModelOpener =
-  (open: ScorerFactory, createInterval?: IntervalFactory, { allowsNaN = false } = {}) =>
+  (open: ScorerFactory, createInterval?: IntervalFactory, { allowsNaN = false, openEncoder = createEncoder } = {}) =>
   (saved: SavedModel): RowModel => {
     const facts = saved.facts as unknown as Metadata;
     const tensors = createTensorLookup(saved.tensors);
     const score = open(facts as never, tensors);
-    const encode = createEncoder(facts, allowsNaN);
+    const encode = openEncoder(facts, allowsNaN);
     const { classes: names, operatingPoint: point } = facts;
     const classes = readClassLabels(facts) as readonly Prediction[];
     if (classes.length === 0) {

@@ -3,12 +3,13 @@ import { configError } from '../../base/errors.ts';
 import { createTensorLookup } from '../store/tensors.ts';
 import { createClusterPredictor } from '../clusters/one-row.ts';
 import { createDictionaryEncoder, createNmfEncoder } from '../factors/factorize/one-row.ts';
+import { createFmScorer, isSparseRow } from '../factors/fm/one-row.ts';
 import { readIdMaps } from '../factors/mf/ids.ts';
 import { createRatingPredictor, type UserItemPair } from '../factors/mf/one-row.ts';
 import { createPcaProjector, createDmlProjector } from '../factors/one-row.ts';
 import { createNeighboursPredictor } from '../neighbours/one-row.ts';
 import { throwNoClasses, type ModelOpeners, type RowModel, type SavedModel } from './row-model.ts';
-import { vectorModelOpener, scoreModelOpener } from './samples.ts';
+import { createEncoder, vectorModelOpener, scoreModelOpener } from './samples.ts';
 import { tableModels } from './table-models.ts';
 import { openLdaModel, openMedldaModel } from './texts.ts';
 
@@ -28,9 +29,22 @@ function openRatingModel(saved: SavedModel): RowModel {
   };
 }
 
+function openFmModel(saved: SavedModel): RowModel {
+  const readRow = saved.tensors.find(({ name }) => name === 'embeddings')?.readRow;
+  const openEncoder: typeof createEncoder = (facts) => {
+    const encode = createEncoder(facts);
+    const takesSparseRows = facts.schema === undefined && facts.columnOffsets === undefined;
+    // The scorer reads a sparse row as it is.
+    return (row) => (takesSparseRows && isSparseRow(row) ? (row as never) : encode(row));
+  };
+  const open = scoreModelOpener((facts, tensors) => createFmScorer(facts, tensors, readRow), undefined, { openEncoder });
+  return open(saved);
+}
+
 export const shallowModels: ModelOpeners = {
   ...tableModels,
   neighbours: scoreModelOpener(createNeighboursPredictor),
+  fm: openFmModel,
   kmeans: scoreModelOpener(createClusterPredictor),
   pca: vectorModelOpener(createPcaProjector),
   dml: vectorModelOpener(createDmlProjector),

@@ -294,6 +294,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     everyday: everyday.map((name) => kebabCase(String(name))),
     rules: state,
     takesManyCategories: (options) =>
+      model.takesManyCategories?.(options) === true ||
       model.coded === true ||
       (perColumn !== undefined && perColumn.keepsAll?.(resolveOptions(table, options)) !== true),
     ...(table['weights'] === weightsOption.weights && { weightRules: sampleWeights }),

@@ -185,7 +185,7 @@ type EvaluationHooks = {
 /** The parts of a model that an evaluation uses. */
 export type EvaluableModel<Data extends Dataset> = Pick<
   Model<Data>,
-  'labels' | 'labelsBy' | 'purpose' | 'predict' | 'evaluate'
+  'labels' | 'labelsBy' | 'purpose' | 'predict' | 'evaluate' | 'fetchShards'
 >;
 
 const unrankedNotice = 'too many rows to rank in memory: ROC AUC and average precision are omitted';
@@ -256,8 +256,10 @@ export async function evaluateModel<Data extends Dataset>(
     const rows = trained.facts['task'] === 'ranking' ? data : repeatByWeight(session, data);
     return { metrics: await model.evaluate(session, trained, rows as Data) };
   }
+  const isSharded = trained.tensors.some(({ own }) => own !== undefined);
+  const local = (isSharded && (await model.fetchShards?.(session, trained, data))) || trained;
   const predict = (localSession: Session, part: Dataset) =>
-    predictRows(localSession, model, trained, part as Data, { probabilities: true });
+    predictRows(localSession, model, local, part as Data, { probabilities: true });
   // Ratings have no report.
   const report = await computeReport(session, data as Samples | Corpus, predict, hooks);
   const needsModelMetrics = report === undefined || data.kind === 'corpus';

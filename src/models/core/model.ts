@@ -371,6 +371,10 @@ export type Model<Data extends Dataset> = {
   readonly predictsByRows?: true | readonly string[];
   /** Large tensors that may stay in their files for `recommend`. */
   readonly recommendsByRows?: readonly string[];
+  /** Large tensors that may stay in their files for `predictOne`. */
+  readonly servesByRows?: readonly string[];
+  /** For a sharded model: returns one with the rows that `predict` needs for this host's data. All hosts must call it. */
+  fetchShards?(session: Session, trained: TrainedModel, data: Data): Promise<TrainedModel>;
   /** For topic models: lists the topics. */
   topics?(session: Session, trained: TrainedModel, request: ListingRequest): Promise<TopicsListing>;
   /**

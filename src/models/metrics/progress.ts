@@ -45,7 +45,7 @@ export function metricName(name: string, model = ''): string {
 const stepUnits = new Map([
   ['boosting', 'round'],
   ['random-forest', 'tree'],
-  ...['dnn', 'cnn', 'mlr', 'mf'].map((model) => [model, 'epoch'] as const),
+  ...['dnn', 'cnn', 'mlr', 'mf', 'fm'].map((model) => [model, 'epoch'] as const),
 ]);
 
 /** What one of a model's `--passes` is called. */

@@ -104,6 +104,7 @@ const trainings: Readonly<Record<string, readonly [string, RegExp]>> = {
   boosting: [churn, accuracy],
   svm: [churn, accuracy],
   svr: [prices, mae],
+  fm: [prices, mae],
   neighbours: [churn, accuracy],
   dnn: [`${churn} --passes 3`, accuracy],
   cnn: ['digits.csv --passes 2', accuracy],

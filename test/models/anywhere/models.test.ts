@@ -165,6 +165,7 @@ for (const words of classes) {
 const numbers = [
   'lasso --label paid',
   'svr --label paid --passes 3',
+  'fm --label paid --passes 3',
   'random-forest --label paid --task regression --trees 9',
   'boosting --label paid --task regression --trees 9',
   'neighbours --label paid --task regression',

@@ -4,6 +4,7 @@ import { sparseBytes } from '../../../src/models/clusters/assignment.ts';
 import { minTextColumns } from '../../../src/models/clusters/kmeans.ts';
 import { sameUnitMin } from '../../../src/models/core/parallel/moments.ts';
 import { chooseRowPartitions } from '../../../src/models/core/parallel/single-host.ts';
+import { minFmHoldoutRows } from '../../../src/models/factors/fm/options.ts';
 import { minPilotRatings } from '../../../src/models/factors/mf/rows/layout.ts';
 import {
   maxColumnsPerDirection,
@@ -118,6 +119,11 @@ export const otherThresholds: readonly Threshold[] = [
     name: 'mf with ALS, ratings: without or with a pilot run',
     limit: minPilotRatings,
     measure: (rows) => measureLoss('mf --solver als --rank 4', 'rmse', drawRatings(rows)),
+  },
+  {
+    name: 'fm, rows: a fixed number of epochs or a trial run',
+    limit: minFmHoldoutRows,
+    measure: (rows) => measureLoss('fm', 'rmse', drawDense({ rows, classes: 0 })),
   },
   {
     name: 'dnn, rows: a fixed number of epochs or a trial run',

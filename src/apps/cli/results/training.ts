@@ -227,7 +227,7 @@ const nextSteps: Readonly<Record<string, readonly NextStep[]>> = {
 
 /** True for black-box models, which `explain` can only probe by predicting rows. */
 const needsRows = (model: string, { options }: TrainJob) =>
-  model === 'dnn' || model === 'neighbours' || options['kernel'] === 'rbf';
+  ['dnn', 'fm', 'neighbours'].includes(model) || options['kernel'] === 'rbf';
 
 function createExplainStep(model: string, { learnt }: TrainDone, job: TrainJob): NextStep {
   const target = learnt?.targets?.[0];

@@ -32,6 +32,11 @@ function choiceCost({ runCount, end, rowBytes, runs, code }: ChoiceArguments, da
 }
 
 export const factorCosts: Costs = {
+  fm_gradient({ rows, rank, classes, rowStart }, data) {
+    const entries = data.i32(rowStart + 4 * rows);
+    const parameters = entries * (classes > 2 ? classes : 1) * (rank + 1);
+    return { bytes: 8 * (rows + entries), operations: 8 * parameters };
+  },
   mf_choice_users: choiceCost,
   mf_choice_items: choiceCost,
   mf_block({ runCount, rowBytes, itemCount, runs, code }, data) {

@@ -1,0 +1,67 @@
+// fm: factorization machines (Rendle 2010) for classification and regression.
+//
+// The penalty on a feature's factors has two terms. The first grows like the noise in their gradient, so frequent
+// features learn only interactions that stand out from it. The second keeps rare features from memorizing their rows.
+import type { Axes } from '../../core/axes.ts';
+import { defineModel } from '../../core/define.ts';
+import { labellingForTask } from '../../core/labels.ts';
+import type { TrainedModel } from '../../core/model.ts';
+import type { SizeEstimate } from '../../core/size-estimate.ts';
+import { throwWarmStartError } from '../../core/warm-start-checks.ts';
+import { estimateStandardizeBytes } from '../../linear/shared/scaled-rows.ts';
+import { fetchRows } from './fetch-rows.ts';
+import { chooseCacheRows, countBatchEntries, countRowBytes, defaultPasses, fmOptions, type FmOptions } from './options.ts';
+import { predictFm } from './predict.ts';
+import { checkFmState, type FmFacts } from './stored.ts';
+import { trainFm } from './train.ts';
+
+function declareAxes({ facts }: TrainedModel, options: FmOptions): Axes {
+  const { classes, rank } = facts as FmFacts;
+  if (rank !== options.rank)
+    throwWarmStartError(`the model has rank ${rank}, not ${options.rank}`, `pass --rank ${rank}`);
+  const scaling = { centres: { column: 0 }, scales: { column: 0, initial: 1 } };
+  return classes.length > 2
+    ? { tensors: { ...scaling, embeddings: { column: 0, class: 1 }, intercept: { class: 0 } } }
+    : { tensors: { ...scaling, embeddings: { column: 0 } }, fixedClasses: true };
+}
+
+function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOptions): number {
+  const { columns } = data;
+  const cached = chooseCacheRows(data, options, { hosts, staleness: 8 });
+  // Own rows have an optimizer state, and copies of other hosts' rows have pending gradients.
+  const tableRows = 2 * (columns / hosts + (hosts === 1 ? 0 : (cached ?? columns)));
+  const entries = countBatchEntries(data, options);
+  const batchRows = 2 * Math.min(entries, threads * columns);
+  const indexBytes = (hosts === 1 ? 4 : 16) * columns + 16 * entries;
+  const scalingBytes = estimateStandardizeBytes(data, { standardize: options.standardize !== false });
+  return (tableRows + batchRows) * countRowBytes(data, options) + indexBytes + scalingBytes;
+}
+
+export const fm = defineModel({
+  name: 'fm',
+  summary: 'factorization machine, for clicks and recommendations',
+  formula: [
+    '(1/n) Σ_i c_i loss(y_i, b + Σ_j w_j x_ij + Σ_{j<k} ⟨v_j, v_k⟩ x_ij x_ik)',
+    'loss: log loss, or half the squared error; c_i: sample weight times class weight',
+    'reported as the mean over the last epoch, without the L2 penalty',
+  ].join('\n'),
+  purpose: 'column',
+  everyday: ['rank', 'lambda', 'passes', 'task', 'weights'],
+  input: 'samples',
+  labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
+  options: fmOptions,
+  defaultPasses,
+  unused: () => ({ tolerance: 'because it stops by the validation loss' }),
+  takesManyCategories: () => true,
+  shuffles: ({ shuffle }) => shuffle !== false,
+  spreads: ({ storage }) => storage === 'csr',
+  needs: estimateBytes,
+  state: checkFmState,
+  axes: declareAxes,
+  sampleWeights: { byClass: true },
+  train: trainFm,
+  predict: predictFm,
+  predictsByRows: ['embeddings'],
+  servesByRows: ['embeddings'],
+  fetchShards: fetchRows,
+});

@@ -1,0 +1,80 @@
+// The options of fm, and the defaults that follow from the size of the data.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { align } from '../../../engine/memory/address.ts';
+import { validationOption } from '../../core/holdout.ts';
+import type { TrainRequest } from '../../core/model.ts';
+import { choice, dataDependent, flag, integer, number, type OptionValues } from '../../core/options.ts';
+import { countEntries } from '../../core/run.ts';
+import { classWeightOption, weightsOption } from '../../core/sample-weights.ts';
+import { countOutputs } from './stored.ts';
+
+export const defaultPasses = 30;
+/** With fewer rows, the validation loss is too noisy to choose the number of epochs. */
+export const minFmHoldoutRows = 2000;
+/** A larger table is sharded: a replica, its pending gradients and the optimizer's state would take 1.5 GiB. */
+const maxReplicatedBytes = 2 ** 29;
+
+export const fmOptions = {
+  task: choice('task type; auto: inferred from the labels', ['auto', 'classification', 'regression']),
+  rank: integer('number of factors per feature', { default: 16, min: 1, max: 1024 }),
+  lambda: number('L2 regularization strength: larger values give a simpler model', {
+    default: 1,
+    min: 0,
+    max: 1e6,
+  }),
+  learningRate: number('AdaGrad learning rate; divided by the root mean square of ‖x‖', {
+    default: 0.25,
+    above: 0,
+    max: 1000,
+  }),
+  batchSize: integer('mini-batch size, summed over all partitions', {
+    min: 1,
+    max: 1e9,
+    defaultText: 'rows / 128, from 32 to 8192',
+  }),
+  standardize: dataDependent(
+    flag('standardize numeric features', true),
+    'on, except for sparse data with small values',
+  ),
+  shuffle: flag('shuffle the rows once; turn off only if they are in random order', true),
+  ...validationOption,
+  heldOut: number('validation fraction, used to choose the number of epochs', {
+    min: 0,
+    max: 0.9,
+    defaultText: `0.1; 0 with --passes or fewer than ${minFmHoldoutRows} rows`,
+  }),
+  cacheRows: integer("shard the table over the hosts, and cache this many of the others' features", {
+    min: 1,
+    defaultText: 'enough for the batches in flight, if the table exceeds 512 MiB',
+  }),
+  ...classWeightOption,
+  ...weightsOption,
+};
+
+export type FmOptions = OptionValues<typeof fmOptions>;
+export type FmRequest = TrainRequest<Samples, FmOptions>;
+
+export const chooseBatchSize = ({ rows }: Samples, { batchSize }: FmOptions): number =>
+  Math.min(rows, batchSize ?? Math.max(32, Math.min(8192, Math.ceil(rows / 128))));
+
+export const countBatchEntries = (data: Samples, options: FmOptions): number =>
+  Math.ceil((chooseBatchSize(data, options) * countEntries(data)) / data.rows);
+
+export const countRowBytes = (data: Samples, { rank }: FmOptions): number =>
+  align(4 * countOutputs(data) * (rank + 1), 16);
+
+export const chooseHeldOut = ({ data, passes, validation, options }: FmRequest): number =>
+  options.heldOut ?? ((passes ?? validation) === undefined && data.rows >= minFmHoldoutRows ? 0.1 : 0);
+
+/** Undefined if every host has the whole table. */
+export function chooseCacheRows(
+  data: Samples,
+  options: FmOptions,
+  { hosts, staleness }: Readonly<Record<'hosts' | 'staleness', number>>,
+): number | undefined {
+  if (hosts === 1) return undefined;
+  if (data.columns * countRowBytes(data, options) <= maxReplicatedBytes) return options.cacheRows;
+  // Besides the stale clocks: the current batch, the prefetched one, and one that is being sent. Twice that for long rows.
+  const inFlight = (2 * (staleness + 3) * countBatchEntries(data, options)) / hosts;
+  return options.cacheRows ?? Math.min(data.columns, Math.ceil(inFlight));
+}

@@ -1,0 +1,88 @@
+// Trains a factorization machine on the parameter server. A push reads the rows of its batch's features and sends their
+// gradients; the owners of the rows apply AdaGrad. The arithmetic is in assembly/models/fm.ts.
+import { encodeHoldout, type Holdout } from '../../core/inner-splits.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
+import { defineSamples } from '../../custom/define.ts';
+import type { Sums } from '../../custom/sums.ts';
+import { countOutputs, type FmFacts } from './stored.ts';
+
+export type FmSettings = Pick<FmFacts, 'rank' | 'mean' | 'deviation'> & {
+  readonly passes: number;
+  readonly batchSize: number;
+  readonly learningRate: number;
+  /** The factors start in ± this. */
+  readonly initialScale: number;
+  readonly initialIntercept: readonly number[];
+  /** The arguments of `fm_penalties`. */
+  readonly penalty: Readonly<Record<'root' | 'constant' | 'linear' | 'counts', number>>;
+  readonly holdout: Holdout;
+  readonly cacheRows: number | undefined;
+};
+
+const getSettings = ({ options }: { readonly options: object }) => options as FmSettings;
+
+const adagrad = (learningRate: number) =>
+  ({ kind: 'adagrad', learningRate, initialAccumulator: 1 }) as const;
+
+/** True if an epoch has lowered the validation loss by less than 0.01 %. False without validation rows. */
+export const hasStalled = (now: Sums, before: Sums): boolean =>
+  now['heldOutLoss']! > 0.9999 * before['heldOutLoss']!;
+
+export const fmProgram = defineSamples({
+  name: 'fm',
+  batch: (setup) => getSettings(setup).batchSize / setup.partitions,
+  tables(setup) {
+    const { rank, learningRate, initialScale, initialIntercept, cacheRows } = getSettings(setup);
+    const outputs = countOutputs(setup.data);
+    const uniform = Array.from({ length: outputs * (rank + 1) }, (_, column) =>
+      column % (rank + 1) < rank ? initialScale : 0,
+    );
+    return [
+      {
+        name: 'embeddings',
+        rows: setup.data.columns,
+        columns: uniform.length,
+        access: 'rows',
+        optimizer: adagrad(learningRate),
+        initial: { uniform },
+        ...(cacheRows !== undefined && { cacheRows }),
+      },
+      {
+        name: 'intercept',
+        rows: 1,
+        columns: outputs,
+        optimizer: adagrad(0.2),
+        initial: () => initialIntercept,
+      },
+    ];
+  },
+  reads: 'features',
+  push(ctx) {
+    const { rank, mean, deviation, penalty, holdout } = getSettings(ctx);
+    const { root, constant, linear, counts } = penalty;
+    const batch = ctx.batch();
+    const { features, featureCount } = batch;
+    const [embeddings, intercept] = [ctx.table('embeddings'), ctx.table('intercept')];
+    const [penalties, totals] = [ctx.array('f32', 2 * featureCount).byteOffset, ctx.array('f64', 4)];
+    ctx.kernels.fm_penalties(featureCount, root, constant, linear, features, counts, penalties);
+    const operands = {
+      rank,
+      classes: ctx.data.classes.length,
+      mean,
+      deviation,
+      penalties,
+      rowBytes: embeddings.rowBytes,
+      table: embeddings.at,
+      intercept: intercept.at,
+      gradient: embeddings.incRows(features, featureCount),
+      interceptGradient: intercept.incRange(0, 1),
+      totals,
+      work: ctx.array('f32', intercept.columns * (rank + 3)),
+      ...encodeHoldout(holdout, ctx.seed, batch.first),
+    };
+    callKernel(ctx, 'fm_gradient', operands, batch);
+    const [loss = 0, rows = 0, heldOutLoss = 0, heldOutRows = 0] = totals;
+    ctx.sum({ loss, rows, heldOutLoss, heldOutRows });
+  },
+  stop: hasStalled,
+});

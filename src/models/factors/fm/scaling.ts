@@ -1,0 +1,106 @@
+// Standardizes the features and labels of a factorization machine. The model keeps the transform: folded into the
+// parameters, it would cancel their leading digits.
+import { collective } from '../../../base/collective.ts';
+import { sumBy } from '../../../base/lists.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { allocateCleared } from '../../../engine/memory/arena.ts';
+import { findTensor, viewFloats } from '../../core/axes.ts';
+import { countClassRows } from '../../core/label-values.ts';
+import type { Session, Tensor } from '../../core/model.ts';
+import { computeMoments, hasUniformScale, listMeasuredColumns } from '../../core/parallel/moments.ts';
+import { readLabels } from '../../core/read-labels.ts';
+import { storeFloats } from '../../core/row-columns.ts';
+import { countWeights, weightOf } from '../../core/sample-weights.ts';
+import { withScaledRows } from '../../linear/shared/scaled-rows.ts';
+import { countFeatures } from './counts.ts';
+import type { FmRequest } from './options.ts';
+import type { FmSettings } from './program.ts';
+import type { FmFacts } from './stored.ts';
+
+/** The tensors `centres` and `scales`, or none. */
+type Scaling = readonly Tensor[];
+
+/** Sparse columns with zeros are not centred. Their nonzero values get a root mean square of 1. */
+async function fitScaling(session: Session, data: Samples): Promise<Scaling> {
+  const { arena } = session.host;
+  const [centres, scales] = [new Float32Array(data.columns), new Float32Array(data.columns).fill(1)];
+  const rows = data.weights?.total ?? data.rows;
+  const mark = arena.mark();
+  const { count, sum, squares } = await computeMoments(session, data);
+  for (const j of listMeasuredColumns(data)) {
+    const isCentred = data.storage !== 'csr' || count(j) > rows * (1 - 1e-9);
+    const mean = isCentred ? sum(j) / rows : 0;
+    const variance = squares(j) / (isCentred ? rows : count(j)) - mean ** 2;
+    centres[j] = mean;
+    if (variance > (1e-6 * mean) ** 2) scales[j] = Math.min(1e38, 1 / Math.sqrt(variance));
+  }
+  arena.release(mark);
+  return Object.entries({ centres, scales }).map(([name, values]) => {
+    return { name, shape: [data.columns], at: storeFloats(arena, values) };
+  });
+}
+
+/** Calls `use` with the standardized rows. */
+export function withScaling<T>(
+  session: Session,
+  data: Samples,
+  scaling: Scaling,
+  use: (scaled: Samples) => Promise<T>,
+): Promise<T> {
+  if (scaling.length === 0) return use(data);
+  const { arena } = session.host;
+  const [centres, scales] = scaling.map((tensor) => Float64Array.from(viewFloats(arena, tensor)));
+  const store = (values: Float64Array) => {
+    const at = allocateCleared(arena, values.byteLength + 32);
+    arena.f64.set(values, at / 8);
+    return at;
+  };
+  const inverses = store(scales!.map((scale) => 1 / scale));
+  return withScaledRows(session, data, { shifts: store(centres!), factors: store(scales!), inverses }, use);
+}
+
+/** Chooses the scaling, and counts the features of the scaled rows. A warm start keeps the scaling of its model. */
+export async function prepareFeatures(session: Session, { data, from, options }: FmRequest) {
+  const { arena } = session.host;
+  const counts = arena.allocate(4 * data.columns);
+  const count = async (scaling: Scaling) => {
+    const mark = arena.mark();
+    const counted = await withScaling(session, data, scaling, (rows) => countFeatures(session, rows, counts));
+    arena.release(mark);
+    return { ...counted, scaling };
+  };
+  if (from) return count(['centres', 'scales'].flatMap((name) => findTensor(from, name) ?? []));
+  if (options.standardize === false) return count([]);
+  if (options.standardize === undefined && data.schema === undefined && hasUniformScale(data)) {
+    const raw = await count([]);
+    if (raw.squaredNorm <= Math.fround(data.nonzeros / data.rows)) return raw;
+  }
+  return count(await fitScaling(session, data));
+}
+
+/** The mean and standard deviation of numeric labels, and the intercept of the best constant prediction. */
+export async function measureLabels(
+  { host: { arena }, world }: Session,
+  { data, from }: FmRequest,
+): Promise<Pick<FmSettings, 'mean' | 'deviation' | 'initialIntercept'>> {
+  if (from !== undefined) {
+    const { mean, deviation } = from.facts as FmFacts;
+    return { mean, deviation, initialIntercept: [...viewFloats(arena, findTensor(from, 'intercept')!)] };
+  }
+  const weights = countWeights(arena, data);
+  if (data.classes.length > 0) {
+    const rows = await countClassRows(data, { arena, world }, weights);
+    const logs = rows.map((count) => Math.log((rows.length * (count + 1)) / weightOf(data)));
+    return { mean: 0, deviation: 1, initialIntercept: logs.length > 2 ? logs : [logs[1]! - logs[0]!] };
+  }
+  const labels = readLabels(arena, data);
+  const average = async (term: (label: number) => number) => {
+    let sum = 0;
+    for (let row = 0; row < labels.length; row++) sum += (weights?.[row] ?? 1) * term(labels[row]!);
+    return sumBy(await collective(world, 'labels', (comm) => comm.allGather(sum)), Number) / weightOf(data);
+  };
+  // Rounding removes the bits that depend on the number of hosts.
+  const mean = Math.fround(await average((label) => label));
+  const deviation = Math.fround(Math.sqrt(await average((label) => (label - mean) ** 2)));
+  return { mean, deviation: deviation || 1, initialIntercept: [0] };
+}

@@ -1,0 +1,133 @@
+// fm learns planted interactions, stops early, and gives the same model and predictions when its table is sharded or on disk.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { findFitted } from '../../src/apps/api/fitted.ts';
+import { upTo } from '../../src/base/lists.ts';
+import { close, Fm, FmRegressor, load } from '../../src/index.ts';
+import { allClose, createTestPrng, noise } from '../helpers/lab.ts';
+import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
+import { scoreByPairs } from '../oracle/fm.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-fm-'));
+test.after(async () => {
+  await close();
+  rmSync(folder, { recursive: true });
+});
+
+const prng = createTestPrng(1);
+const truth = { rank: 2, width: 3, table: noise(180, 2, 1.3), intercept: [-0.5] };
+
+/** Four one-hot fields of 15 values each. */
+function drawClick() {
+  const indices = upTo(4).map((field) => 15 * field + prng.below(15));
+  const [score = 0] = scoreByPairs(
+    truth,
+    indices.map((j) => [j, 1]),
+  );
+  const label = Number(prng.uniform() < 1 / (1 + Math.exp(-score)));
+  return { indices, label, loss: Math.log1p(Math.exp(label ? -score : score)) };
+}
+
+function writeClicks(name: string, rows: readonly ReturnType<typeof drawClick>[]): string {
+  const lines = rows.map(
+    ({ label, indices }) => `${label} ${indices.map((j) => `${j + 1}:1`).join(' ')}\n`,
+  );
+  writeFileSync(join(folder, name), lines.join(''));
+  return join(folder, name);
+}
+
+const [clicks, later] = [upTo(8000).map(drawClick), upTo(2000).map(drawClick)];
+const [trainFile, testFile] = [writeClicks('train.svm', clicks), writeClicks('test.svm', later)];
+
+const train = (options: string, threads = [1], model = 'fm') =>
+  trainOnSite(
+    parseTrainJob(`${model} ${trainFile} --test ${testFile} ${options}`),
+    { threads },
+    () => ({}),
+  );
+
+test('fm: closes most of the gap between logistic and the true model, on one host and with stale reads', async () => {
+  const best = later.reduce((sum, { loss }) => sum + loss, 0) / later.length;
+  const linear = (await train('', [1], 'logistic')).metrics['logLoss']!;
+  for (const { metrics } of [
+    await train(''),
+    await train('--passes 10 --batch-size 400', [1, 1]),
+  ]) {
+    assert.ok(
+      metrics['logLoss']! - best < (linear - best) / 3,
+      `${best} ${metrics['logLoss']} ${linear}`,
+    );
+  }
+});
+
+test('fm: early stopping retrains on all rows for the best number of epochs', async () => {
+  const overfitted = await train('--lambda 0 --passes 30');
+  for (const option of ['', `--validation ${testFile}`]) {
+    const { passes, metrics, modelHash } = await train(`--lambda 0 ${option}`);
+    assert.ok(metrics['logLoss']! < overfitted.metrics['logLoss']!);
+    assert.is(modelHash, (await train(`--lambda 0 --passes ${passes}`)).modelHash);
+  }
+});
+
+test('fm: under bsp, threads, hosts and sharding change neither the model nor its test loss', async () => {
+  const options = `--consistency bsp --passes 3 --batch-size 1000 --validation ${testFile}`;
+  const { modelHash, metrics } = await train(options);
+  for (const other of [
+    await train(options, [2, 1]),
+    await train(`${options} --cache-rows 50`, [1, 1, 1]),
+  ]) {
+    assert.equal([other.modelHash, other.metrics['logLoss']], [modelHash, metrics['logLoss']]);
+  }
+});
+
+test('fm: regression learns a product of columns of any scale', async () => {
+  const rows = upTo(1500).map(() => {
+    const [a, b] = [prng.uniform() - 0.5, prng.uniform() - 0.5];
+    return { a: 2000 + 30 * a, b: b / 1000, y: 500 + 1200 * a * b };
+  });
+  const model = await new FmRegressor({ threads: 1 }).fit(rows, 'y');
+  // The labels have a standard deviation of 100, of which a linear model explains nothing.
+  allClose(
+    rows.map((row) => model.predictOne(row)),
+    rows.map(({ y }) => y),
+    10,
+    'y',
+  );
+});
+
+test('fm: a large table stays on disk, and serves sparse rows, batches and warm starts', async () => {
+  const rows = clicks
+    .slice(0, 300)
+    .map(({ indices }) => ({ indices: indices.map((j) => 16_001 * j), values: [1, 1, 1, 1] }));
+  const X = {
+    columns: 1_000_000,
+    rowStart: upTo(rows.length + 1).map((i) => 4 * i),
+    index: rows.flatMap(({ indices }) => indices),
+    value: rows.flatMap(({ values }) => values),
+  };
+  const y = rows.map((_, i) => clicks[i]!.label);
+  const fit = (more = {}) => new Fm({ threads: 1, passes: 2, ...more }).fit(X, y);
+  const fitted = await fit();
+  await fitted.save(join(folder, 'large'));
+  const served = await load(join(folder, 'large'), Fm);
+  assert.ok(findFitted(served)!.tensors.some(({ files }) => files));
+  const want = await fitted.predictProbabilities(X);
+  assert.equal(await served.predictProbabilities(X), want);
+  allClose(
+    rows.flatMap((row) => served.probabilitiesOf(row)),
+    want.flat(),
+    1e-6,
+    'one row',
+  );
+  const withUnseen = served.probabilitiesOf({ indices: [0, 7, 2_000_000], values: [1, 1, 1] });
+  assert.equal(withUnseen, served.probabilitiesOf({ indices: [0], values: [1] }));
+  for (const indices of [[1], [1, 1], [-1, 2], [0.5, 2]])
+    assert.throws(() => served.predictOne({ indices, values: [1, 1] }), /row\.indices/);
+  const resume = async (warmStart: object) => (await fit({ warmStart })).predictProbabilities(X);
+  assert.equal(await resume(served), await resume(fitted));
+});
+
+test.run();
