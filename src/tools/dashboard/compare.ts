@@ -81,7 +81,7 @@ function listResults({ run: { end, at } }: LoggedRun): ReadonlyMap<string, strin
     ...Object.entries({ passes, clocks }).map(([name, value]) => [name, `${value}`] as const),
     ['time', formatTimeSpan(at)],
     ['data loading', formatTimeSpan(seconds.load)],
-    ...(bytesSent > 0 ? [['sent by host 0', formatBytes(bytesSent)] as const] : []),
+    ...(bytesSent > 0 ? [['sent', formatBytes(bytesSent)] as const] : []),
     ['model', modelHash.slice(0, 12)],
   ]);
 }
