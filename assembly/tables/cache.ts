@@ -64,9 +64,13 @@ export function cache_unpin(count: i32, pinned: usize, words: usize): void {
   }
 }
 
-/** out[i] ← the slot of rows[i], or `slots` if it has none. `out` may be `rows`. */
-export function cache_locate(count: i32, slots: i32, rows: usize, map: usize, out: usize): void {
-  for (let i = 0; i < count; i++) setItem(out, i, min<u32>(item(map, item(rows, i)) - 1, slots));
+/**
+ * out[i] ← the slot of rows[i], or `slots` if it has none. Without a `map`, the slots hold all rows outside [first, last) in
+ * order. `out` may be `rows`.
+ */
+export function cache_locate(count: i32, slots: i32, first: i32, last: i32, rows: usize, map: usize, out: usize): void {
+  if (map) for (let i = 0; i < count; i++) setItem(out, i, min<u32>(item(map, item(rows, i)) - 1, slots));
+  else for (let i = 0; i < count; i++) setItem(out, i, item(rows, i) - select<i32>(0, last - first, item(rows, i) < first));
 }
 
 /** Copies the rows outside [first, last) with clocks[row] ≤ `newest` to `out`, and returns their count. */
@@ -78,4 +82,9 @@ export function rows_stale(count: i32, first: i32, last: i32, newest: i32, rows:
     if (row < first || row >= last) n += i32(newest == i32.MAX_VALUE || item(clocks, row) <= newest);
   }
   return n;
+}
+
+/** clocks[rows[i]] ← clock */
+export function rows_stamp(count: i32, clock: i32, rows: usize, clocks: usize): void {
+  for (let i = 0; i < count; i++) setItem(clocks, item(rows, i), clock);
 }

@@ -51,3 +51,11 @@ export function marks_of_rows(count: i32, rowBytes: i32, values: usize, marks: u
     values += rowBytes;
   }
 }
+
+/** Returns the length of the shortest prefix of n marks that has `most` > 0 nonzero ones, or n. */
+export function marks_prefix(n: i32, most: i32, marks: usize): i32 {
+  let i = 0;
+  for (; i + 16 <= n && most > 16; i += 16) most -= popcnt(i8x16.bitmask(i8x16.ne(v128.load(marks + i), i8x16.splat(0))));
+  for (; i < n && most > 0; i++) most -= i32(load<u8>(marks + i) != 0);
+  return i;
+}

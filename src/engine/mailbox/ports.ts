@@ -30,6 +30,8 @@ export type NodeStore = {
   values(rows: readonly PushedRows[]): Steps<Payloads>;
   /** Sets rows that other hosts own, then adds this host's deltas on top. */
   install(payload: Uint8Array, from: number, replay: Payloads): void;
+  /** Those of the rows that host `owner` owns. */
+  selectOwned(table: number, rows: Int32Array, owner: number): Int32Array;
   /** Marks requested rows of `table` as fresh up to `clock`. */
   markFresh(table: number, rows: Int32Array, clock: number): void;
   /** Rows that caches have dropped since the last call. */

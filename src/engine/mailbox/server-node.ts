@@ -8,7 +8,6 @@
 //
 // Work on large tables is slow, so it is split into steps, and the host serves other hosts between them (participant.ts). The
 // next input waits until the last step. The payload of a packet is read before the first pause.
-import { findPartIndex } from '../../base/ranges.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Network, Packet } from '../transport/network.ts';
 import { acquirePayloadCopy, releasePayload, retainPayload } from '../transport/payloads.ts';
@@ -45,6 +44,9 @@ export type RowRequest = {
   readonly required: number;
 };
 
+/** The rows that were asked of each owner; an empty list stands for all. */
+type SentRequest = { readonly table: number; readonly owners: ReadonlyMap<number, Int32Array> };
+
 export class ServerNode {
   readonly #config: NodeConfig;
   readonly #network: Pick<Network, 'rank' | 'size' | 'send'>;
@@ -60,7 +62,7 @@ export class ServerNode {
   readonly #heldParts: { readonly epoch: number; readonly payload: Uint8Array }[][];
   readonly #tables: ShardTable[];
   #createdTableCount = 0;
-  readonly #requests = new Map<number, RowRequest>();
+  readonly #requests = new Map<number, SentRequest>();
   readonly #finalFrom = new Set<number>();
   #clock = 0;
   #clocks: number;
@@ -158,24 +160,14 @@ export class ServerNode {
 
   /** Asks the owners for rows that a worker needs. */
   *request(request: RowRequest): Steps {
-    const { rank, size } = this.#network;
     const { id, table, required } = request;
     yield* this.#adoptTables();
     // Drops must be sent first: an owner sends no values for rows that it believes this host still caches.
     this.#sendEvictions();
-    const owners = new Map<number, number[]>();
-    if (request.rows === undefined) {
-      for (const owner of this.#peers) owners.set(owner, []);
-    } else {
-      for (const row of request.rows) {
-        const owner = findPartIndex(this.#tables[table]?.rows ?? 0, size, row);
-        if (owner === rank) continue;
-        const ownerRows = owners.get(owner) ?? [];
-        owners.set(owner, ownerRows);
-        ownerRows.push(row);
-      }
-    }
-    this.#requests.set(id, request);
+    const owners = request.rows
+      ? this.#groupByOwner(table, request.rows)
+      : new Map(this.#peers.map((owner) => [owner, new Int32Array()]));
+    this.#requests.set(id, { table, owners });
     const whole = request.rows === undefined;
     const outputs = this.#client.step({
       kind: 'want',
@@ -185,8 +177,7 @@ export class ServerNode {
       whole,
     });
     for (const [to, rows] of owners) {
-      const list = Int32Array.from(rows);
-      const bytes = new Uint8Array(list.buffer);
+      const bytes = new Uint8Array(rows.buffer);
       this.#send(to, { kind: 'ask', id, table, required, whole }, bytes);
     }
     yield* this.#runClientOutputs(outputs);
@@ -250,7 +241,7 @@ export class ServerNode {
       case 'values': {
         const { clock, includes, answers, last, final } = message;
         if (last && final) this.#finalFrom.add(from);
-        const answered = last ? answers.map((id) => this.#requests.get(id)) : [];
+        const answered = last ? answers.flatMap((id) => this.#requests.get(id) ?? []) : [];
         const values = { kind: 'values', from, clock, includes, answers, last } as const;
         const [install, ...outputs] = this.#client.step(values);
         if (install !== undefined) yield* this.#runClientOutputs([install]);
@@ -283,14 +274,17 @@ export class ServerNode {
     this.#wakeWorkers();
   }
 
+  #groupByOwner(table: number, rows: Int32Array): ReadonlyMap<number, Int32Array> {
+    const lists = this.#peers.map(
+      (owner) => [owner, this.#store.selectOwned(table, rows, owner)] as const,
+    );
+    return new Map(lists.filter(([, list]) => list.length > 0));
+  }
+
   /** Notifies owners which rows this host no longer caches. */
   #sendEvictions(): void {
-    const { size } = this.#network;
     for (const { table, rows } of this.#store.takeEvictedRows()) {
-      const total = this.#tables[table]?.rows ?? 0;
-      for (const to of this.#peers) {
-        const list = rows.filter((row) => findPartIndex(total, size, row) === to);
-        if (list.length === 0) continue;
+      for (const [to, list] of this.#groupByOwner(table, rows)) {
         this.#send(to, { kind: 'drop', table }, new Uint8Array(list.buffer));
       }
     }
@@ -388,16 +382,9 @@ export class ServerNode {
   }
 
   /** Marks rows that a worker has waited for as fresh. */
-  #markAnswered(request: RowRequest | undefined, from: number, clock: number): void {
-    if (request?.rows === undefined) return;
-    const { rows, table } = request;
-    const total = this.#tables[table]?.rows ?? 0;
-    const ownedRows = rows.filter((row) => findPartIndex(total, this.#network.size, row) === from);
-    this.#store.markFresh(
-      table,
-      ownedRows,
-      this.#config.eager && !this.#tables[table]?.onDemand ? alwaysFreshClock : clock,
-    );
+  #markAnswered({ table, owners }: SentRequest, from: number, clock: number): void {
+    const staysFresh = this.#config.eager && !this.#tables[table]?.onDemand;
+    this.#store.markFresh(table, owners.get(from)!, staysFresh ? alwaysFreshClock : clock);
   }
 
   /** Tells the shard which of its rows have changed, so that their values go out to other hosts. */

@@ -1,6 +1,7 @@
 // A host's tables as its server node uses them: flushes local deltas, applies other hosts' deltas, and installs values.
 // It runs on the mailbox thread, and takes the table lock for memory that workers may be using.
 import { assert } from '../../base/assert.ts';
+import { concatArrays } from '../../base/concat.ts';
 import { createPrng } from '../../base/prng.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -22,6 +23,7 @@ import {
 } from '../parameter-server/wire/format.ts';
 import { takeSlotDeltas } from '../parameter-server/wire/slots.ts';
 import { setPayload } from '../parameter-server/wire/set.ts';
+import { getStaging, listRows } from '../parameter-server/wire/writer.ts';
 import { packLog, packValues } from '../parameter-server/wire/values.ts';
 import { createCacheLookup, createFoldContext, type ActorContext } from '../runtime/context.ts';
 import { adoptTables, openTableDirectory } from '../runtime/created-tables.ts';
@@ -104,7 +106,7 @@ function createFlush(
   const prng = createPrng(plan.seed, drawStream);
   /**
    * The deltas of all tables for an owner. With a byte limit, a table is not split into steps, because the rows to send
-   * are chosen from all of its rows. Nor is a table with declared rows, few of which have deltas.
+   * are chosen from all of its rows.
    */
   function* packOwnerDeltas(owner: number, options: FlushOptions): Steps<Payloads> {
     const payloads: Uint8Array[] = [];
@@ -114,12 +116,14 @@ function createFlush(
       const range = splitRange(table.rows, size, owner);
       const cached = caches()[table.id];
       const from = { table, deltas: replica.deltas, marks: replica.touched };
-      const rowsPerStep =
-        options.bytesMax === undefined && table.access !== 'rows'
-          ? countStepRows(table)
-          : table.rows;
-      for (let first = range.first; first < range.last; first += rowsPerStep) {
-        const slice = { first, last: Math.min(range.last, first + rowsPerStep) };
+      const rowsPerStep = options.bytesMax === undefined ? countStepRows(table) : table.rows;
+      for (let first = range.first; first < range.last;) {
+        const count = foldContext.kernels.marks_prefix(
+          range.last - first,
+          rowsPerStep,
+          from.marks + first,
+        );
+        const slice = { first, last: (first += count) };
         const taken = cached
           ? takeSlotDeltas(foldContext, cached, slice)
           : takeDeltas(foldContext, from, slice, options);
@@ -223,12 +227,41 @@ function createLogFlush(
   };
 }
 
+/** Operations on the row numbers of requests. */
+function createRowLists(
+  { arena, kernels, plan }: ActorContext,
+  cluster: ClusterPlan,
+  { foldContext }: StoreContext,
+): Pick<NodeStore, 'selectOwned' | 'markFresh'> {
+  const stage = function* (rows: Int32Array) {
+    const { touched: at, counts: spare } = getStaging(foldContext);
+    for (let done = 0; done < rows.length; done += listRows) {
+      const part = rows.subarray(done, done + listRows);
+      arena.i32.set(part, at / 4);
+      yield { at, count: part.length, spare };
+    }
+  };
+  return {
+    selectOwned(table, rows, owner) {
+      const { first, last } = ownedRows(cluster, owner)(plan.tables[table]!);
+      const parts = Array.from(stage(rows), ({ at, count, spare }) =>
+        arena.i32.slice(at / 4, at / 4 + kernels.rows_within(count, first, last, at, at, spare)),
+      );
+      return parts.length === 1 ? parts[0]! : concatArrays(parts, Int32Array);
+    },
+    markFresh(table, rows, clock) {
+      const { rowClocks } = cluster.replicas[table]!;
+      for (const { at, count } of stage(rows)) kernels.rows_stamp(count, clock + 1, at, rowClocks);
+    },
+  };
+}
+
 export function createNodeStore(
   actor: ActorContext,
   cluster: ClusterPlan,
   earlyBytes = earlyBytesMax,
 ): NodeStore {
-  const { arena, plan, lock } = actor;
+  const { plan, lock } = actor;
   const { tables } = plan;
   const { rank, replicas } = cluster;
   const foldContext = createFoldContext(actor);
@@ -286,9 +319,6 @@ export function createNodeStore(
           .filter(({ rows }) => rows.length > 0),
       );
     },
-    markFresh(table, rows, clock) {
-      const clocks = replicas[table]?.rowClocks ?? 0;
-      for (const row of rows) arena.i32[clocks / 4 + row] = clock + 1;
-    },
+    ...createRowLists(actor, cluster, shared),
   };
 }

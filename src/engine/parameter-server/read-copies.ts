@@ -6,12 +6,10 @@ import { align } from '../memory/address.ts';
 import { createReusableBuffer, type Arena, type BufferAllocator } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
 import { intersectRanges, selectRows, subtractRange } from './row-lists.ts';
+import { locateSlots } from './row-cache.ts';
 import { locateSparseRow } from './sparse-rows.ts';
 import { directoryBytes } from './table.ts';
-import type { FoldContext, KernelAccess, RowRange, TablePlan } from './types.ts';
-
-/** Declared rows: `count` row numbers (i32) at address `at`. */
-export type DeclaredRows = { readonly at: number; readonly count: number };
+import type { DeclaredRows, FoldContext, KernelAccess, RowRange, TablePlan } from './types.ts';
 
 /** The rows that a push reads of a table, and the address for its view. */
 type Snapshot = {
@@ -73,7 +71,7 @@ function gatherRows(ctx: FoldContext, table: TablePlan, declared: DeclaredRows, 
   const gather = (range: RowRange, slots?: TablePlan['cache']) => {
     const { at } = slots ?? table;
     for (const { count, rows, picks, offset } of selectRows(ctx, listed, { range, rowBytes })) {
-      if (slots) kernels.cache_locate(count, slots.slots, rows, slots.map, rows);
+      if (slots) locateSlots(kernels, slots, { at: rows, count }, rows);
       kernels.rows_preload(count, rowBytes, rows, at);
       kernels.rows_copy(count, rowBytes, rows, picks, at, out + offset * rowBytes);
     }

@@ -10,8 +10,14 @@
 // fetched again. Claiming and unpinning need the write lock up to `directoryPosition`. The loops are in assembly/tables/cache.ts.
 import { SystemError } from '../../base/errors.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
-import type { DeclaredRows } from './read-copies.ts';
-import type { KernelAccess, TablePlan, TableSpec, RowRange, CachePlan } from './types.ts';
+import type {
+  DeclaredRows,
+  KernelAccess,
+  TablePlan,
+  TableSpec,
+  RowRange,
+  CachePlan,
+} from './types.ts';
 
 /** The directories of all caches are locked along with the first position of a sweep. */
 export const directoryPosition = 1;
@@ -36,19 +42,31 @@ export function planCache(
   ownedRows: RowRange,
   rowBytes: number,
 ): CachePlan | undefined {
-  const { rows, cacheRows: slots } = spec;
-  if (slots === undefined || ownedRows.last - ownedRows.first === rows) return undefined;
+  const { rows, cacheRows } = spec;
+  const remoteRows = rows - (ownedRows.last - ownedRows.first);
+  if (cacheRows === undefined || remoteRows === 0) return undefined;
+  const slots = Math.min(cacheRows, remoteRows);
   const allocate = (bytes: number) => allocateCleared(arena, bytes);
   const ownedBytes = (ownedRows.last - ownedRows.first) * rowBytes;
   const base = allocate(ownedBytes + (slots + 1) * rowBytes);
-  const map = allocate(rows * 4);
-  const slotWords = allocate(slots * 16);
-  const gone = allocate(8 + slots * 4);
+  const evicts = slots < remoteRows;
+  const [map, slotWords] = evicts ? [allocate(rows * 4), allocate(slots * 16)] : [0, 0];
+  const gone = allocate(evicts ? 8 + slots * 4 : 8);
   return { own: ownedRows, base, slots, at: base + ownedBytes, map, slotWords, gone };
 }
 
 /** Per-row bookkeeping for the rows of other hosts: see ReplicaPlan. */
 type CacheMarks = { readonly touched: number; readonly rowClocks: number };
+
+/** Writes the slots of remote rows to `out`; the spare slot for a row without one. */
+export function locateSlots(
+  kernels: KernelAccess['kernels'],
+  { slots, own, map }: CachePlan,
+  { at, count }: DeclaredRows,
+  out: number,
+): void {
+  kernels.cache_locate(count, slots, own.first, own.last, at, map, out);
+}
 
 export type RowCache = ReturnType<typeof createRowCache>;
 
@@ -73,11 +91,13 @@ export function createRowCache(
     table,
     /** The slots, as a table of their own. */
     slotTable,
-    holdsAllRows: slots >= table.rows - (own.last - own.first),
-    findRow: (slot: number) => i32[slotWords / 4 + 4 * slot]! - 1,
-    /** Writes the slots of remote rows to `out`; the spare slot for a row without one. */
-    locate: ({ at, count }: DeclaredRows, out: number) =>
-      kernels.cache_locate(count, slots, at, map, out),
+    /** If false, rows are neither claimed nor pinned. */
+    evicts: map !== 0,
+    findRow(slot: number): number {
+      if (map !== 0) return i32[slotWords / 4 + 4 * slot]! - 1;
+      return slot < own.first ? slot : slot + own.last - own.first;
+    },
+    locate: (rows: DeclaredRows, out: number) => locateSlots(kernels, cache, rows, out),
     /**
      * Gives slots to remote rows until all slots are pinned, and returns how many got one. The slots are pinned, and listed
      * at `pinned`; if that is 0, they are held until their deltas are sent. A new slot is not cleared, since no push reads the

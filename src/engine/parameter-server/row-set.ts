@@ -14,54 +14,50 @@ function bitCount(word: number): number {
 }
 
 /** Sets the bits from `first` up to `last`. */
-function setBits(words: Uint32Array, first: number, last: number): void {
+function setBits(words: Int32Array, first: number, last: number): void {
   const set = (from: number, to: number) => {
     for (let bit = from; bit < to; bit++) words[bit >>> 5]! |= 1 << (bit & 31);
   };
   const [begin, end] = [(first + 31) >>> 5, last >>> 5];
   if (begin >= end) return set(first, last);
   set(first, begin * 32);
-  words.fill(0xffff_ffff, begin, end);
+  words.fill(-1, begin, end);
   set(end * 32, last);
 }
 
-/** Calls `visit` with the number of each bit that is set, ascending. */
-function eachBit(word: number, from: number, visit: (bit: number) => void): void {
-  for (let bits = word; bits !== 0; bits &= bits - 1) visit(from + 31 - Math.clz32(bits & -bits));
+/** The bits that are set in the words at the ascending `indices`; by default in all words. */
+function listBits(words: Int32Array, indices?: Int32Array): Int32Array {
+  const { length } = indices ?? words;
+  let count = 0;
+  for (let k = 0; k < length; k++) count += bitCount(words[indices ? indices[k]! : k]!);
+  const list = new Int32Array(count);
+  for (let k = 0, next = 0; k < length; k++) {
+    const i = indices ? indices[k]! : k;
+    for (let bits = words[i]!; bits !== 0; bits &= bits - 1)
+      list[next++] = 32 * i + 31 - Math.clz32(bits & -bits);
+  }
+  return list;
 }
 
 export class RowSet {
-  readonly #words: Uint32Array;
+  readonly #words: Int32Array;
   /** Bitmap of the words that may have bits set. */
-  readonly #used: Uint32Array;
+  readonly #used: Int32Array;
+  /** `#used` as a list, until rows are added. */
+  #wordList: Int32Array | undefined;
   readonly rows: number;
 
   constructor(rows: number) {
     assert(Number.isInteger(rows) && rows >= 0, 'a set is over rows');
     this.rows = rows;
-    this.#words = new Uint32Array(Math.ceil(rows / 32));
-    this.#used = new Uint32Array(Math.ceil(this.#words.length / 32));
-  }
-
-  add(row: number): void {
-    assert(row >= 0 && row < this.rows, 'the row is of the table');
-    const word = row >>> 5;
-    this.#words[word]! |= 1 << (row & 31);
-    this.#used[word >>> 5]! |= 1 << (word & 31);
-  }
-
-  has(row: number): boolean {
-    return ((this.#words[row >>> 5] ?? 0) & (1 << (row & 31))) !== 0;
-  }
-
-  delete(row: number): void {
-    assert(row >= 0 && row < this.rows, 'the row is of the table');
-    this.#words[row >>> 5]! &= ~(1 << (row & 31));
+    this.#words = new Int32Array(Math.ceil(rows / 32));
+    this.#used = new Int32Array(Math.ceil(this.#words.length / 32));
   }
 
   addList(list: RowList): void {
+    this.#wordList = undefined;
     if ('rows' in list) {
-      for (const row of list.rows) this.add(row);
+      this.#addRows(list.rows);
       return;
     }
     const last = list.first + list.count;
@@ -70,47 +66,58 @@ export class RowSet {
     setBits(this.#used, list.first >>> 5, Math.ceil(last / 32));
   }
 
-  /** this ← this ∪ other. */
-  addAll(other: RowSet): void {
-    assert(other.rows === this.rows, 'sets over one table');
-    other.#eachWord((i) => (this.#words[i]! |= other.#words[i]!));
-    other.#used.forEach((word, i) => (this.#used[i]! |= word));
+  #addRows(rows: Int32Array): void {
+    const [words, used, size] = [this.#words, this.#used, this.rows];
+    for (let i = 0; i < rows.length; i++) {
+      const row = rows[i]!;
+      assert(row >= 0 && row < size, 'the row is of the table');
+      words[row >>> 5]! |= 1 << row;
+      used[row >>> 10]! |= 1 << (row >>> 5);
+    }
   }
 
-  /** this ← this ∩ other. */
-  intersect(other: RowSet): void {
+  /** this ← this ∖ other. */
+  subtract(other: RowSet): void {
+    const [words, others] = [this.#words, other.#words];
+    const indices = other.#listWords();
+    for (let k = 0; k < indices.length; k++) words[indices[k]!]! &= ~others[indices[k]!]!;
+  }
+
+  /** this ← this ∪ other, or with `within`, this ∪ (other ∩ within). With `without`, its rows are left out. */
+  addAll(other: RowSet, within = other, without?: RowSet): void {
     assert(other.rows === this.rows, 'sets over one table');
-    this.#eachWord((i) => (this.#words[i]! &= other.#words[i]!));
+    const [words, used, others, allowed] = [this.#words, this.#used, other.#words, within.#words];
+    const excluded = without && without.#words;
+    const indices = other.#listWords();
+    for (let k = 0; k < indices.length; k++) {
+      const i = indices[k]!;
+      words[i]! |= others[i]! & allowed[i]! & ~(excluded?.[i] ?? 0);
+      used[i >>> 5]! |= 1 << i;
+    }
+    this.#wordList = undefined;
   }
 
   clear(): void {
-    this.#eachWord((i) => (this.#words[i] = 0));
+    const indices = this.#listWords();
+    for (let k = 0; k < indices.length; k++) this.#words[indices[k]!] = 0;
     this.#used.fill(0);
+    this.#wordList = undefined;
   }
 
   isEmpty(): boolean {
-    return this.#used.every((words, i) => {
-      let all = 0;
-      eachBit(words, i * 32, (word) => (all |= this.#words[word]!));
-      return all === 0;
-    });
+    return this.#listWords().every((i) => this.#words[i] === 0);
   }
 
   /** The rows, ascending. */
   toRows(): Int32Array {
-    let count = 0;
-    this.#eachWord((i) => (count += bitCount(this.#words[i]!)));
-    const rows = new Int32Array(count);
-    let next = 0;
-    this.#eachWord((i) => eachBit(this.#words[i]!, i * 32, (row) => (rows[next++] = row)));
-    return rows;
+    return listBits(this.#words, this.#listWords());
   }
 
   toString(): string {
     return `{${[...this.toRows()].join(' ')}}`;
   }
 
-  #eachWord(visit: (word: number) => void): void {
-    this.#used.forEach((words, i) => eachBit(words, i * 32, visit));
+  #listWords(): Int32Array {
+    return (this.#wordList ??= listBits(this.#used));
   }
 }

@@ -16,7 +16,7 @@ import { VectorClock } from './vector-clock.ts';
 export type ShardTable = {
   readonly rows: number;
   readonly isFullyCached: boolean;
-  /** True if hosts cache only a limited number of rows. At the end they get final values only for those rows. */
+  /** True if hosts cache only a limited number of rows. They get no final values. */
   readonly bounded?: boolean;
   /** True if the owner combines deltas with a reducer instead of adding them. The sender then needs the row back. */
   readonly reduced?: boolean;
@@ -120,6 +120,8 @@ export class Shard {
   readonly #epochs: number[];
   readonly #peers: readonly PeerState[];
   readonly #changed: RowSet[] = [];
+  /** By table: the set of `#toSet`. */
+  readonly #listed: RowSet[] = [];
   readonly #tables: ShardTable[] = [];
   /** In an ordered run: the last epoch that was applied. `#loud` has the later epochs with deltas. */
   #applied = 0;
@@ -148,6 +150,7 @@ export class Shard {
   /** Adds a table that has not been written to yet. */
   addTable(table: ShardTable): void {
     this.#tables.push(table);
+    this.#listed.push(new RowSet(table.rows));
     this.#changed.push(new RowSet(table.rows));
     for (const { cached, dirty } of this.#peers) {
       cached.push(table.isFullyCached ? undefined : new RowSet(table.rows));
@@ -165,10 +168,10 @@ export class Shard {
       case 'ask':
         return this.#onRequest(input);
       case 'drop': {
-        const cached = this.#peer(input.from).cached[input.table];
-        const dirty = this.#peer(input.from).dirty[input.table];
-        if (cached !== undefined) removeList(cached, input.rows);
-        if (dirty !== undefined) removeList(dirty, input.rows);
+        const { cached, dirty } = this.#peer(input.from);
+        const rows = this.#toSet(input.table, [input.rows]);
+        cached[input.table]?.subtract(rows);
+        dirty[input.table]?.subtract(rows);
         return [];
       }
       case 'last':
@@ -226,6 +229,15 @@ export class Shard {
     return peer;
   }
 
+  /** The union of lists as a set, which is valid until the next call. Sets are combined 32 rows at a time. */
+  #toSet(table: number, lists: readonly (RowList | 'all')[]): RowSet {
+    const set = this.#listed[table];
+    assert(set !== undefined, 'the table is of the run');
+    set.clear();
+    for (const list of lists) set.addList(list === 'all' ? { first: 0, count: set.rows } : list);
+    return set;
+  }
+
   #peerRanks(): readonly number[] {
     return this.#peers.flatMap((_, rank) => (rank === this.#config.rank ? [] : [rank]));
   }
@@ -280,8 +292,9 @@ export class Shard {
     return this.#peerRanks().flatMap((to) => this.#pushTo(to, false));
   }
 
-  #touch(from: number, table: number, rows: RowList): void {
-    this.#changed[table]?.addList(rows);
+  #touch(from: number, table: number, list: RowList): void {
+    const rows = this.#toSet(table, [list]);
+    this.#changed[table]?.addAll(rows);
     const isReduced = this.#tables[table]?.reduced === true;
     this.#peers.forEach((peer, to) => {
       if (to === this.#config.rank) return;
@@ -290,8 +303,7 @@ export class Shard {
       const cached = peer.cached[table];
       const dirty = peer.dirty[table];
       assert(dirty !== undefined, 'the table is of the run');
-      if (cached === undefined) dirty.addList(rows);
-      else addCached(dirty, cached, rows);
+      dirty.addAll(rows, cached);
     });
   }
 
@@ -303,8 +315,9 @@ export class Shard {
     if (cached !== undefined && request.rows !== 'all') {
       // A limited cache has no initial values, so it also needs rows that never changed.
       const isBounded = this.#tables[request.table]?.bounded === true;
-      addMissing(dirty, cached, request.rows, isBounded ? undefined : this.#changed[request.table]);
-      cached.addList(request.rows);
+      const rows = this.#toSet(request.table, [request.rows]);
+      dirty.addAll(rows, isBounded ? rows : this.#changed[request.table], cached);
+      cached.addAll(rows);
     }
     peer.pendingReads.push(request);
     return this.#pushTo(request.from, false);
@@ -330,7 +343,7 @@ export class Shard {
       ((asynchronous || early) && eager && changed());
     if (!due) return [];
     for (const request of ready) peer.pendingReads.splice(peer.pendingReads.indexOf(request), 1);
-    const rows = finished ? this.#finalRows(peer) : this.#takeDirty(peer, ready);
+    const rows = finished ? this.#finalRows() : this.#takeDirty(peer, ready);
     peer.pushedClock = clock;
     peer.pushedEpoch = includes;
     // Without eager pushes, only an answer states how fresh its rows are.
@@ -340,12 +353,11 @@ export class Shard {
     return [{ kind: 'push', to, clock: reportedClock, includes, answers, rows, final: finished }];
   }
 
-  /** All rows that ever changed; of bounded tables, only the rows that the peer caches. */
-  #finalRows(peer: PeerState): readonly PushedRows[] {
+  /** All rows that ever changed; none of a bounded table, which is read from its owners. */
+  #finalRows(): readonly PushedRows[] {
     return this.#changed.map((changed, table) => {
-      const rows = cloneRowSet(changed);
-      const cached = peer.cached[table];
-      if (cached !== undefined && this.#tables[table]?.bounded === true) rows.intersect(cached);
+      const rows = new RowSet(changed.rows);
+      if (this.#tables[table]?.bounded !== true) rows.addAll(changed);
       return { table, rows };
     });
   }
@@ -353,50 +365,13 @@ export class Shard {
   #takeDirty(peer: PeerState, requests: readonly ReadRequest[]): readonly PushedRows[] {
     return peer.dirty.flatMap((dirty, table) => {
       const isPushed = this.#config.eager && !this.#tables[table]?.onDemand;
-      const lists = isPushed
-        ? ['all' as const]
-        : requests.filter((request) => request.table === table).map(({ rows }) => rows);
-      if (lists.length === 0 || dirty.isEmpty()) return [];
+      const lists = requests.filter((request) => request.table === table).map(({ rows }) => rows);
+      if (!isPushed && lists.length === 0) return [];
       const rows = new RowSet(dirty.rows);
-      for (const list of lists) {
-        if (list === 'all') {
-          rows.addAll(dirty);
-          dirty.clear();
-        } else {
-          addCached(rows, dirty, list);
-          removeList(dirty, list);
-        }
-      }
+      rows.addAll(isPushed ? dirty : this.#toSet(table, lists), dirty);
+      if (isPushed) dirty.clear();
+      else dirty.subtract(rows);
       return rows.isEmpty() ? [] : [{ table, rows }];
     });
   }
-}
-
-function cloneRowSet(set: RowSet): RowSet {
-  const copy = new RowSet(set.rows);
-  copy.addAll(set);
-  return copy;
-}
-
-function eachRow(list: RowList, visit: (row: number) => void): void {
-  if ('rows' in list) list.rows.forEach(visit);
-  else for (let row = list.first; row < list.first + list.count; row++) visit(row);
-}
-
-function removeList(set: RowSet, list: RowList): void {
-  eachRow(list, (row) => set.delete(row));
-}
-
-/** dirty ← dirty ∪ (rows ∩ held). */
-function addCached(dirty: RowSet, cached: RowSet, list: RowList): void {
-  eachRow(list, (row) => {
-    if (cached.has(row)) dirty.add(row);
-  });
-}
-
-/** Marks newly cached rows as dirty. If `changed` is given, only the rows in that set are marked. */
-function addMissing(dirty: RowSet, cached: RowSet, list: RowList, changed?: RowSet): void {
-  eachRow(list, (row) => {
-    if (!cached.has(row) && (changed?.has(row) ?? true)) dirty.add(row);
-  });
 }

@@ -109,6 +109,9 @@ export type FoldContext = {
 
 export type KernelAccess = Pick<FoldContext, 'arena' | 'kernels'>;
 
+/** Declared rows: `count` row numbers (i32) at address `at`. */
+export type DeclaredRows = { readonly at: number; readonly count: number };
+
 /** The half-open range of rows [first, last). */
 export type RowRange = { readonly first: number; readonly last: number };
 
@@ -119,7 +122,7 @@ export type CachePlan = {
   readonly slots: number;
   /** Address of slot 0. A spare slot after the last takes the values of rows that have none. */
   readonly at: number;
-  /** An i32 for each row: its slot + 1, or 0. */
+  /** An i32 for each row: its slot + 1, or 0. The address is 0 if all remote rows fit: they then have fixed slots. */
   readonly map: number;
   /** 4 × i32 for each slot: { row + 1 or 0, pins, used since the hand's last round, 0 }. */
   readonly slotWords: number;

@@ -15,10 +15,10 @@ import {
   type Policy,
 } from '../parameter-server/freshness.ts';
 import type { RequestDecision } from './record/worker-log.ts';
-import { checkRows, type DeclaredRows } from '../parameter-server/read-copies.ts';
+import { checkRows } from '../parameter-server/read-copies.ts';
 import { anyAge, createRemoteRows } from './remote-rows.ts';
 import { readPolicy } from '../parameter-server/table.ts';
-import type { TablePlan } from '../parameter-server/types.ts';
+import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';
 import { createSetup, type ProgramActorContext } from './context.ts';
 import { firstClock } from './checkpoint/between-passes.ts';
 import { findOwnedRows, type RunPlan } from './plan.ts';

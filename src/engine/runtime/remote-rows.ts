@@ -1,8 +1,7 @@
 // The rows of other hosts that a worker reads or prefetches: lists them, and keeps them pinned in the host's row caches.
 import { createReusableBuffer, type BufferAllocator } from '../memory/arena.ts';
-import type { DeclaredRows } from '../parameter-server/read-copies.ts';
 import { directoryPosition, type RowCache } from '../parameter-server/row-cache.ts';
-import type { TablePlan } from '../parameter-server/types.ts';
+import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';
 import { createCacheLookup, type ActorContext } from './context.ts';
 import { findOwnedRows } from './plan.ts';
 
@@ -41,7 +40,7 @@ export function createRemoteRows(actor: ActorContext) {
     /** Pins those of the rows that other hosts own. @throws ERR_LIMIT if the cache cannot hold them */
     pin(table: TablePlan, rows: DeclaredRows): void {
       const cache = caches()[table.id]?.cache;
-      if (cache === undefined) return;
+      if (!cache?.evicts) return;
       const remote = selectStale(table, rows, anyAge);
       withDirectory(() => cache.claim(remote, remote.at));
       pinned.push({ cache, slots: remote });
@@ -49,14 +48,12 @@ export function createRemoteRows(actor: ActorContext) {
     /** Pins and returns the first of these remote rows. Half of the cache is left for rows that are needed now. */
     pinSome(table: TablePlan, { at, count }: DeclaredRows): DeclaredRows {
       const cache = caches()[table.id]?.cache;
-      if (cache === undefined) return { at, count };
+      if (!cache?.evicts) return { at, count };
       const held = pinned.reduce(
         (sum, pin) => sum + (pin.cache === cache ? pin.slots.count : 0),
         0,
       );
-      const quota = cache.holdsAllRows
-        ? count
-        : Math.floor(table.cache!.slots / 2 / plan.workers) - held;
+      const quota = Math.floor(table.cache!.slots / 2 / plan.workers) - held;
       const slots = allocate(count);
       const claimed = withDirectory(() =>
         cache.tryClaim({ at, count: Math.min(count, quota) }, slots),

@@ -17,7 +17,7 @@ export function createStaleFold(actor: ActorContext) {
   const caches = createCacheLookup(actor);
   const mark = (record: DeltaRecord) => {
     const cached = caches()[record.table];
-    if (cached) claimSlots(ctx, cached, record);
+    if (cached?.cache.evicts) claimSlots(ctx, cached, record);
     markRecordRows(ctx, tables[record.table]!, record, cluster!.replicas[record.table]!.touched);
   };
   const fold = (record: DeltaRecord, within: RowRange, clock: number) => {

@@ -22,18 +22,17 @@ const run = fc.tuple(row, row).map(([a, b]) => {
 });
 const someRows = fc.array(row).map((list) => ({ rows: Int32Array.from(list) }));
 const rowList: fc.Arbitrary<RowList> = fc.oneof(run, someRows);
-type Action =
-  | { readonly kind: 'add' | 'delete'; readonly row: number }
-  | { readonly kind: 'addList' | 'addAll' | 'intersect'; readonly list: RowList }
-  | { readonly kind: 'clear' };
-const action: fc.Arbitrary<Action> = fc.oneof(
-  fc.record({ kind: fc.constantFrom('add' as const, 'delete' as const), row }),
-  fc.record({
-    kind: fc.constantFrom('addList' as const, 'addAll' as const, 'intersect' as const),
-    list: rowList,
-  }),
-  fc.record({ kind: fc.constant('clear' as const) }),
-);
+type Action = { readonly kind: string; readonly lists: readonly [RowList, RowList, RowList] };
+const action: fc.Arbitrary<Action> = fc.record({
+  kind: fc.constantFrom('addList', 'addAll', 'addMasked', 'subtract', 'clear'),
+  lists: fc.tuple(rowList, rowList, rowList),
+});
+
+function toSet(list: RowList): RowSet {
+  const set = new RowSet(rows);
+  set.addList(list);
+  return set;
+}
 
 const listRows = (list: RowList): readonly number[] =>
   'rows' in list ? [...list.rows] : Array.from({ length: list.count }, (_, i) => list.first + i);
@@ -41,28 +40,25 @@ const listRows = (list: RowList): readonly number[] =>
 test('ps: row set: as a set of numbers (property)', () => {
   const same = (actions: readonly Action[]) => {
     const set = new RowSet(rows);
-    let model = new Set<number>();
-    for (const step of actions) {
-      if ('row' in step) {
-        set[step.kind](step.row);
-        model[step.kind](step.row);
-      } else if ('list' in step) {
-        const numbers = listRows(step.list);
-        const other = new RowSet(rows);
-        other.addList(step.list);
-        if (step.kind === 'addList') set.addList(step.list);
-        else set[step.kind](other);
-        if (step.kind === 'intersect')
-          model = new Set([...model].filter((n) => numbers.includes(n)));
-        else for (const number of numbers) model.add(number);
-      } else {
-        set.clear();
-        model.clear();
+    const model = new Set<number>();
+    for (const {
+      kind,
+      lists: [list, within, without],
+    } of actions) {
+      if (kind === 'addList') set.addList(list);
+      if (kind === 'addAll') set.addAll(toSet(list));
+      if (kind === 'addMasked') set.addAll(toSet(list), toSet(within), toSet(without));
+      if (kind === 'subtract') set.subtract(toSet(list));
+      if (kind === 'clear') set.clear();
+      const [allowed, excluded] = [new Set(listRows(within)), new Set(listRows(without))];
+      for (const n of listRows(list)) {
+        if (kind === 'subtract') model.delete(n);
+        else if (kind !== 'addMasked' || (allowed.has(n) && !excluded.has(n))) model.add(n);
       }
+      if (kind === 'clear') model.clear();
       const sorted = [...model].sort((a, b) => a - b);
       assert.equal([...set.toRows()], sorted);
       assert.is(set.isEmpty(), model.size === 0);
-      for (let n = 0; n < rows; n++) assert.is(set.has(n), model.has(n));
     }
   };
   fc.assert(fc.property(fc.array(action, { maxLength: 20 }), same), { seed: 1, numRuns: 300 });
@@ -70,11 +66,11 @@ test('ps: row set: as a set of numbers (property)', () => {
 
 test('ps: row set: rows that a table has not are refused', () => {
   const set = new RowSet(40);
-  assert.throws(() => set.add(40), /the row is of the table/);
-  assert.throws(() => set.delete(-1), /the row is of the table/);
+  assert.throws(() => set.addList({ rows: Int32Array.of(40) }), /the row is of the table/);
+  assert.throws(() => set.addList({ rows: Int32Array.of(-1) }), /the row is of the table/);
   assert.throws(() => set.addList({ first: 30, count: 11 }), /the run is of the table/);
   assert.throws(() => set.addAll(new RowSet(41)), /sets over one table/);
-  assert.is(set.has(40), false);
+  assert.ok(set.isEmpty());
 });
 
 test('ps: vector clock: as the smallest of numbers (property)', () => {

@@ -126,7 +126,7 @@ function packRun(writer: PayloadWriter, source: PackSource, first: number, count
 }
 
 /** Packs a `rows` section. `rowIds` and `sourceRows` (their indices in the source) are addresses. */
-export function packListed(
+function packListed(
   writer: PayloadWriter,
   source: PackSource,
   rows: { readonly names: number; readonly picks: number; readonly count: number },
@@ -138,6 +138,27 @@ export function packListed(
   writer.place.arena.copy(body, rowIds, 4 * count);
   copyRows(writer.place, source, { list: picks, first: 0, count }, body + 4 * count);
 }
+
+/** Packs `rows` sections into as many payloads as they need. A row must fit into one. */
+export function packAllListed(
+  writer: PayloadWriter,
+  source: PackSource,
+  { names, picks, count }: Parameters<typeof packListed>[2],
+): void {
+  const { table, encoding } = source;
+  const packedBytes = 4 + table.columns * valueBytes(encoding);
+  for (let from = 0; from < count;) {
+    if (writer.freeBytes() < SLACK_BYTES + packedBytes) writer.flush();
+    const fit = Math.floor((writer.freeBytes() - SLACK_BYTES) / packedBytes);
+    const n = Math.min(fit, batchRows(table), count - from);
+    writer.place.kernels.rows_preload(n, table.rowBytes, picks + 4 * from, table.at);
+    packListed(writer, source, { names: names + 4 * from, picks: picks + 4 * from, count: n });
+    from += n;
+  }
+}
+
+export const fitsPayload = ({ columns }: TablePlan): boolean =>
+  4 + 4 * columns + SLACK_BYTES <= limits.wireBytes;
 
 /** Packs a sparse row that exceeds the usual payload size into a payload of its own. */
 function packLongRow(writer: PayloadWriter, source: PackSource, row: number): void {
@@ -201,8 +222,14 @@ function packBatch(writer: PayloadWriter, source: PackSource, { list, first, cou
   const { columns, rowBytes } = table;
   const isSparse = table.layout === 'sparse';
   const base = list === 0 ? table.at + first * rowBytes : table.at;
+  const isScattered = list !== 0 && table.access === 'rows' && !isSparse && fitsPayload(table);
+  if (isScattered) kernels.rows_preload(count, rowBytes, list, base);
   if (isSparse) kernels.sparse_counts(count, list, base, counts);
   else kernels.rows_nonzeros(count, columns, rowBytes, list, base, counts);
+  // Declared rows have only short runs, which are not worth a section each.
+  if (isScattered && kernels.rows_outside(count, Math.ceil(columns / 2), columns + 1, counts) < 0) {
+    return packAllListed(writer, source, { names: list, picks: list, count });
+  }
   const flags = [isSparse ? 1 : 0, source.skipsEmptyRows ? 1 : 0] as const;
   for (let done = 0; done < count;) {
     const skipped = list === 0 ? 0 : list + 4 * done;

@@ -9,8 +9,8 @@ import { selectRows, subtractRange } from '../row-lists.ts';
 import type { TablePlan, FoldContext, RowRange } from '../types.ts';
 import type { StagedSection } from './apply.ts';
 import { iterateMarkedRows } from './deltas.ts';
-import { encodings, sectionKind, SLACK_BYTES } from './format.ts';
-import { packListed } from './pack-rows.ts';
+import { encodings, sectionKind } from './format.ts';
+import { packAllListed } from './pack-rows.ts';
 import { createPayloadWriter, getStaging } from './writer.ts';
 
 /** A cached table and its accumulator, both indexed by slot. */
@@ -85,19 +85,9 @@ export function takeSlotDeltas(
     skipsEmptyRows: false,
     marks: undefined,
   };
-  const rowBytes = 4 + deltas.columns * 4;
   for (const { list, count } of iterateMarkedRows(ctx, marks, range, { mark: 0, clear: 1 })) {
     cache.locate({ at: list, count }, slots);
-    for (let from = 0; from < count;) {
-      const fit = Math.floor((writer.freeBytes() - SLACK_BYTES) / rowBytes);
-      if (fit <= 0) {
-        writer.flush();
-        continue;
-      }
-      const n = Math.min(fit, count - from);
-      packListed(writer, source, { names: list + 4 * from, picks: slots + 4 * from, count: n });
-      from += n;
-    }
+    packAllListed(writer, source, { names: list, picks: slots, count });
   }
   return writer.finish();
 }

@@ -4,7 +4,7 @@ import { limits } from '../../../base/limits.ts';
 import { recordKind, type DeltaLog, type DeltaRecord } from '../delta-log.ts';
 import type { TablePlan, FoldContext, RowRange } from '../types.ts';
 import { encodings, sectionKind, SLACK_BYTES } from './format.ts';
-import { packListed, packRowIds, packRange, packWideRow } from './pack-rows.ts';
+import { fitsPayload, packAllListed, packRowIds, packRange, packWideRow } from './pack-rows.ts';
 import { createPayloadWriter, getStaging, type PayloadWriter } from './writer.ts';
 
 /** Packs the current values of `rows`: either ascending row numbers, or a range. */
@@ -35,44 +35,35 @@ function packRowsRecord(
 ): void {
   const { kernels } = writer.place;
   const { rows, picks } = getStaging(writer.place);
-  const rowBytes = 4 + table.columns * 4;
   const listMax = limits.wireBytesMax / 8;
   for (let done = 0; done < record.count; done += listMax) {
     const n = Math.min(listMax, record.count - done);
     const keys = record.keys + 4 * done;
     const at = record.values + done * table.rowBytes;
     const matched = kernels.rows_within(n, range.first, range.last, keys, rows, picks);
-    const source = { table: { ...table, at }, encoding: encodings.full };
-    for (let from = 0; from < matched;) {
-      if (rowBytes + SLACK_BYTES > limits.wireBytes) {
-        // packWideRow addresses by row number, so shift the table's base until `row` points at the record's values.
-        const { i32 } = writer.place.arena;
-        const row = i32[rows / 4 + from] ?? 0;
-        const pick = i32[picks / 4 + from] ?? 0;
-        const moved = { ...table, at: at + (pick - row) * table.rowBytes };
-        const whole = {
-          table: moved,
-          encoding: encodings.full,
-          clearsSource: false,
-          skipsEmptyRows: true,
-        };
-        packWideRow(writer, { ...whole, marks: undefined }, row);
-        from++;
-        continue;
-      }
-      const fit = Math.floor((writer.freeBytes() - SLACK_BYTES) / rowBytes);
-      if (fit <= 0) {
-        writer.flush();
-        continue;
-      }
-      const count = Math.min(fit, matched - from);
-      const lists = { names: rows + 4 * from, picks: picks + 4 * from, count };
-      packListed(
+    const options = {
+      encoding: encodings.full,
+      clearsSource: false,
+      skipsEmptyRows: true,
+      marks: undefined,
+    };
+    if (fitsPayload(table)) {
+      packAllListed(
         writer,
-        { ...source, clearsSource: false, skipsEmptyRows: false, marks: undefined },
-        lists,
+        { ...options, table: { ...table, at } },
+        { names: rows, picks, count: matched },
       );
-      from += count;
+      continue;
+    }
+    const { i32 } = writer.place.arena;
+    for (let i = 0; i < matched; i++) {
+      // packWideRow addresses by row number, so shift the table's base until `row` points at the record's values.
+      const [row, pick] = [i32[rows / 4 + i]!, i32[picks / 4 + i]!];
+      packWideRow(
+        writer,
+        { ...options, table: { ...table, at: at + (pick - row) * table.rowBytes } },
+        row,
+      );
     }
   }
 }
