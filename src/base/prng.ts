@@ -34,7 +34,11 @@ export function createPrng(seed: number, stream = 0): Prng {
 
 /** Continues a stream at a position that `state()` returned. */
 export function resumePrng(state: PrngState): Prng {
-  let [a, b, c, d] = state;
+  // Signed 32-bit integers are stored without an allocation.
+  let a = state[0] | 0;
+  let b = state[1] | 0;
+  let c = state[2] | 0;
+  let d = state[3] | 0;
   const uint32 = () => {
     const scrambled = Math.imul(b, 5);
     const result = Math.imul((scrambled << 7) | (scrambled >>> 25), 9) >>> 0;

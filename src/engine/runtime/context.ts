@@ -76,7 +76,7 @@ export function createFoldContext(actor: ActorContext): FoldContext {
 }
 
 /** Returns a getter for a list with one value per table. The list grows when tables are created later. */
-export function perTable<T>(plan: RunPlan, create: (table: TablePlan) => T): () => readonly T[] {
+function perTable<T>(plan: RunPlan, create: (table: TablePlan) => T): () => readonly T[] {
   const values: T[] = [];
   return () => {
     for (const table of plan.tables.slice(values.length)) values.push(create(table));

@@ -89,7 +89,7 @@ function hashLogSample({ arena, plan }: ProgramActorContext, partitions: Range):
   let sum = 0;
   for (let p = partitions.first; p < partitions.last; p++) {
     for (const segment of listSegments(arena.i32, logAddress(plan, p))) {
-      const words = arena.i32[segment / 4]! / 4;
+      const words = arena.i32[segment / 4]! >> 2;
       const stride = Math.max(1, Math.floor(words / sampledWords));
       // Skips the header, which has addresses.
       for (let i = 4; i < words; i += stride)
