@@ -119,13 +119,21 @@ async function reserveFolders(job: TrainJob, { rank }: World): Promise<readonly 
 }
 
 export function createTrainingRequest(
-  { job, world }: Pick<LoadedTraining, 'job' | 'world'>,
+  {
+    job,
+    world,
+    model,
+  }: Pick<LoadedTraining, 'job' | 'world'> & {
+    readonly model: Pick<LoadedTraining['model'], 'defaultStalenessMax'>;
+  },
   { from, ...datasets }: Pick<LoadedTraining, 'data' | 'test' | 'validation' | 'from'>,
 ): TrainRequest<never> {
   const { consistency, staleness, partitions, passes, tolerance, seed, audit, options } = job;
   const requested = { consistency, staleness };
   const isLoose = job.byHosts === true && world.size > 1;
-  const policy = isLoose ? adaptPolicyToHosts(requested, world.size) : requested;
+  const loose = adaptPolicyToHosts(requested, world.size);
+  const capped = Math.min(loose.staleness, model.defaultStalenessMax ?? Infinity);
+  const policy = isLoose ? { ...loose, staleness: capped } : requested;
   const run = { options, policy, partitions, passes, tolerance, seed, audit };
   return { ...datasets, ...run, ...(from && { from }) } as unknown as TrainRequest<never>;
 }
@@ -211,7 +219,10 @@ async function tunePreprocessing(
       model,
       alike: job.alike === true,
       typed: usage.typed,
-      request: createTrainingRequest({ job, world }, { data: read.data, test: undefined, from }),
+      request: createTrainingRequest(
+        { job, world, model },
+        { data: read.data, test: undefined, from },
+      ),
       hasCheckpoint: job.checkpoint !== undefined,
       keepsScaling: resumed?.defaults['standardize'] !== undefined,
       reload: (settings) =>
@@ -238,7 +249,7 @@ async function finishLoading(
   const { job, read } = await tunePreprocessing(host, prepared, { hooks, read: raw });
   const loadedMs = performance.now();
   const loaded = { job, resumed, allHooks, hooks, host, world, ...read, from, startMs, loadedMs };
-  const request = createTrainingRequest({ job, world }, { ...read, from });
+  const request = createTrainingRequest({ job, world, model }, { ...read, from });
   const trial = { model, request, heldBack: job.heldBack };
   checkEvaluationPossible(
     createSession(host, hooks, world),

@@ -111,7 +111,7 @@ async function fitAndEvaluate(
     data,
   });
   const saver = createModelSaver(job, { host, world }, allHooks);
-  const request = createTrainingRequest({ job, world }, { data, test, validation, from });
+  const request = createTrainingRequest({ job, world, model }, { data, test, validation, from });
   const trial = { model, request, heldBack: job.heldBack };
   const thresholdSpec = resolveThresholdSpec(job, data);
   const point = createThresholdMetadata(trial, thresholdSpec);

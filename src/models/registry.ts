@@ -20,7 +20,6 @@ const loaders: Readonly<Record<string, () => Promise<AnyModel>>> = {
   svm: async () => (await import('./linear/svm/model.ts')).svm,
   svr: async () => (await import('./linear/svm/svr.ts')).svr,
   neighbours: async () => (await import('./neighbours/model.ts')).neighbours,
-  fm: async () => (await import('./factors/fm/model.ts')).fm,
   dnn: async () => (await import('./nets/dnn.ts')).dnn,
   kmeans: async () => (await import('./clusters/kmeans.ts')).kmeans,
   pca: async () => (await import('./factors/pca/model.ts')).pca,
@@ -31,6 +30,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyModel>>> = {
   lda: async () => (await import('./topics/lda/model.ts')).lda,
   medlda: async () => (await import('./topics/medlda/model.ts')).medlda,
   cnn: async () => (await import('./nets/cnn.ts')).cnn,
+  fm: async () => (await import('./factors/fm/model.ts')).fm,
 };
 
 export async function findModel(name: string): Promise<AnyModel | undefined> {

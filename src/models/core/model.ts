@@ -327,6 +327,8 @@ export type Model<Data extends Dataset> = {
    * rank 0 trains alone if it has the memory (src/jobs/partition-count.ts).
    */
   cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
+  /** Caps the default staleness on several hosts, for a model whose clocks are long. */
+  readonly defaultStalenessMax?: number;
   /** True if the solver needs shuffled rows, because it depends on their order (shuffling.ts). Options may be absent. */
   shuffles?(options: ModelOptions, execution: Execution): boolean;
   /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/word-weights.ts). */

@@ -44,8 +44,12 @@ export const exemptions: readonly Entry[] = [
     reason: 'a row of weight 2 has two votes, but is one of the k neighbours',
   },
   {
-    cells: /^mlr .*--solver sgd.*: weight 2/,
+    cells: /^(mlr .*--solver sgd|fm (binary|multiclass)).*: weight 2/,
     reason: 'SGD makes a fixed number of passes, and repeated rows give a pass more steps',
+  },
+  {
+    cells: /^fm .*--no-standardize.*: column \+/,
+    reason: 'the penalty and the step size depend on ‖x‖, and so on the origin of a column',
   },
   {
     cells: /^nmf .*--lambda.*: weights ×/,

@@ -10,7 +10,14 @@ import type { SizeEstimate } from '../../core/size-estimate.ts';
 import { throwWarmStartError } from '../../core/warm-start-checks.ts';
 import { estimateStandardizeBytes } from '../../linear/shared/scaled-rows.ts';
 import { fetchRows } from './fetch-rows.ts';
-import { chooseCacheRows, countBatchEntries, countRowBytes, defaultPasses, fmOptions, type FmOptions } from './options.ts';
+import {
+  chooseCacheRows,
+  countBatchEntries,
+  countRowBytes,
+  defaultPasses,
+  fmOptions,
+  type FmOptions,
+} from './options.ts';
 import { predictFm } from './predict.ts';
 import { checkFmState, type FmFacts } from './stored.ts';
 import { trainFm } from './train.ts';
@@ -27,13 +34,15 @@ function declareAxes({ facts }: TrainedModel, options: FmOptions): Axes {
 
 function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOptions): number {
   const { columns } = data;
-  const cached = chooseCacheRows(data, options, { hosts, staleness: 8 });
+  const cached = chooseCacheRows(data, options, { hosts, staleness: 2 });
   // Own rows have an optimizer state, and copies of other hosts' rows have pending gradients.
   const tableRows = 2 * (columns / hosts + (hosts === 1 ? 0 : (cached ?? columns)));
   const entries = countBatchEntries(data, options);
   const batchRows = 2 * Math.min(entries, threads * columns);
   const indexBytes = (hosts === 1 ? 4 : 16) * columns + 16 * entries;
-  const scalingBytes = estimateStandardizeBytes(data, { standardize: options.standardize !== false });
+  const scalingBytes = estimateStandardizeBytes(data, {
+    standardize: options.standardize !== false,
+  });
   return (tableRows + batchRows) * countRowBytes(data, options) + indexBytes + scalingBytes;
 }
 
@@ -53,6 +62,7 @@ export const fm = defineModel({
   defaultPasses,
   unused: () => ({ tolerance: 'because it stops by the validation loss' }),
   takesManyCategories: () => true,
+  defaultStalenessMax: 2,
   shuffles: ({ shuffle }) => shuffle !== false,
   spreads: ({ storage }) => storage === 'csr',
   needs: estimateBytes,

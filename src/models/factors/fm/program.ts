@@ -10,6 +10,7 @@ export type FmSettings = Pick<FmFacts, 'rank' | 'mean' | 'deviation'> & {
   readonly passes: number;
   readonly batchSize: number;
   readonly learningRate: number;
+  readonly interceptRate: number;
   /** The factors start in ± this. */
   readonly initialScale: number;
   readonly initialIntercept: readonly number[];
@@ -32,7 +33,8 @@ export const fmProgram = defineSamples({
   name: 'fm',
   batch: (setup) => getSettings(setup).batchSize / setup.partitions,
   tables(setup) {
-    const { rank, learningRate, initialScale, initialIntercept, cacheRows } = getSettings(setup);
+    const { rank, learningRate, interceptRate, initialScale, initialIntercept, cacheRows } =
+      getSettings(setup);
     const outputs = countOutputs(setup.data);
     const uniform = Array.from({ length: outputs * (rank + 1) }, (_, column) =>
       column % (rank + 1) < rank ? initialScale : 0,
@@ -51,7 +53,7 @@ export const fmProgram = defineSamples({
         name: 'intercept',
         rows: 1,
         columns: outputs,
-        optimizer: adagrad(0.2),
+        optimizer: adagrad(interceptRate),
         initial: () => initialIntercept,
       },
     ];
@@ -63,7 +65,10 @@ export const fmProgram = defineSamples({
     const batch = ctx.batch();
     const { features, featureCount } = batch;
     const [embeddings, intercept] = [ctx.table('embeddings'), ctx.table('intercept')];
-    const [penalties, totals] = [ctx.array('f32', 2 * featureCount).byteOffset, ctx.array('f64', 4)];
+    const [penalties, totals] = [
+      ctx.array('f32', 2 * featureCount).byteOffset,
+      ctx.array('f64', 4),
+    ];
     ctx.kernels.fm_penalties(featureCount, root, constant, linear, features, counts, penalties);
     const operands = {
       rank,

@@ -12,6 +12,7 @@ import { planHoldout } from '../../core/inner-splits.ts';
 import { requireClasses, resolveTask } from '../../core/labels.ts';
 import type { Session, Tensor } from '../../core/model.ts';
 import { countRunWorkers, hasEndedEarly, run } from '../../core/run.ts';
+import { weightOf } from '../../core/sample-weights.ts';
 import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
 import { createTableReader, denseTensor } from '../../custom/trained-tables.ts';
 import { withInitialRows } from '../../store/initial-rows.ts';
@@ -38,6 +39,8 @@ async function chooseSettings(
   const { data, options, policy, from, passes = defaultPasses } = request;
   const { rank, lambda, learningRate } = options;
   const norm = Math.sqrt(squaredNorm);
+  // The weights have a mean of 1 here, but a row of weight 2 is as much evidence as two rows.
+  const meanWeight = weightOf(data) / data.rows;
   const execution = { hosts: session.world.size, staleness: policy.staleness };
   return {
     ...(await measureLabels(session, request)),
@@ -45,11 +48,12 @@ async function chooseSettings(
     passes,
     batchSize: chooseBatchSize(data, options),
     learningRate: learningRate / norm,
+    interceptRate: learningRate,
     initialScale: 0.1 / norm,
     penalty: {
-      root: 0.5 * lambda * norm,
-      constant: 4 * lambda * squaredNorm,
-      linear: 4 * lambda,
+      root: (0.5 * lambda * norm) / Math.sqrt(meanWeight),
+      constant: (4 * lambda * squaredNorm) / meanWeight,
+      linear: (4 * lambda) / meanWeight,
       counts,
     },
     holdout: { held: 0, heldFrom: undefined },
@@ -79,7 +83,8 @@ function applyWarmStart(
   settings: FmSettings,
 ) {
   if (from === undefined) return fmProgram;
-  const { rank, initialScale, penalty } = settings;
+  const { rank, penalty } = settings;
+  const initialScale = Math.min(settings.initialScale, settings.learningRate);
   const saved = viewFloats(arena, findTensor(from, 'embeddings')!);
   const width = saved.length / data.columns;
   return withInitialRows(fmProgram, {
