@@ -79,6 +79,16 @@ function addRowGradient(
   }
 }
 
+/** Reads the first and last word of the entries' parameters and gradients. In a loop this short, their cache misses overlap. */
+function preloadRow(end: usize, position: usize, rowBytes: usize, table: usize, gradient: usize): i32 {
+  let sum = 0;
+  for (let j: usize = 0; j < end; j += 4) {
+    const first = rowBytes * load<usize>(position + j), last = first + rowBytes - 4;
+    sum += load<i32>(table + first) + load<i32>(table + last) + load<i32>(gradient + first) + load<i32>(gradient + last);
+  }
+  return sum;
+}
+
 /** Replaces a row's scores by the derivatives of its log loss, and returns that loss. */
 function differentiateLogLoss(classes: i32, label: i32, scores: usize): f64 {
   if (classes == 2) {
@@ -126,6 +136,8 @@ export function fm_gradient(
   }
   for (let i = 0; i < rows; i++, rowStart += 4, target += 4) {
     const first = load<usize>(rowStart) << 2, end = (load<usize>(rowStart, 4) << 2) - first;
+    // The store only keeps the compiler from removing the loads.
+    store<i32>(work, preloadRow(end, position + first, rowBytes, table, gradient));
     const c: f32 = weight ? load<f32>(weight + (<usize>i << 2)) : 1;
     for (let k: usize = 0; k < outputBytes; k += 4) {
       const score = scoreRow(end, position + first, value + first, rankBytes, rowBytes, table + k * (rank + 1), sums + k * rank);

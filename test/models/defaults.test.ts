@@ -195,6 +195,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     { file: 'class', stated: 'hinge', other: 'squared', beside: { kernel: 'rbf' } },
   ],
   'fm batch-size': [{ file: 'class', stated: 32, other: 8 }],
+  'fm shuffle': [{ file: 'class', stated: true, other: false }],
   'fm held-out': [{ file: 'noise', stated: 0, other: 0.3 }],
   'svr lambda': [
     {

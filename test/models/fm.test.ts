@@ -83,6 +83,20 @@ test('fm: under bsp, threads, hosts and sharding change neither the model nor it
   }
 });
 
+test('fm: large data is shuffled only if it is sorted, here by a feature', async () => {
+  const random = upTo(2 ** 16).map(drawClick);
+  const sorted = random.toSorted((a, b) => a.indices[0]! - b.indices[0]!);
+  for (const [rows, option] of [
+    [random, '--no-shuffle'],
+    [sorted, '--shuffle'],
+  ] as const) {
+    const line = `fm ${writeClicks('many.svm', rows)} --passes 1 --batch-size 20000 --consistency bsp`;
+    const hash = async (more: string, threads: number[]) =>
+      (await trainOnSite(parseTrainJob(`${line} ${more}`), { threads }, () => ({}))).modelHash;
+    assert.is(await hash('', [1, 1]), await hash(option, [1]));
+  }
+});
+
 test('fm: regression learns a product of columns of any scale', async () => {
   const rows = upTo(1500).map(() => {
     const [a, b] = [prng.uniform() - 0.5, prng.uniform() - 0.5];

@@ -331,6 +331,8 @@ export type Model<Data extends Dataset> = {
   readonly defaultStalenessMax?: number;
   /** True if the solver needs shuffled rows, because it depends on their order (shuffling.ts). Options may be absent. */
   shuffles?(options: ModelOptions, execution: Execution): boolean;
+  /** True if these rows need no shuffle after all. All hosts must call it, and get the same answer. */
+  skipsShuffle?(session: Session, request: TrainRequest<Data>): Promise<boolean>;
   /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/word-weights.ts). */
   readonly weighsWords?: boolean;
   /** For models that can train on data spilled to disk (`spill`): the reason why these options forbid it, if any. */

@@ -30,12 +30,16 @@ export function addShuffling<Data extends Dataset>(model: Model<Data>): Model<Da
     },
     writes: (data, options, hosts = 1) =>
       estimateCopy(data, options, hosts) + (writes?.(data, options) ?? 0),
-    train(session, request) {
+    async train(session, request) {
       const { host, world } = session;
       const { options, partitions, policy, seed } = request;
       const data: Dataset = request.data;
       const execution = { hosts: world.size, partitions, policy };
-      if (data.kind !== 'samples' || !shuffles(options, execution)) {
+      if (
+        data.kind !== 'samples' ||
+        !shuffles(options, execution) ||
+        (await model.skipsShuffle?.(session, request))
+      ) {
         return model.train(session, request);
       }
       const holders = model.whole === true ? singleHostWorld(host.threads) : world;

@@ -19,6 +19,7 @@ import {
   type FmOptions,
 } from './options.ts';
 import { predictFm } from './predict.ts';
+import { hasRandomOrder } from './row-order.ts';
 import { checkFmState, type FmFacts } from './stored.ts';
 import { trainFm } from './train.ts';
 
@@ -64,6 +65,10 @@ export const fm = defineModel({
   takesManyCategories: () => true,
   defaultStalenessMax: 2,
   shuffles: ({ shuffle }) => shuffle !== false,
+  skipsShuffle: async (session, { data, options }) =>
+    options['shuffle'] === undefined &&
+    data.targets === undefined &&
+    (await hasRandomOrder(session, data)),
   spreads: ({ storage }) => storage === 'csr',
   needs: estimateBytes,
   state: checkFmState,

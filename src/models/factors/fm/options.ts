@@ -3,7 +3,14 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { validationOption } from '../../core/holdout.ts';
 import type { TrainRequest } from '../../core/model.ts';
-import { choice, dataDependent, flag, integer, number, type OptionValues } from '../../core/options.ts';
+import {
+  choice,
+  dataDependent,
+  flag,
+  integer,
+  number,
+  type OptionValues,
+} from '../../core/options.ts';
 import { countEntries } from '../../core/run.ts';
 import { classWeightOption, weightsOption } from '../../core/sample-weights.ts';
 import { countOutputs } from './stored.ts';
@@ -15,7 +22,11 @@ export const minFmHoldoutRows = 2000;
 const maxReplicatedBytes = 2 ** 29;
 
 export const fmOptions = {
-  task: choice('task type; auto: inferred from the labels', ['auto', 'classification', 'regression']),
+  task: choice('task type; auto: inferred from the labels', [
+    'auto',
+    'classification',
+    'regression',
+  ]),
   rank: integer('number of factors per feature', { default: 16, min: 1, max: 1024 }),
   lambda: number('L2 regularization strength: larger values give a simpler model', {
     default: 1,
@@ -36,17 +47,23 @@ export const fmOptions = {
     flag('standardize numeric features', true),
     'on, except for sparse data with small values',
   ),
-  shuffle: flag('shuffle the rows once; turn off only if they are in random order', true),
+  shuffle: dataDependent(
+    flag('shuffle the rows once', true),
+    'on, except for large data whose labels are in random order',
+  ),
   ...validationOption,
   heldOut: number('validation fraction, used to choose the number of epochs', {
     min: 0,
     max: 0.9,
     defaultText: `0.1; 0 with --passes or fewer than ${minFmHoldoutRows} rows`,
   }),
-  cacheRows: integer("shard the table over the hosts, and cache this many of the others' features", {
-    min: 1,
-    defaultText: 'enough for the batches in flight, if the table exceeds 512 MiB',
-  }),
+  cacheRows: integer(
+    "shard the table over the hosts, and cache this many of the others' features",
+    {
+      min: 1,
+      defaultText: 'enough for the batches in flight, if the table exceeds 512 MiB',
+    },
+  ),
   ...classWeightOption,
   ...weightsOption,
 };
@@ -64,7 +81,8 @@ export const countRowBytes = (data: Samples, { rank }: FmOptions): number =>
   align(4 * countOutputs(data) * (rank + 1), 16);
 
 export const chooseHeldOut = ({ data, passes, validation, options }: FmRequest): number =>
-  options.heldOut ?? ((passes ?? validation) === undefined && data.rows >= minFmHoldoutRows ? 0.1 : 0);
+  options.heldOut ??
+  ((passes ?? validation) === undefined && data.rows >= minFmHoldoutRows ? 0.1 : 0);
 
 /** Undefined if every host has the whole table. */
 export function chooseCacheRows(
