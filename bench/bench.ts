@@ -87,23 +87,30 @@ export type Native = {
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const built = fileURLToPath(new URL('../bench/', import.meta.url));
 
+/** The width of WebAssembly's vectors: the comparison is of code, not of the machine's registers. */
+const simd128Flags = process.arch === 'x64' ? ['-msse4.2'] : [];
+
+/** Compiles bench/native/<name>.c with the system's C compiler. `missing` is the reason if that fails. */
+export function compileNative(name: string, targetFlags: readonly string[] = simd128Flags) {
+  mkdirSync(built, { recursive: true });
+  const [source, output] = [
+    `${root}bench/native/${name}.c`,
+    `${built}${name}${targetFlags.join('')}`,
+  ];
+  const flags = ['-O3', ...targetFlags, '-ffast-math', '-o', output, source, '-lm'];
+  const compiler = spawnSync('cc', flags, { encoding: 'utf8' });
+  if (compiler.status === 0) return { output, missing: undefined };
+  if (!compiler.error) process.stderr.write(compiler.stderr);
+  return { output, missing: compiler.error ? 'no C compiler' : `${name}.c does not compile here` };
+}
+
 /**
- * Compiles bench/native/<name>.c with the system's C compiler. The program prints a line
- * `name nanoseconds checksum` for each of its cases; its arguments are `args`, with `smoke` before
- * them in a smoke run.
+ * A C program that prints a line `name nanoseconds checksum` for each of its cases. Its arguments
+ * are `args`, with `smoke` before them in a smoke run.
  */
 export function native(name: string, args: readonly string[] = []): Native {
-  mkdirSync(built, { recursive: true });
-  const [source, output] = [`${root}bench/native/${name}.c`, `${built}${name}`];
-  // The width of WebAssembly's vectors: the comparison is of code, not of the machine's registers.
-  const width = process.arch === 'x64' ? ['-msse4.2'] : [];
-  const flags = ['-O3', ...width, '-ffast-math', '-o', output, source, '-lm'];
-  const compiler = spawnSync('cc', flags, { encoding: 'utf8' });
-  if (compiler.error || compiler.status !== 0) {
-    if (!compiler.error) process.stderr.write(compiler.stderr);
-    const missing = compiler.error ? 'no C compiler' : `${name}.c does not compile here`;
-    return { missing, run: () => undefined };
-  }
+  const { output, missing } = compileNative(name);
+  if (missing !== undefined) return { missing, run: () => undefined };
   const run = (timings: Timings) => {
     const done = spawnSync(output, [...(smoke ? ['smoke'] : []), ...args], { encoding: 'utf8' });
     if (done.status !== 0) throw new Error(`${name}: ${done.stderr || done.signal}`);
@@ -140,4 +147,13 @@ export function checkAgreement(timings: Timings, tolerance: number): void {
       throw new Error(`${name}: the checksums differ: ${values}`);
     }
   }
+}
+
+/** A failure is printed and fails the benchmark, but the other measurements go on. */
+export async function reportFailure(name: string, measure: () => Promise<void>): Promise<void> {
+  await measure().catch((error: unknown) => {
+    console.log(`FAILED: ${name}\n`);
+    process.stderr.write(`${String(error)}\n`);
+    process.exitCode = 1;
+  });
 }

@@ -8,11 +8,18 @@
 // PERPETUUM_BENCH_REPEATS: runs of each command, default 3. PERPETUUM_BENCH_ROWS selects what is measured
 // (peers/result-cache.ts): `hosts JOB`, `predicted JOB`, `peers`, `small JOB` or `stalls`.
 import type { SimulateDone, TrainDone } from '../src/jobs/job.ts';
-import { whyNoNamespaces, whyNoRates, withNet } from '../test/helpers/namespaces.ts';
-import { digits, smoke, table } from './bench.ts';
+import { digits, reportFailure, smoke, table } from './bench.ts';
 import { built } from './large/hosts.ts';
 import { loadOrMeasure } from './peers/result-cache.ts';
-import { parseDone, runPinned, trainPinned, warmFiles, type HostsRun } from './scale-out/hosts.ts';
+import {
+  canShapeLink,
+  parseDone,
+  runPinned,
+  trainOverLink,
+  trainPinned,
+  warmFiles,
+  type HostsRun,
+} from './scale-out/hosts.ts';
 import {
   boostingTrees,
   largeJobs,
@@ -39,21 +46,6 @@ async function runInTurns<Run extends { readonly wall: number }>(
   return best;
 }
 
-/** A failure is printed and fails the benchmark, but the other measurements go on: they take half an hour. */
-async function reportFailure(name: string, measure: () => Promise<void>): Promise<void> {
-  await measure().catch((error: unknown) => {
-    console.log(`FAILED: ${name}\n`);
-    process.stderr.write(`${String(error)}\n`);
-    process.exitCode = 1;
-  });
-}
-
-const trainOverLink = (args: readonly string[]) =>
-  withNet(2, (hosts) => {
-    for (const host of hosts) host.rate(1000);
-    return trainPinned(2, args, { network: hosts });
-  });
-
 /** Two independent runs on one host each, at the same time. Returns the slower one. */
 async function trainSideBySide(args: readonly string[]): Promise<HostsRun> {
   const [a, b] = await Promise.all([0, 1].map((firstCore) => trainPinned(1, args, { firstCore })));
@@ -71,8 +63,7 @@ type Measured = {
 };
 
 async function measureLargeJobs(): Promise<readonly Measured[]> {
-  const whyNoLink = smoke ? 'a smoke run' : (whyNoNamespaces() ?? whyNoRates());
-  if (whyNoLink !== undefined) console.log(`LEFT OUT: the 1 Gbit/s link (${whyNoLink})\n`);
+  const hasLink = canShapeLink();
   const results: Measured[] = [];
   for (const job of largeJobs.filter(({ name }) => !smoke || name === 'boosting')) {
     const args = listArguments(job);
@@ -86,7 +77,7 @@ async function measureLargeJobs(): Promise<readonly Measured[]> {
           () => trainSideBySide(args),
           () => trainPinned(1, args),
           () => trainPinned(2, args),
-          ...(whyNoLink === undefined ? [() => trainOverLink(args)] : []),
+          ...(hasLink ? [() => trainOverLink(args)] : []),
         ]);
         return {
           one: one!,

@@ -18,17 +18,20 @@ export function write(name: string, value: unknown): void {
   writeFileSync(cachePath(name), JSON.stringify(value, undefined, 1));
 }
 
+/** Whether PERPETUUM_BENCH_ROWS asks to measure the rows of that name. */
+export function isSelected(name: string, isCached: boolean): boolean {
+  const only = process.env['PERPETUUM_BENCH_ROWS'];
+  if (only === undefined) return true;
+  return only === 'missing' ? !isCached : only.split(',').some((part) => name.includes(part));
+}
+
 /** The rows of that name: measured now if they are chosen, otherwise read from the cache. */
 export async function loadOrMeasure<T>(
   name: string,
   make: () => T | Promise<T>,
 ): Promise<T | undefined> {
-  const only = process.env['PERPETUUM_BENCH_ROWS'];
   const before = read<T>(`rows ${name}`);
-  const chosen =
-    only === undefined ||
-    (only === 'missing' ? before === undefined : only.split(',').some((w) => name.includes(w)));
-  if (!chosen) return before;
+  if (!isSelected(name, before !== undefined)) return before;
   process.stderr.write(`${name} …\n`);
   const now = await make();
   write(`rows ${name}`, now);

@@ -126,28 +126,48 @@ const createDocuments =
     };
   };
 
-/** Like Criteo's click logs: 39 one-hot fields, 1.9 million columns in all. */
-const clicks: Generator = (random, file) => {
-  const sizes = Array.from({ length: 39 }, (_, field) => Math.round(8 * 1.335 ** field));
-  const length = sizes.reduce((sum, size) => sum + size);
-  const effects = Float32Array.from({ length }, () => 0.9 * (random.uniform() - 0.5));
-  const columns = new Int32Array(sizes.length);
-  return () => {
-    let [first, logit] = [0, -1.2];
-    sizes.forEach((size, field) => {
-      columns[field] = first + random.zipf(size);
-      logit += effects[columns[field]]!;
-      first += size;
-    });
-    file.integer(random.coin(logit));
-    for (const column of columns)
-      file
-        .text(' ')
-        .integer(column + 1)
-        .text(':1');
-    file.endLine();
+/** The sum, over all pairs of `columns`, of the dot product of their factors. */
+function sumInteractions(factors: Float32Array, rank: number, columns: Int32Array): number {
+  let total = 0;
+  for (let k = 0; k < rank; k++) {
+    for (let i = 0, sum = 0; i < columns.length; i++) {
+      const factor = factors[columns[i]! * rank + k]!;
+      total += sum * factor;
+      sum += factor;
+    }
+  }
+  return total;
+}
+
+/**
+ * Like Criteo's click logs: 39 one-hot fields, 1.9 million columns in all. The true model is a factorization machine, which is
+ * linear at rank 0. A test set has the same true model as the training set, and independent rows.
+ */
+const createClicks =
+  (rank: number, split: 'train' | 'test'): Generator =>
+  (random, file) => {
+    const sizes = Array.from({ length: 39 }, (_, field) => Math.round(8 * 1.335 ** field));
+    const length = sizes.reduce((sum, size) => sum + size);
+    const effects = Float32Array.from({ length }, () => 0.9 * (random.uniform() - 0.5));
+    const factors = new Float32Array(length * rank).map(() => 0.2 * random.normal());
+    const { zipf, coin } = split === 'train' ? random : createRandom(createPrng(2));
+    const columns = new Int32Array(sizes.length);
+    return () => {
+      let [first, logit] = [0, -1.2];
+      sizes.forEach((size, field) => {
+        columns[field] = first + zipf(size);
+        logit += effects[columns[field]]!;
+        first += size;
+      });
+      file.integer(coin(logit + sumInteractions(factors, rank, columns)));
+      for (const column of columns)
+        file
+          .text(' ')
+          .integer(column + 1)
+          .text(':1');
+      file.endLine();
+    };
   };
-};
 
 /** Like HIGGS: 21 measured and 7 derived features, and a boundary that is not linear. */
 const particles: Generator = (random, file) => {
@@ -221,7 +241,9 @@ const corpus: Generator = (random, file) => {
 };
 
 const generators = {
-  'clicks.svm': clicks,
+  'clicks.svm': createClicks(0, 'train'),
+  'pairwise-clicks.svm': createClicks(4, 'train'),
+  'pairwise-clicks-test.svm': createClicks(4, 'test'),
   'news.svm': createDocuments(47_236, 20, 'class'),
   'prices.svm': createDocuments(500_000, 200, 'number'),
   'particles.csv': particles,

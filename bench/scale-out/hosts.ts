@@ -1,5 +1,5 @@
-// Runs a whole training on hosts of one thread, each pinned to a core, and returns its times.
-import { spawn } from 'node:child_process';
+// Runs a whole training on hosts that are pinned to cores, and returns its times.
+import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import {
@@ -17,8 +17,16 @@ import { createServer, type AddressInfo } from 'node:net';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { createPrng } from '../../src/base/prng.ts';
 import type { TrainDone } from '../../src/jobs/job.ts';
-import type { NetHost } from '../../test/helpers/namespaces.ts';
+import {
+  whyNoNamespaces,
+  whyNoRates,
+  withNet,
+  type NetHost,
+} from '../../test/helpers/namespaces.ts';
+import { startSlowProxy } from '../../test/helpers/slow-proxy.ts';
+import { smoke } from '../bench.ts';
 import { built } from '../large/hosts.ts';
 import type { Usage } from '../programs/usage.ts';
 
@@ -29,6 +37,20 @@ export type HostsRun = {
   /** Peak memory by rank. */
   readonly bytes: readonly number[];
   readonly done: TrainDone;
+};
+
+export type HostsOptions = {
+  /** The namespaces of the hosts; by default they use the loopback interface. */
+  readonly network?: readonly NetHost[];
+  readonly firstCore?: number;
+  /** Threads, and cores, of each host; default 1. */
+  readonly threads?: number;
+  /** One-way delay of the links to rank 0 on the loopback interface, added by a proxy in this process. */
+  readonly delayMs?: number;
+  /** Whether the command saves the model; default true. */
+  readonly save?: boolean;
+  /** Receives each host's process, in the order of their ranks. */
+  readonly onSpawn?: (child: ChildProcess) => void;
 };
 
 export async function findFreePort(): Promise<number> {
@@ -50,14 +72,17 @@ export function warmFiles(words: readonly string[]): void {
   }
 }
 
-/** Runs a command on one core, and returns its standard output. @throws if it fails */
+/** Runs a command on `cores` cores from `firstCore` on, and returns its standard output. @throws if it fails */
 export async function runPinned(
-  core: number,
+  firstCore: number,
   command: readonly string[],
   env: NodeJS.ProcessEnv = {},
+  { cores = 1, onSpawn }: { cores?: number; onSpawn?: HostsOptions['onSpawn'] } = {},
 ): Promise<string> {
-  const words = ['-c', String(core % availableParallelism()), ...command];
+  const list = Array.from({ length: cores }, (_, i) => (firstCore + i) % availableParallelism());
+  const words = ['-c', list.join(), ...command];
   const child = spawn('taskset', words, { env: { ...process.env, ...env } });
+  onSpawn?.(child);
   let [out, err] = ['', ''];
   child.stdout.on('data', (chunk) => (out += chunk));
   child.stderr.on('data', (chunk) => (err += chunk));
@@ -75,43 +100,55 @@ const sumUsage = (folder: string, name: keyof Usage) =>
     .map((file) => JSON.parse(readFileSync(join(folder, file), 'utf8')) as Usage)
     .reduce((sum, usage) => sum + usage[name], 0);
 
-/** `network`: the namespaces of the hosts; by default they use the loopback interface. */
+/** `--master` also names the run, so hosts that reach rank 0 at different ports are started as Open MPI starts them. */
+const launcherVariables = (rank: number, hosts: number, port: number) => ({
+  OMPI_COMM_WORLD_RANK: `${rank}`,
+  OMPI_COMM_WORLD_SIZE: `${hosts}`,
+  PMIX_NAMESPACE: `bench-${process.pid}`,
+  MASTER_ADDR: '127.0.0.1',
+  MASTER_PORT: `${port}`,
+});
+
 export async function trainPinned(
   hosts: number,
   args: readonly string[],
-  { network, firstCore = 0 }: { network?: readonly NetHost[]; firstCore?: number } = {},
+  { network, firstCore = 0, threads = 1, delayMs = 0, save = true, onSpawn }: HostsOptions = {},
 ): Promise<HostsRun> {
   process.stderr.write(`${args.join(' ')} on ${hosts}${network ? ', over the link' : ''} …\n`);
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-scale-out-'));
   const usage = Array.from({ length: hosts }, () => mkdtempSync(join(folder, 'usage-')));
   const secret = join(folder, 'secret');
   writeFileSync(secret, randomBytes(32), { mode: 0o600 });
-  const master = `${network?.[0]!.address ?? '127.0.0.1'}:${await findFreePort()}`;
+  const [address, port] = [network?.[0]!.address ?? '127.0.0.1', await findFreePort()];
+  const link = { delayMs, jitterMs: 0, prng: createPrng(1) };
+  const proxy = delayMs > 0 ? await startSlowProxy(port, link) : undefined;
   const node = [
     process.execPath,
     '--import',
     pathToFileURL(built('usage.js')).href,
     built('cli.js'),
   ];
-  const train = [
-    'train',
-    ...args,
-    '--threads',
-    '1',
-    '--out',
-    join(folder, 'model'),
-    '--json',
-    '--quiet',
-  ];
+  const out = save ? ['--out', join(folder, 'model')] : [];
+  const train = ['train', ...args, '--threads', `${threads}`, ...out, '--json', '--quiet'];
   warmFiles(args);
   const startMs = performance.now();
   try {
     const outputs = await Promise.all(
       usage.map((PERPETUUM_BENCH_USAGE, rank) => {
+        const master = `${address}:${port}`;
         const place = ['--host-rank', `${rank}`, '--world-size', `${hosts}`, '--master', master];
-        const options = [...(hosts > 1 ? place : []), ...(network ? ['--secret', secret] : [])];
+        const options = [
+          ...(hosts > 1 && !proxy ? place : []),
+          ...(network ? ['--secret', secret] : []),
+        ];
         const command = [...(network?.[rank]!.within ?? []), ...node, ...train, ...options];
-        return runPinned(firstCore + rank, command, { PERPETUUM_BENCH_USAGE });
+        const env = proxy && launcherVariables(rank, hosts, rank === 0 ? port : proxy.port);
+        return runPinned(
+          firstCore + rank * threads,
+          command,
+          { ...env, PERPETUUM_BENCH_USAGE },
+          { cores: threads, onSpawn },
+        );
       }),
     );
     const wall = (performance.now() - startMs) / 1000;
@@ -119,6 +156,21 @@ export async function trainPinned(
     const sum = (name: keyof Usage) => usage.map((path) => sumUsage(path, name));
     return { wall, cpu: sum('seconds'), bytes: sum('bytes'), done: parseDone(outputs[0]!) };
   } finally {
+    proxy?.close();
     rmSync(folder, { recursive: true });
   }
 }
+
+/** Whether `trainOverLink` can run. Prints the reason if not. */
+export function canShapeLink(): boolean {
+  const reason = smoke ? 'a smoke run' : (whyNoNamespaces() ?? whyNoRates());
+  if (reason !== undefined) console.log(`LEFT OUT: the 1 Gbit/s link (${reason})\n`);
+  return reason === undefined;
+}
+
+/** Trains on two hosts, over a 1 Gbit/s link with TLS between network namespaces. */
+export const trainOverLink = (args: readonly string[], options: HostsOptions = {}) =>
+  withNet(2, (network) => {
+    for (const host of network) host.rate(1000);
+    return trainPinned(2, args, { ...options, network });
+  });

@@ -1,6 +1,7 @@
 // A TCP proxy that holds every chunk back for a while: delay and jitter where the kernel offers no
 // way to shape a link. Bytes stay in order, as TCP keeps them.
 import { connect, createServer, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '../../src/base/prng.ts';
 
 export type SlowProxy = { readonly port: number; chunks(): number; close(): void };
@@ -13,12 +14,10 @@ export function startSlowProxy(targetPort: number, link: SlowLink): Promise<Slow
   let chunks = 0;
   const forward = (from: Socket, to: Socket) => {
     sockets.add(from);
-    let readyMs = 0;
+    let previous = Promise.resolve();
     const later = (act: () => void) => {
-      const wish = performance.now() + link.delayMs + link.prng.uniform() * link.jitterMs;
-      // A timer of the same length is never overtaken, one that is shorter might.
-      readyMs = Math.max(readyMs + 1, wish);
-      setTimeout(act, readyMs - performance.now());
+      const delay = sleep(link.delayMs + link.prng.uniform() * link.jitterMs);
+      previous = Promise.all([previous, delay]).then(act);
     };
     from.setNoDelay(true);
     from.on('data', (chunk: Buffer) => {
