@@ -101,6 +101,17 @@ for (const [model, data, label, options] of [
   });
 }
 
+test('rows on disk: trees on wide sparse rows need less than a byte per cell', async () => {
+  const data = join(folder, 'wide.libsvm');
+  const line = (i: number) => `${i % 2} ${1 + (i % 2) + below(3)}:1 ${5 + below(3000)}:2\n`;
+  writeFileSync(data, Array.from({ length: 4 * rows }, (_, i) => line(i)).join(''));
+  for (const model of ['boosting', 'random-forest']) {
+    const job = { data, options: { trees: 2, depth: 3 } };
+    const { modelHash } = await trainOn(model, job);
+    assert.is((await trainFromFile(model, { ...job, memory: 100e6 })).modelHash, modelHash);
+  }
+});
+
 test('rows on disk: elastic-net finds the optimum with more dense columns than are solved together', async () => {
   const job = { data: amounts, options: { 'working-set': 8, 'lambda-ratio': 0.001 } };
   const inMemory = await trainOn('elastic-net', job);

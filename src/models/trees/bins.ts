@@ -10,6 +10,7 @@ import { sumBy } from '../../base/lists.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { createRowReader, visitRows, type RowReader } from '../../engine/dataset/rows/blocks.ts';
+import { leasedRows } from '../../engine/dataset/rows/file-blocks.ts';
 import { defineProgram, type PushContext, type Setup } from '../../engine/program/program.ts';
 import { stepwise } from '../../engine/program/steps.ts';
 import type { Session } from '../core/model.ts';
@@ -144,7 +145,7 @@ export const treesBins = defineProgram({
   start: (ctx) =>
     createRowReader(ctx, localSamples(ctx.data as Samples), {
       directory: ctx.buffer('directory'),
-      grain: chunkRows,
+      grain: Math.min(chunkRows, leasedRows(ctx.data as Samples, 64)),
     }),
   push: (ctx: Context, phase: number) => phases[phase]!(ctx),
   ...stepwise<BinOptions, number, void>(function* ({ workers, options }) {

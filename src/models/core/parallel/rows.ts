@@ -39,5 +39,5 @@ export function unpackBytes(data: Samples, extra: number): number {
 }
 
 /** True if a list of the nonzero values is smaller than one byte per cell. It is then also faster to sum. */
-export const isMostlyZeros = ({ storage, rows, columns, nonzeros, spill }: Samples): boolean =>
-  storage === 'csr' && spill === undefined && columns < 2 ** 24 && 8 * nonzeros < rows * columns;
+export const isMostlyZeros = ({ storage, rows, columns, nonzeros }: Samples): boolean =>
+  storage === 'csr' && columns < 2 ** 24 && 8 * nonzeros < rows * columns;

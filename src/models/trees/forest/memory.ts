@@ -25,15 +25,28 @@ export type ForestBudget = {
   readonly growers: readonly number[];
 };
 
-/** True if the rows are stored as sparse lists, whose row indices have 24 bits: assembly/trees/sparse-split.ts. */
-export const usesSparseRows = (data: Samples): boolean =>
-  isMostlyZeros(data) && data.rows < 2 ** 24;
+/** Bytes of a thread's copy of sparse rows. */
+export const sparseCopyBytes = ({ rows, columns, nonzeros }: Samples): number =>
+  9 * nonzeros + 16 * columns + 4 * rows;
+
+/**
+ * True if the rows are stored as sparse lists, whose row indices have 24 bits: assembly/trees/sparse-split.ts. Out of
+ * core, the lists and one thread's copy must also be smaller than a byte per cell.
+ */
+export function usesSparseRows(data: Samples): boolean {
+  const { rows, columns, nonzeros, spill } = data;
+  const isSmaller = 4 * nonzeros + sparseCopyBytes(data) < rows * columns;
+  return isMostlyZeros(data) && rows < 2 ** 24 && (spill === undefined || isSmaller);
+}
 
 /** Bytes of a thread's memory for growing trees, which createGrower allocates. */
-function growerBytes(data: Samples): number {
-  const { rows, columns, nonzeros } = data;
-  const sparseBytes = usesSparseRows(data) ? 9 * nonzeros + 16 * columns + 4 * rows : 0;
-  return 36 * rows + sparseBytes + 2 ** 20;
+const growerBytes = (data: Samples): number =>
+  36 * data.rows + (usesSparseRows(data) ? sparseCopyBytes(data) : 0) + 2 ** 20;
+
+/** Out of core, the threads' copies of sparse rows must stay within the job's memory limit. */
+function countMaxGrowers({ host, countFreeBytes }: Session, data: Samples): number {
+  if (!data.spill || !usesSparseRows(data) || !countFreeBytes) return host.threads;
+  return Math.min(host.threads, Math.floor(countFreeBytes() / growerBytes(data)));
 }
 
 /** Bytes that the out-of-bag scores take after the training. */
@@ -52,7 +65,7 @@ export async function agreeOnBudget(
   data: Samples,
   trees: number,
 ): Promise<ForestBudget> {
-  const { arena, threads } = session.host;
+  const [{ arena }, threads] = [session.host, countMaxGrowers(session, data)];
   const localBudget = divideMemory(arena.layout.bytes - arena.mark(), data, trees, threads);
   const all = await collective(session.world, 'forest', (comm) => comm.allGather(localBudget));
   return {

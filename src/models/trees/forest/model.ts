@@ -42,7 +42,7 @@ import { createTargetEncoder, type EncodedColumns } from '../target-encoding/enc
 import { forestGrow, type GrowOptions } from './program.ts';
 import { planBootstrap, type BootstrapPlan } from './draws.ts';
 import { resampleBags, type Bagged } from './out-of-bag.ts';
-import { agreeOnBudget, usesSparseRows } from './memory.ts';
+import { agreeOnBudget, sparseCopyBytes, usesSparseRows } from './memory.ts';
 import { replicateBins } from './replicate.ts';
 import { drawSamples } from './samples.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
@@ -289,8 +289,9 @@ export const randomForest = defineModel({
   needs(estimate) {
     const { data, hosts = 1 } = estimate;
     const binned = binnedBytes(estimate, { width: 1, sparse: usesSparseRows(data) });
+    const copy = data.spill && usesSparseRows(data) ? sparseCopyBytes(data) : 0;
     // Every host bins its own rows, and then gathers those of all hosts.
-    return (hosts > 1 ? binned : 0) + hosts * (binned + data.rows * 33);
+    return (hosts > 1 ? binned : 0) + hosts * (binned + copy + data.rows * 33);
   },
   state: validateStoredTrees,
   axes: () => ({ remap: remapTrees }),
