@@ -68,7 +68,7 @@ export {
 export { parse_csv } from './parse/csv';
 export { image_add, image_add_wide, image_bytes, image_floats } from './parse/images';
 export { date_read } from './parse/dates';
-export { column_from_codes, column_from_values, column_trim } from './parse/columns';
+export { column_from_codes, column_from_values, column_trim, columns_from_matrix } from './parse/columns';
 export { csr_check, rows_import } from './parse/matrices';
 export { text_lines, table_split } from './parse/split';
 export { table_words, table_encode } from './parse/encode';

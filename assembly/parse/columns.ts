@@ -100,6 +100,31 @@ export function column_from_values(n: i32, areDates: i32, x: usize): i32 {
 }
 
 /**
+ * Turns n rows of a row-major matrix x into columns of numbers. `size`: bytes of a value, 4 or 8. Fields whose byte in
+ * `selected` is 0 are skipped.
+ *
+ *   lines   the rows of x to take: see findLine
+ *   empty   an entry with the empty text, which is the dictionary of all these columns
+ *   cells   8 n bytes for each selected field, rounded up to 16
+ */
+export function columns_from_matrix(
+  n: i32, fields: i32, size: i32, x: usize, lines: usize, selected: usize, empty: usize, columns: usize, cells: usize,
+): void {
+  const rowBytes = <usize>(fields * size);
+  for (const end = selected + <usize>fields; selected < end; selected++, x += <usize>size, columns += COLUMN_BYTES) {
+    if (load<u8>(selected) == 0) continue;
+    for (let row = 0; row < n; row++) {
+      const at = x + <usize>findLine(lines, row) * rowBytes;
+      store<f64>(cells + (<usize>row << 3), size == 4 ? <f64>load<f32>(at) : load<f64>(at));
+    }
+    const entries = i32(column_from_values(n, 0, cells) > 0);
+    v128.store(columns, i32x4(<i32>cells, <i32>empty, entries, NUMBER_VALUES));
+    store<u32>(columns, 0, 16);
+    cells += <usize>(n + 1 & -2) << 3;
+  }
+}
+
+/**
  * Turns n dictionary codes (i32) into cells, with entries from 1 on in order of first use. Returns the number of these
  * entries, whose codes replace the first codes. The code −1 gives entry 0, or with hasValues = 1 keeps its cell.
  *

@@ -30,6 +30,34 @@ onEveryBuild(
   },
 );
 
+onEveryBuild('table: selected rows and fields of a matrix become columns', (lab) => {
+  for (const Type of [Float32Array, Float64Array]) {
+    const x = lab.output(Type.of(1, 2, 3, 4, 5, 6, 7, 8, Infinity, 10, 11, 12));
+    const [rows, selected] = [
+      lab.output(Int32Array.of(0, 2, 3)),
+      lab.output(Uint8Array.of(1, 0, 1)),
+    ];
+    const [columns, cells] = [lab.output(zeros(96)), lab.output(zeros(64))];
+    lab.kernels.columns_from_matrix(
+      3,
+      3,
+      Type.BYTES_PER_ELEMENT,
+      x,
+      rows,
+      selected,
+      8,
+      columns,
+      cells,
+    );
+    const describe = (field: number) => {
+      const [at = 0, , entries, type] = lab.i32(columns + 32 * field, 4);
+      return [type, entries, ...(at === 0 ? [] : lab.f64(at >>> 0, 3))].join();
+    };
+    assert.equal([0, 1, 2].map(describe), ['1,0,1,7,10', '0,0', '1,1,3,NaN,12']);
+    lab.check('matrix');
+  }
+});
+
 onEveryBuild('table: typed values become cells, and texts are trimmed', (lab) => {
   const x = lab.output(Float64Array.of(-43_200_000, Infinity, 9e15, -0));
   assert.is(lab.kernels.column_from_values(3, 1, x), 2);

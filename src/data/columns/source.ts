@@ -55,10 +55,18 @@ export type ColumnFile = Pick<TypedSource, 'names' | 'keepsWrappers' | 'knownCol
   readonly purpose?: string | undefined;
 };
 
+/** A table that is stored as a row-major matrix of floats. */
+export type FloatMatrix = {
+  readonly type: 'f32' | 'f64';
+  /** Fills `into` with the rows from `first` on. */
+  copyRows(first: number, into: Uint8Array): void;
+};
+
 export type ColumnReader = {
   /** Column names for the header; undefined if the table has none. */
   readonly headings: readonly string[] | undefined;
   readonly width: number;
+  readonly matrix?: FloatMatrix | undefined;
   /** False for an array that is read as images or labels. */
   isTable(arrays: IdxArrays | undefined): boolean;
   describe(): Omit<TypedTable, 'format'>;

@@ -5,12 +5,11 @@ import { limits } from '../../base/limits.ts';
 import { findIndices } from '../../base/lists.ts';
 import type { DateColumn, StringColumn } from '../columns/batch.ts';
 import { readColumnCell } from '../columns/cells.ts';
-import { readFields, withColumnReader, type FieldRows } from '../columns/read.ts';
+import { withColumnReader } from '../columns/read.ts';
 import {
   buildColumn,
   encodeKeys,
   formatColumn,
-  sliceColumn,
   takeRows,
   toUtf8,
   type SimpleColumn,
@@ -24,7 +23,8 @@ import { fieldNeed } from './needs.ts';
 import type { ColumnRules } from './rules.ts';
 import { createCellSegmenter } from './segment-words.ts';
 import { isCancelled } from './stream.ts';
-import { createOutputAllocator } from './thread.ts';
+import { callParseKernel, createOutputAllocator } from './thread.ts';
+import { mayBeCode, readBatches, type BatchSlice, type TypedBatch } from './typed-batches.ts';
 import { isZeroWeight } from './zero-weights.ts';
 
 type Job = Omit<LineBatch, 'begin' | 'end'> & { readonly rules: ColumnRules };
@@ -56,14 +56,13 @@ const spellDates = ({ values, isInstant }: DateColumn, codes: readonly string[])
 
 /** Gives a column a type that the pass allows. */
 function adaptColumn(column: SimpleColumn, need: number, codes: readonly string[]): SimpleColumn {
-  const mayBeCode = (need & fieldNeed.spelled) !== 0 && codes.length > 0;
   if (column.type === 'dates') {
     if (!(need & fieldNeed.dates)) return formatColumn(column);
-    const hasDateCode = mayBeCode && codes.some((code) => /^\d{4}-/.test(code));
+    const hasDateCode = mayBeCode(need, codes) && codes.some((code) => /^\d{4}-/.test(code));
     return hasDateCode ? spellDates(column, codes) : column;
   }
   if (!(need & fieldNeed.numbers)) return formatColumn(column);
-  return mayBeCode ? spellCodes(column, codes) : column;
+  return mayBeCode(need, codes) ? spellCodes(column, codes) : column;
 }
 
 /** Copies an ASCII text without line breaks. Returns false for any other text. */
@@ -159,7 +158,7 @@ function stageColumn(job: Job, column: SimpleColumn, field: number, to: ColumnPl
 }
 
 /** Stages some rows; undefined if their texts do not fit. `lines`: the line of each row, unless each line is one. */
-function stageRows(job: Job, { rows, fields }: FieldRows, lines: Int32Array | undefined) {
+function stageRows(job: Job, { rows, fields, matrix }: BatchSlice, lines: Int32Array | undefined) {
   const { thread } = job;
   const allocate = createOutputAllocator(thread);
   const columns = allocate(fields.length * COLUMN_BYTES);
@@ -167,48 +166,59 @@ function stageRows(job: Job, { rows, fields }: FieldRows, lines: Int32Array | un
   const room = { at: begin, wordBytes: 0, end: thread.textEnd - TEXT_MARGIN };
   thread.arena.wipe(columns, fields.length * COLUMN_BYTES);
   thread.arena.u8.fill(LINE_FEED, thread.text, begin);
-  for (const [field, cells] of fields.entries()) {
+  const linesAt = lines === undefined ? 0 : allocate(rows * 4);
+  if (lines !== undefined) thread.arena.i32.set(lines, linesAt / 4);
+  // The matrix comes first, because `stageCodes` overwrites it.
+  if (matrix !== undefined) {
+    const { BYTES_PER_ELEMENT: size, byteOffset: x } = matrix.values;
+    const [selected, empty] = [allocate(fields.length), allocate(8)];
+    thread.arena.u8.set(matrix.selected, selected);
+    thread.u32.fill(begin - 1, empty / 4, empty / 4 + 2);
+    const cells = allocate(matrix.count * (rows + 1) * 8);
+    const source = { n: rows, fields: fields.length, size, x, lines: linesAt, selected };
+    callParseKernel(thread, 'columns_from_matrix', { ...source, empty, columns, cells });
+  }
+  for (let field = 0; field < fields.length; field++) {
+    const cells = fields[field];
     if (cells === undefined) continue;
     const column = columns + field * COLUMN_BYTES;
     const to = { column, cells: allocate(rows * 8), entries: allocate((rows + 1) * 8), room };
     if (!stageColumn(job, cells, field, to)) return undefined;
   }
   if (rows > 1 && room.wordBytes > limits.chunkBytes) return undefined;
-  const linesAt = lines === undefined ? 0 : allocate(rows * 4);
-  if (lines !== undefined) thread.arena.i32.set(lines, linesAt / 4);
   const wordBytes = Math.min(room.wordBytes, 2 * limits.chunkBytes);
   return { ...job, begin, end: room.at, rows, columns, lines: linesAt, wordBytes, allocate };
 }
 
 /** Leaves out the rows whose weight is 0. */
-function dropZeroWeights(batch: FieldRows, weights: SimpleColumn | undefined) {
+function dropZeroWeights(batch: BatchSlice, weights: SimpleColumn | undefined) {
   if (weights === undefined) return { batch, lines: undefined };
   const isKept = (_: unknown, row: number) => !isZeroWeight(readColumnCell(weights, row));
   const lines = Int32Array.from(findIndices(Array.from({ length: batch.rows }), isKept));
   const fields = batch.fields.map((field) => field && takeRows(field, lines));
-  return { batch: { rows: lines.length, fields }, lines };
+  return { batch: { ...batch, rows: lines.length, fields }, lines };
 }
 
 /** Runs a pass over a batch, in parts that fit the scratch. */
-function feedBatch(job: Job, { rows, fields }: FieldRows, pass: TablePass): void {
+function feedBatch(job: Job, source: TypedBatch, pass: TablePass): void {
+  const { rows } = source;
   const { thread, rules, done } = job;
   const { needs, codes, weightField = -1 } = rules;
-  const rowBytes = Math.max(pass.rowBytes, CODE_ROW_BYTES);
+  const rowBytes = Math.max(pass.rowBytes, source.rowBytes, CODE_ROW_BYTES);
   const wordBytes = hasWords(rules) ? limits.chunkBytes : 0;
   const fitting = countFittingRows(thread, rules, { ...pass, rowBytes }, wordBytes);
   let step = Math.ceil(rows / Math.ceil(rows / fitting));
   for (let first = 0; first < rows && done.violation === undefined;) {
     const last = Math.min(first + step, rows);
-    const slices = fields.map((field) => field && sliceColumn(field, first, last));
-    const adapted = slices.map((slice, field) =>
-      needs[field] === 0 ? undefined : adaptColumn(slice!, needs[field]!, codes),
+    const slice = source.slice(first, last);
+    const fields = slice.fields.map((column, field) =>
+      column && needs[field] !== 0 ? adaptColumn(column, needs[field]!, codes) : undefined,
     );
-    const part = { rows: last - first, fields: adapted };
-    const { batch, lines } = dropZeroWeights(part, slices[weightField]);
+    const { batch, lines } = dropZeroWeights({ ...slice, fields }, slice.fields[weightField]);
     const staged = stageRows(job, batch, lines);
     if (staged !== undefined) {
       if (staged.rows > 0) pass.run(staged);
-      locateViolation(job, slices);
+      locateViolation(job, source, first);
       done.lines += last - first;
       first = last;
     } else if (step > 1) step = Math.ceil(step / 2);
@@ -217,20 +227,20 @@ function feedBatch(job: Job, { rows, fields }: FieldRows, pass: TablePass): void
 }
 
 /** Gives a violation the number of its field as its column, and its cell as its text. */
-function locateViolation({ done }: Job, fields: FieldRows['fields']): void {
+function locateViolation({ done }: Job, source: TypedBatch, first: number): void {
   if (done.violation === undefined) return;
   const { field, line } = done.violation;
-  const found = formatPlainCell(readColumnCell(fields[field]!, line - done.lines), '.').trim();
+  const cell = source.readCell(first + line - done.lines, field);
+  const found = formatPlainCell(readColumnCell(cell, 0), '.').trim();
   done.violation = { ...done.violation, column: field + 1, found: found || ',' };
 }
 
 /** Runs a pass over the chunk of a typed table that the task names. */
 export function feedTyped(job: Job, pass: TablePass): Promise<void> {
-  const { rules, done } = job;
+  const { done } = job;
   const { path, text, typed, control } = job.task.source;
-  const isUsed = (field: number) => rules.needs[field] !== 0 || field === rules.weightField;
   return withColumnReader({ path: typed!.name, place: text ?? path }, typed!, async (reader) => {
-    for await (const batch of readFields(reader, typed!, isUsed)) {
+    for await (const batch of readBatches(job, reader, typed!)) {
       if (isCancelled(control)) done.violation = createViolation(done, parseErrorCode.stopped);
       else feedBatch(job, batch, pass);
       if (done.violation !== undefined) return;

@@ -67,11 +67,16 @@ function encodeBatch(batch: StagedBatch, rules: TableRules): void {
   done.bytesOnly &&= state.bytesOnly;
   done.notes |= state.notes;
   done.rows += state.rows;
-  const tallies = readTallies(thread, buffers.tallies, rules.records, done.lines);
+  // Plain numbers need no tallies, which can be as large as a batch of a wide table.
+  const records = rules.gaps === 'plain' ? 0 : rules.records;
+  const tallies = readTallies(thread, buffers.tallies, records, done.lines);
   if (state.rows === 0 && !hasCells(tallies)) return;
   const groups = rules.groups ? buffers.ids + rows * 8 : 0;
   const output = { ...buffers, names: rules.ids ? buffers.ids : 0, groups };
-  done.pieces.push({ ...storeBlock(batch, output, state.rows, state.entries), tallies });
+  done.pieces.push({
+    ...storeBlock(batch, output, state.rows, state.entries),
+    ...(records > 0 && { tallies }),
+  });
 }
 
 export function createEncodingPass(rules: TableRules): TablePass {

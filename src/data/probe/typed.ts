@@ -8,10 +8,11 @@ import { readColumnCell } from '../columns/cells.ts';
 import { readFields, withColumnReader } from '../columns/read.ts';
 import type { ColumnReader, RowChunk, TypedTable } from '../columns/source.ts';
 import { formatCsvRow } from '../convert/tables/cells.ts';
+import { sampleColumn } from '../offsets/fit.ts';
 import type { ExcerptTask, TypedProbeTask } from '../tasks.ts';
 import { probeCsv } from './csv.ts';
 import type { FileHead } from './head.ts';
-import type { Probe } from './shapes.ts';
+import type { CsvShape, Probe } from './shapes.ts';
 
 /** The sample has these rows, as far as they fit the bytes that a probe reads of a text file. */
 const [HEAD_ROWS, TAIL_ROWS] = [200, 32];
@@ -68,7 +69,7 @@ async function sampleLines(reader: ColumnReader, table: TypedTable, header: read
   const rows = table.chunks.at(-1)?.last ?? 0;
   const head = [...header];
   let [bytes, bytesMax, hasTotals] = [header[0]?.length ?? 0, HEAD_BYTES, false];
-  const first = { first: 0, last: HEAD_ROWS };
+  const first = { first: 0, last: Math.min(HEAD_ROWS, Math.ceil(WIDE_HEAD_BYTES / reader.width)) };
   for await (const { line, hasStrings } of formatRows(reader, table, first)) {
     bytes += line.length;
     const isFirst = head.length === header.length;
@@ -101,6 +102,31 @@ function findRowAt({ head, tail, rows }: Sample, headerLines: number, at: number
   let end = 0;
   const line = [...head, ...tail].findIndex(({ length }) => (end += length) > at);
   return line < head.length ? line - headerLines : rows - (head.length + tail.length - line);
+}
+
+/** In the head of a wide table, which has fewer rows than this, some columns are narrow by chance. */
+const NARROW_ROWS = 10;
+
+/** Keeps the narrow columns that stay so in more rows. Any of them costs a pass over all cells. */
+async function confirmNarrow(
+  reader: ColumnReader,
+  { chunks, sources }: TypedTable,
+  narrow: CsvShape['narrow'] = [],
+) {
+  const samples = new Map(narrow.map(({ field }) => [field, [] as number[]]));
+  if (samples.size === 0) return narrow;
+  for (const chunk of clipChunks(chunks, { first: 0, last: NARROW_ROWS })) {
+    for await (const { fields } of readFields(reader, { sources, chunk }, (i) => samples.has(i))) {
+      for (const [field, values] of samples) {
+        const column = fields[field]!;
+        if (column.type === 'numbers') values.push(...column.values.filter(Number.isFinite));
+      }
+    }
+  }
+  return narrow.filter(({ field }) => {
+    const values = samples.get(field)!;
+    return values.length === 0 || sampleColumn(values.length, (row) => values[row]!) !== undefined;
+  });
 }
 
 function describeBatches({ batches }: NonNullable<TypedProbeTask['table']>) {
@@ -141,13 +167,17 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
       if (layout !== undefined && mayConvert) return null;
       const first = dataLine - 1 - header.length;
       const last = endsAt === undefined ? sample.rows : findRowAt(sample, header.length, endsAt);
+      const confirmed = !sample.isWhole &&
+        sample.head.length < NARROW_ROWS && {
+          narrow: await confirmNarrow(reader, table, shape.narrow),
+        };
       return {
         path,
         bytes: given === undefined ? withBytes(place, ({ size }) => size) : table.textBytes,
         format: 'csv',
         dataAt: 0,
         dataLine,
-        shape: { ...shape, comment: 0 },
+        shape: { ...shape, ...confirmed, comment: 0 },
         typed: { ...table, chunks: clipChunks(table.chunks, { first, last }) },
       };
     },

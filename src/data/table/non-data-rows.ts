@@ -30,6 +30,11 @@ function findTotal(column: ColumnStats, decimal: ',' | '.'): number | undefined 
   return distinct > DISTINCT && (!isPlain || column.last === largest) ? largest : undefined;
 }
 
+function addLabels(sum: number, labels: ArrayLike<number>): number {
+  for (let i = 0; i < labels.length; i++) sum += labels[i]!;
+  return sum;
+}
+
 /**
  * True if the last label of a plain table is the sum of all others (a total), or equals the mean (as in a constant
  * column). Both cases need the full examination.
@@ -42,7 +47,7 @@ export async function hasSuspiciousLastLabel(
   const maybeYield = createYielder();
   for (const block of blocks) {
     const labels = viewLabels(session.arena, block);
-    for (const label of labels) sum += label;
+    sum = addLabels(sum, labels);
     last = labels.at(-1) ?? last;
     await maybeYield(block.rows);
   }

@@ -25,6 +25,7 @@ export const readerArguments = {
   parse_csv: ['text', 'end', 'state', 'delimiter', 'columns', 'labelColumn', 'keep', 'stride', 'rowsMax', 'labelsMax', 'labelBytesMax', 'labels', 'numeric', 'target', 'x', 'exact'],
   date_read: ['p', 'end', 'forms', 'state'],
   column_from_values: ['n', 'areDates', 'x'],
+  columns_from_matrix: ['n', 'fields', 'size', 'x', 'lines', 'selected', 'empty', 'columns', 'cells'],
   column_from_codes: ['n', 'hasValues', 'codes', 'slotCount', 'slots', 'cells'],
   column_trim: ['n', 'entries'],
   rows_import: ['rows', 'columns', 'size', 'from', 'to', 'allowsNaN'],

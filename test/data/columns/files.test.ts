@@ -6,6 +6,8 @@ import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import type { SamplesOptions } from '../../../src/data/load/sample-options.ts';
 import type { LoaderPool } from '../../../src/data/loader-pool.ts';
+import { createNpy } from '../../helpers/archives.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import { captureLoadError, loadPlainSamples, put, toDenseRows } from '../../helpers/loading.ts';
 import {
   assertShares,
@@ -154,6 +156,54 @@ test('npy: a lone array in either order gives what its CSV file gives, without a
     const file = Buffer.concat([start, Buffer.from(Float32Array.from(cells).buffer)]);
     assert.equal(await load([file]), await load([text.split('\n', count).join('\n')]));
   }
+});
+
+test('NumPy: a row-major matrix of floats loads like a column-major one', async () => {
+  const [rows, width] = [61, 5];
+  const plain = (i: number, j: number) =>
+    [((i * 37) % 101) / 4, i % 3, -(i % 7), (i * 5) % 11, i % 2][j]!;
+  const gaps = (i: number, j: number) =>
+    j === 0 && i % 20 === 9 ? [NaN, Infinity][(i % 3) % 2]! : plain(i, j);
+  const sets: readonly SamplesOptions[] = [
+    {},
+    { label: '3', labels: 'number' },
+    { rowColumns: { weights: '1' }, table: { drop: ['2'] } },
+    { table: { missingValues: [6], categorical: ['1'] } },
+    { table: { missing: 'error' } },
+  ];
+  for (const [type, Type] of [
+    ["'<f4'", Float32Array],
+    ["'<f8'", Float64Array],
+  ] as const) {
+    for (const cell of [plain, gaps]) {
+      const byRow = upTo(rows * width).map((k) => cell(Math.floor(k / width), k % width));
+      const byColumn = upTo(rows * width).map((k) => cell(k % rows, Math.floor(k / rows)));
+      for (const options of sets) {
+        const read = (cells: number[]) =>
+          load(
+            [createNpy(type, [rows, width], new Type(cells), cells === byColumn)],
+            options,
+          ).catch(String);
+        const found = await read(byRow);
+        assert.is(found, await read(byColumn));
+        assert.is(found.startsWith('{'), cell === plain || options !== sets.at(-1), found);
+      }
+    }
+  }
+});
+
+test('NumPy: in a wide matrix, two close first values do not give a column an offset', async () => {
+  const [rows, width, { uniform }] = [12, 20_000, createTestPrng(1)];
+  const cells = new Float64Array(rows * width).map(() => uniform());
+  for (let i = 0; i < rows; i++)
+    cells.set([0.5 + (i < 2 ? i * 1e-5 : (-1) ** i * (i >> 1)), 1.7e9 + 9 * uniform()], i * width);
+  const { samples } = await loadFiles([createNpy("'<f8'", [rows, width], cells)], {
+    labels: 'none',
+  });
+  assert.equal(
+    samples.schema!.features.filter((feature) => 'offset' in feature).map(({ at }) => at),
+    [1],
+  );
 });
 
 test.run();

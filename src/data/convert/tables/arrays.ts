@@ -22,12 +22,19 @@ const isIdx = ({ shape }: NumpyArray, arrays: IdxArrays | undefined) =>
 /** Opens a .npy file as typed columns. */
 export function openNpy(path: string, file: ByteReader): ColumnReader {
   const array = readNumpyArray(path, file);
-  const { shape, names, width, dataAt } = array;
+  const { shape, names, width, dataAt, floatType } = array;
   const [rows = 0] = shape;
   const step = countBatchRows(width);
   return {
     headings: names.length > 0 ? names : undefined,
     width,
+    matrix: floatType && {
+      type: floatType,
+      copyRows(first, into) {
+        const copied = file.copy(into, array.locateRows({ first, last: rows }).first);
+        if (copied < into.length) throw new RangeError('it is truncated');
+      },
+    },
     isTable: (arrays) =>
       !isIdx(array, arrays) &&
       rows * width > 0 &&

@@ -17,6 +17,8 @@ export type NumpyArray = {
   readonly names: readonly string[];
   /** Offset of the data, if it can be used as is: row-major u8 or little-endian f32. */
   readonly raw?: { readonly at: number; readonly floats: boolean };
+  /** The type of the cells, if they are row-major little-endian floats. */
+  readonly floatType?: 'f32' | 'f64' | undefined;
   /** Number of cells in a row, and the offset of the data. */
   readonly width: number;
   readonly dataAt: number;
@@ -226,6 +228,11 @@ const nativeTypes: Readonly<Record<string, new (buffer: ArrayBuffer) => ArrayLik
   '|u1': Uint8Array,
 };
 
+const floatTypes: Readonly<Record<string, NumpyArray['floatType']>> = {
+  '<f4': 'f32',
+  '<f8': 'f64',
+};
+
 /** The columns share one buffer: in a wide table, allocating each would take longer than filling it. */
 function gatherColumns(
   elements: ReturnType<typeof readElements>,
@@ -266,6 +273,7 @@ export function readNumpyArray(path: string, bytes: ArrayBytes): NumpyArray {
     shape,
     names: fields.map(({ name }) => name).filter((name) => name !== ''),
     ...(isRaw && isByRow && { raw: { at: start, floats: descr === '<f4' } }),
+    floatType: isByRow && typeof descr === 'string' ? floatTypes[descr] : undefined,
     width: offsets.length * cells.length,
     dataAt: start,
     locateRows: ({ first, last }) =>
