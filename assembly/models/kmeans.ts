@@ -1,5 +1,5 @@
 // K-means on rows with few nonzero values; kmeans-dense.ts is faster for others. In all distances, column j is scaled
-// by a factor s_j.
+// by a factor s_j. kmeans_assign takes the address 0 for factors of 1, which saves half of its gathers.
 //
 //   ‖s (x − c)‖² = ‖s x‖² + ‖s c‖² − 2 Σ_j s_j² x_j c_j
 //
@@ -37,6 +37,12 @@ export function kmeans_weights(K: i32, d: i32, rowBytes: usize, s: usize, centre
   }
 }
 
+// @ts-ignore: decorator
+@inline
+function loadScale(s: usize, j: usize): f32 {
+  return s ? load<f32>(s + (j << 2)) : 1;
+}
+
 /** ‖s (x − c)‖² for centre k: the sum over the row's columns, plus the rest of the centre's norm. */
 function measureDistance64(n: i32, columns: usize, values: usize, d: i32, s: usize, w: usize, rowBytes: usize, k: i32): f32 {
   const centre = w + (<usize>k << 2);
@@ -45,7 +51,7 @@ function measureDistance64(n: i32, columns: usize, values: usize, d: i32, s: usi
   for (const end = columns + (<usize>n << 2); columns < end; columns += 4, values += 4) {
     const j = <usize>load<u32>(columns);
     const pair = f32x4.sub(v128.load32_splat(centre + j * rowBytes), v128.load32_zero(values));
-    const scaled = f64x2.mul(f64x2.promote_low_f32x4(pair), f64x2.promote_low_f32x4(v128.load32_splat(s + (j << 2))));
+    const scaled = f64x2.mul(f64x2.promote_low_f32x4(pair), f64x2.promote_low_f32x4(f32x4.splat(loadScale(s, j))));
     sums = f64x2.add(sums, f64x2.mul(scaled, scaled));
   }
   const rest = load<f64>(w + <usize>(d + 1) * rowBytes + (<usize>k << 3)) - f64x2.extract_lane(sums, 1);
@@ -62,17 +68,23 @@ function gather4(columns: usize, base: usize, stride: usize): v128 {
   return v128.load_lane<u32>(base + <usize>load<u32>(columns, 12) * stride, x, 3);
 }
 
+// @ts-ignore: decorator
+@inline
+function gatherScales(columns: usize, s: usize): v128 {
+  return s ? gather4(columns, s, 4) : f32x4.splat(1);
+}
+
 /** Like measureDistance64, but in f32 unless that cancels. */
 function measureDistance(n: i32, columns: usize, values: usize, d: i32, s: usize, w: usize, rowBytes: usize, k: i32): f32 {
   const centre = w + (<usize>k << 2), norm = load<f32>(centre + <usize>d * rowBytes);
   let sums = f32x4.splat(0), at: usize = 0;
   for (; at < <usize>(n & -4) << 2; at += 16) {
-    const scales = gather4(columns + at, s, 4), c = gather4(columns + at, centre, rowBytes), x = v128.load(values + at);
+    const scales = gatherScales(columns + at, s), c = gather4(columns + at, centre, rowBytes), x = v128.load(values + at);
     sums = f32x4.add(sums, f32x4.mul(f32x4.mul(scales, x), f32x4.mul(scales, f32x4.sub(x, f32x4.add(c, c)))));
   }
   let distance = norm + hsum(sums);
   for (; at < <usize>n << 2; at += 4) {
-    const j = <usize>load<u32>(columns + at), scale = load<f32>(s + (j << 2)), x = load<f32>(values + at);
+    const j = <usize>load<u32>(columns + at), scale = loadScale(s, j), x = load<f32>(values + at);
     distance += scale * x * (scale * (x - 2 * load<f32>(centre + j * rowBytes)));
   }
   return norm < 2 * distance ? distance : measureDistance64(n, columns, values, d, s, w, rowBytes, k);
@@ -85,13 +97,13 @@ function boundDistances(
   const factors = out + rowBytes, norms = w + <usize>d * rowBytes;
   let sums = f32x4.splat(0);
   for (let at: usize = 0; at < <usize>(n & -4) << 2; at += 16) {
-    const scales = gather4(columns + at, s, 4), x = f32x4.mul(scales, v128.load(values + at));
+    const scales = gatherScales(columns + at, s), x = f32x4.mul(scales, v128.load(values + at));
     v128.store(factors + at, f32x4.mul(scales, x));
     sums = f32x4.add(sums, f32x4.mul(x, x));
   }
   let norm = hsum(sums);
   for (let at = <usize>(n & -4) << 2; at < <usize>n << 2; at += 4) {
-    const scale = load<f32>(s + (<usize>load<u32>(columns + at) << 2)), x = scale * load<f32>(values + at);
+    const scale = loadScale(s, load<u32>(columns + at)), x = scale * load<f32>(values + at);
     store<f32>(factors + at, scale * x);
     norm += x * x;
   }

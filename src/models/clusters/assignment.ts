@@ -9,7 +9,7 @@ import { unpackBytes } from '../core/parallel/rows.ts';
 import { callKernel, f32, f64, i32, u8, viewRecord } from '../core/solver/buffers.ts';
 import type { RowMasses } from '../core/solver/draw-rows.ts';
 import { selectBatch, type Batch } from '../core/solver/partition.ts';
-import { Solver, type Steps } from '../core/solver/solver.ts';
+import { defineState, Solver, type Steps } from '../core/solver/solver.ts';
 import { assignWorkBytes, maxCentreGroups, packedCentreBytes } from '../core/work-sizes.ts';
 import { sumCluster } from './sparse-sums.ts';
 
@@ -135,6 +135,13 @@ function packCentres(ctx: Driver, centres: Float32Array, args: AssignArgs): void
   else ctx.kernels.kmeans_weights(K, d, paddedBytes(K), s, centres.byteOffset, packed.byteOffset);
 }
 
+/** The address of the column scales, or 0 if all are 1. */
+const getScales = defineState(({ arena, options, shape }: typeof solver.Worker) => {
+  const [at] = options.places;
+  const scales = arena.f32.subarray(at / 4, at / 4 + shape.columns);
+  return { at: scales.every((scale) => scale === 1) ? 0 : at };
+});
+
 function searchRows(
   ctx: typeof solver.Worker,
   rows: typeof solver.Partition,
@@ -144,7 +151,7 @@ function searchRows(
   const operands = {
     K,
     groups: countGroups(ctx.shape, args),
-    s: ctx.options.places[0],
+    s: getScales(ctx).at,
     packed,
     w: packed,
     rowBytes: paddedBytes(K),

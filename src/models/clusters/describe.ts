@@ -29,9 +29,24 @@ function computeOverallMean(
 ) {
   const weights = centres.map((_, k) => sizes?.[k] ?? 1);
   const totalWeight = weights.reduce((sum, x) => sum + x, 0) || 1;
-  return Float64Array.from(centres[0] ?? [], (_, column) =>
-    centres.reduce((sum, centre, k) => sum + (weights[k]! * centre[column]!) / totalWeight, 0),
-  );
+  const mean = new Float64Array(centres[0]?.length ?? 0);
+  centres.forEach((centre, k) => {
+    for (let j = 0; j < mean.length; j++) mean[j]! += (weights[k]! * centre[j]!) / totalWeight;
+  });
+  return mean;
+}
+
+/** For each column: the sum of the centres' squared distances from the mean, and the largest distance. */
+function measureSpread(centres: readonly Float32Array[], mean: Float64Array) {
+  const [squares, largest] = [new Float64Array(mean.length), new Float64Array(mean.length)];
+  centres.forEach((centre) => {
+    for (let j = 0; j < mean.length; j++) {
+      const distance = Math.abs(centre[j]! - mean[j]!);
+      squares[j]! += distance * distance;
+      largest[j] = Math.max(largest[j]!, distance);
+    }
+  });
+  return { squares, largest };
 }
 
 /** Keeps the `maxFieldsShown` fields with the highest score, in their original order. */
@@ -40,10 +55,11 @@ function selectTopFields(
   score: (field: Field) => number,
 ): readonly Field[] {
   if (fields.length <= maxFieldsShown) return fields;
-  const scores = new Map(fields.map((field) => [field, score(field)]));
-  const best = [...fields].sort((a, b) => scores.get(b)! - scores.get(a)!).slice(0, maxFieldsShown);
-  const selected = new Set(best);
-  return fields.filter((field) => selected.has(field));
+  const scores = new Float64Array(fields.map(score));
+  const best = scores.toSorted().subarray(-maxFieldsShown);
+  const cutoff = best[0]!;
+  let ties = best.lastIndexOf(cutoff) + 1;
+  return fields.filter((_, i) => scores[i]! > cutoff || (scores[i] === cutoff && ties-- > 0));
 }
 
 /** Maximum number of columns shown per centre. The columns in which clusters differ most are kept. */
@@ -68,22 +84,18 @@ export function describeClusters(
     flatCentres.subarray(k * features, (k + 1) * features),
   );
   const mean = computeOverallMean(centres, sizes);
-  const getDeviation = (column: number) =>
-    seen?.deviations[column] ??
-    Math.sqrt(
-      centres.reduce((sum, centre) => sum + (centre[column]! - mean[column]!) ** 2, 0) /
-        centres.length,
-    );
+  const { squares, largest } = measureSpread(centres, mean);
+  const standardize = (column: number, distance: number) => {
+    const deviation = seen?.deviations[column] ?? Math.sqrt(squares[column]! / centres.length);
+    return deviation > 0 ? distance / deviation : 0;
+  };
   /** The largest distance of a field's columns from the mean, in standard deviations. */
   const computeZScore = ({ columns }: Field, centre: Float32Array) =>
     columns
-      .map((column) => {
-        const deviation = getDeviation(column);
-        return deviation > 0 ? (centre[column]! - mean[column]!) / deviation : 0;
-      })
+      .map((column) => standardize(column, centre[column]! - mean[column]!))
       .reduce((max, x) => (Math.abs(x) > Math.abs(max) ? x : max), 0);
-  const maxAbsZScore = (field: Field) =>
-    centres.reduce((max, centre) => Math.max(max, Math.abs(computeZScore(field, centre))), 0);
+  const maxAbsZScore = ({ columns }: Field) =>
+    columns.reduce((max, column) => Math.max(max, standardize(column, largest[column]!)), 0);
   const fields = selectTopFields(listFields(facts, false), maxAbsZScore);
   return centres.slice(0, maxClusters).map((centre, cluster) => ({
     cluster,
