@@ -64,6 +64,17 @@ test('neighbours: of points at equal distances one row and many take the same', 
   );
 });
 
+test('neighbours: each of many rows is its own nearest point, copied or in place', async () => {
+  const random = createPrng(12);
+  const X = Array.from({ length: 20_000 }, () => [1, 2, 3, 4].map((j) => j * random.uniform()));
+  const y = X.map(() => random.below(1000));
+  for (const standardize of [false, true]) {
+    const options = { threads: 1, neighbours: 1, votes: 'equal', standardize } as const;
+    const found = await (await new NeighboursRegressor(options).fit(X, y)).predict(X);
+    assert.ok(y.every((label, i) => Math.abs(found[i]! - label) < 1e-3));
+  }
+});
+
 test('neighbours: a category counts as much as it differs', async () => {
   const rows = Array.from({ length: 400 }, () => {
     const [city, size] = [['Oslo', 'Rome', 'Bonn'][prng.below(3)]!, prng.uniform()];

@@ -172,6 +172,15 @@ type StoreInput = {
   readonly before: number;
 };
 
+/** True if the rows need no copy: they are one unpadded matrix, which the scaling does not change. */
+function areRowsPoints({ f32 }: Arena, data: Samples, { centres, scales }: Scaling): boolean {
+  const { storage, stride, columns, scale, blocks, spill } = data;
+  const isFilled = (at: number, value: number) =>
+    f32.subarray(at / 4, at / 4 + columns).every((x) => x === value);
+  const isMatrix = storage === 'f32' && stride === columns && blocks.length === 1 && !spill;
+  return isMatrix && scale === 1 && isFilled(centres, 0) && isFilled(scales, 1);
+}
+
 /** Stores rows as dense points, in one tensor. */
 async function storeDensePoints(
   session: Session,
@@ -180,11 +189,12 @@ async function storeDensePoints(
 ) {
   const { arena } = session.host;
   const { rows, columns } = data;
+  const isTargetsOnly = from === undefined && areRowsPoints(arena, data, scaling);
   const run = await runLocal(session, appendPointsProgram, {
     data,
-    options: { ...scaling, before },
+    options: { ...scaling, before, isTargetsOnly },
   });
-  const points = bufferAddress(run, 'points');
+  const points = isTargetsOnly ? data.blocks[0]!.x : bufferAddress(run, 'points');
   if (from !== undefined) {
     const existing = tensorAddress(from, 'points');
     arena.copy(points, existing, before * columns * 4);

@@ -81,9 +81,30 @@ export function createRowReader(
   };
 }
 
+/** Rows that a visitor indexes at once. */
+const indexedRows = 1 << 14;
+
+function createMemoryVisitor(
+  tools: KernelContext & { poll(): void },
+  data: Samples,
+  grain: number,
+): RowVisitor {
+  const blockRows = grain * Math.ceil(indexedRows / grain);
+  const at = tools.arena.allocate(Math.min(blockRows, data.rows) * 16);
+  return ({ first: begin, last: end }, use) => {
+    for (let first = begin; first < end; first += grain) {
+      tools.poll();
+      const entry = (first - begin) % blockRows;
+      if (entry === 0)
+        writeRowIndex(tools, data, { first, last: Math.min(end, first + blockRows) }, at);
+      use({ first, last: Math.min(end, first + grain), directory: at + entry * 16 });
+    }
+  };
+}
+
 /**
  * Returns a per-thread row visitor for single-pass programs. It calls `use` with the rows of a range in order, `grain`
- * at a time. Rows from a file overwrite the rows of the previous visit.
+ * at a time. A block is valid only during its call.
  */
 export function createRowVisitor(
   tools: KernelContext & { poll(): void },
@@ -91,15 +112,9 @@ export function createRowVisitor(
   grain: number,
 ): RowVisitor {
   const diskReader = data.spill && createRowReader(tools, data, { directory: 0, grain });
-  const createMemoryReader = (range: Range): RowReader => {
-    const entries = range.last - range.first;
-    const directory = tools.arena.allocate(entries * 16) - range.first * 16;
-    const rows = createRowReader(tools, data, { directory, grain });
-    rows.open(range);
-    return rows;
-  };
+  if (diskReader === undefined) return createMemoryVisitor(tools, data, grain);
   return (range, use) =>
-    visitRows(diskReader ?? createMemoryReader(range), range, (block) => {
+    visitRows(diskReader, range, (block) => {
       tools.poll();
       use(block);
     });

@@ -3,13 +3,14 @@
 //
 //   file     │ numbers of a parsed block │ … │            lease       some rows of one or more of them, their row index
 //   memory   rowStart, target of all rows
+import { assert } from '../../../base/assert.ts';
 import { align } from '../../memory/address.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { SampleBlock, SampleFile, Samples } from '../dataset.ts';
 import { withSpill, type SpillIo } from '../spill/file.ts';
 import { toFileOffset, isInFile } from '../spill/locations.ts';
 import { sliceSamples } from './slice.ts';
-import { writeRowIndex, storageCode, type KernelContext } from './row-index.ts';
+import { indexBlocks, storageCode, type KernelContext } from './row-index.ts';
 import { createBufferPool, overAllocation, type PooledBuffer } from './buffer-pool.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { maxBy } from '../../../base/lists.ts';
@@ -142,6 +143,7 @@ export function createBlockCopier(
 ) {
   const { arena, kernels } = tools;
   const layout = { ...data, ...scaled };
+  const handle = { ...spillFile, mode: 'read' } as const;
   /** True if a block is in memory and needs no conversion, so that it can be used in place. */
   const isReady = ({ x, index }: SampleBlock) =>
     (scaled ?? numbered) === undefined && !isInFile(layout.storage === 'csr' ? index : x);
@@ -154,13 +156,13 @@ export function createBlockCopier(
   };
   return {
     copiedBytes,
-    /** Trims blocks to a range. `covering`: the whole data set, or just the blocks that cover the range. */
-    slice: (covering: Pick<Samples, 'blocks' | 'first'>, range: Range) =>
-      sliceSamples(arena, { ...layout, ...covering }, range),
+    /** Trims blocks to a range: those of the whole data set, or just those that cover the range. */
+    slice: ({ blocks, first }: Pick<Samples, 'blocks' | 'first'>, range: Range) =>
+      sliceSamples(arena, { storage: layout.storage, stride: layout.stride, blocks, first }, range),
     /** Copies blocks to memory, starting at address `from`. */
     copy(parts: readonly SampleBlock[], from: number): readonly SampleBlock[] {
       let at = from;
-      return withSpill(arena, { ...spillFile, mode: 'read' }, (file) =>
+      return withSpill(arena, handle, (file) =>
         parts.map((part) => {
           if (isReady(part)) return part;
           const block = loadBlock(arena, file, planCopy(arena, layout, part, at));
@@ -207,8 +209,9 @@ export function createFileBlockSource(
         leased.set(i, buffer);
         // The buffer holds the row index first, then the rows.
         const blocks = copier.copy(parts, buffer.at + entries);
-        writeRowIndex(tools, { ...data, blocks, first: range.first }, range, buffer.at);
-        return { ...range, directory: buffer.at };
+        const end = indexBlocks(tools.kernels, data, blocks, buffer.at);
+        assert(end === buffer.at + entries, 'the rows lie on this host');
+        return { first: range.first, last: range.last, directory: buffer.at };
       },
       release(i) {
         pool.release(leased.get(i)!);

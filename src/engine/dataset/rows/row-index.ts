@@ -3,7 +3,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { Kernels } from '../../memory/signatures.ts';
-import type { Samples, Storage } from '../dataset.ts';
+import type { SampleBlock, Samples, Storage } from '../dataset.ts';
 import { sliceSamples } from './slice.ts';
 
 /** The code by which kernels identify each storage type. */
@@ -19,7 +19,22 @@ export type KernelContext = { readonly arena: Arena; readonly kernels: Kernels }
 /** `count` entries of 16 bytes at `at`. */
 export type RowIndex = { readonly at: number; readonly count: number };
 
-/** Writes the entries of rows [first, last) to `at`, block by block. The rows lie on this host. */
+/** Writes the entries of all rows of some blocks to `at`. Returns their end. */
+export function indexBlocks(
+  kernels: Kernels,
+  { storage, stride }: Pick<Samples, 'stride' | 'storage'>,
+  blocks: readonly SampleBlock[],
+  at: number,
+): number {
+  const strideBytes = stride * (storage === 'u8' ? 1 : 4);
+  return blocks.reduce((out, { rows, rowStart, index, value, x, target }) => {
+    if (storage === 'csr') kernels.directory_csr(rows, rowStart, index, value, target, out);
+    else kernels.directory_dense(rows, strideBytes, x, target, out);
+    return out + rows * 16;
+  }, at);
+}
+
+/** Writes the entries of rows [first, last) to `at`. The rows lie on this host. */
 export function writeRowIndex(
   { arena, kernels }: KernelContext,
   data: Pick<Samples, 'blocks' | 'first' | 'stride' | 'storage'>,
@@ -27,14 +42,7 @@ export function writeRowIndex(
   at: number,
 ): RowIndex {
   const count = range.last - range.first;
-  const strideBytes = data.stride * (data.storage === 'u8' ? 1 : 4);
-  let out = at;
-  for (const { rows, rowStart, index, value, x, target } of sliceSamples(arena, data, range)) {
-    if (data.storage === 'csr') {
-      kernels.directory_csr(rows, rowStart, index, value, target, out);
-    } else kernels.directory_dense(rows, strideBytes, x, target, out);
-    out += rows * 16;
-  }
-  assert(out === at + count * 16, 'the rows lie on this host');
+  const end = indexBlocks(kernels, data, sliceSamples(arena, data, range), at);
+  assert(end === at + count * 16, 'the rows lie on this host');
   return { at, count };
 }

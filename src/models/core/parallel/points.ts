@@ -46,6 +46,8 @@ export function visitChunks(
 type AppendOptions = Scaling & {
   /** Number of points that come before these rows. */
   readonly before: number;
+  /** True if the rows already are the points. */
+  readonly isTargetsOnly?: boolean;
 };
 
 type AppendState = { readonly work: number; readonly visit: RowVisitor };
@@ -55,10 +57,10 @@ export const appendPointsProgram = defineProgram<AppendOptions, PartitionWork, A
   name: 'neighbours-place',
   tables: () => [],
   clocks: () => 1,
-  buffers({ data, options: { before } }) {
+  buffers({ data, options: { before, isTargetsOnly } }) {
     const { rows, columns } = data as Samples;
     return [
-      { name: 'points', bytes: (before + rows) * columns * 4 },
+      { name: 'points', bytes: isTargetsOnly ? 0 : (before + rows) * columns * 4 },
       { name: 'targets', bytes: (before + rows) * 4 },
     ];
   },
@@ -71,7 +73,8 @@ export const appendPointsProgram = defineProgram<AppendOptions, PartitionWork, A
     const { columns } = ctx.data as Samples;
     visitChunks(ctx, partition, ({ first, count, directory }) => {
       const point = ctx.options.before + first;
-      scaleRows(ctx, { count, directory, to: ctx.buffer('points') + point * columns * 4 });
+      if (!ctx.options.isTargetsOnly)
+        scaleRows(ctx, { count, directory, to: ctx.buffer('points') + point * columns * 4 });
       const targets = ctx.buffer('targets') / 4 + point;
       for (let i = 0; i < count; i++) i32[targets + i] = i32[directory / 4 + 4 * i + 3]!;
     });

@@ -22,6 +22,10 @@ export type Partition<PerRow> = Range & {
   scan(visit: (chunk: Chunk<PerRow>) => void, range?: Range): void;
 };
 
+/** Default rows of a chunk. Spilled rows are read a chunk at a time, so wide ones get fewer: about 4 MiB. */
+export const countChunkRows = ({ storage, columns }: Samples): number =>
+  storage === 'csr' ? 512 : Math.min(512, 64 * Math.ceil(2 ** 14 / columns));
+
 /** Mini-batch `part` of `parts`. Default: all rows. */
 export type Batch = { readonly part?: number; readonly parts?: number };
 

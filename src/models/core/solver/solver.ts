@@ -29,7 +29,7 @@ import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import { assignPartitions, rangeItems } from '../parallel/phases.ts';
 import { unpackBytes } from '../parallel/rows.ts';
 import { allocateArray, u8, type Arrays, type Layout, type TypedArray } from './buffers.ts';
-import { createPartition, type Partition } from './partition.ts';
+import { countChunkRows, createPartition, type Partition } from './partition.ts';
 import {
   elementBytes,
   type PartialSum,
@@ -72,7 +72,7 @@ type Definition<Options, Shape, Shared, Local, PerRow> = {
   perRow?(shape: Shape): PerRow;
   /** Names of the sharded states, which have a piece for each partition. */
   readonly pieces?: readonly string[];
-  /** Rows per kernel call: about a millisecond of work. Default 512. */
+  /** Rows per kernel call: about a millisecond of work. Default: `countChunkRows`. */
   chunkRows?(shape: Shape): number;
   /** Bytes of a worker's `work`. Default: enough to unpack a row. */
   workBytes?(shape: Shape): number;
@@ -203,7 +203,7 @@ export class Solver<
 
   #extendWorker(ctx: PushContext<Options, unknown>) {
     const { data, shape, perRow } = this.#plan(ctx);
-    const grain = this.#definition.chunkRows?.(shape) ?? 512;
+    const grain = this.#definition.chunkRows?.(shape) ?? countChunkRows(data);
     const length = this.#definition.workBytes?.(shape) ?? unpackBytes(data, 0);
     const worker = Object.assign(this.#extend(ctx), {
       reader: createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain }),
