@@ -48,7 +48,7 @@ export const limits = {
   tablesMax: 32,
   /** Size up to which a push's delta log grows. */
   deltaBytesMax: 1024 * MiB,
-  /** Prefetch hints of one worker that are under way. */
+  /** Prefetch hints of one worker that are under way, and clocks that an exact prefetch looks ahead. */
   prefetchesMax: 16,
   /** Bytes of the description of a table that is created during a run. */
   createdTableBytes: 2048,

@@ -7,7 +7,7 @@ import { createReceiver, type RowRequestMessage } from '../runtime/messages.ts';
 import type { Network, Packet } from '../transport/network.ts';
 import { openRingReader } from '../memory/ring.ts';
 import type { ActorContext } from '../runtime/context.ts';
-import { isEager } from '../runtime/freshness-gate.ts';
+import { isEager } from '../runtime/remote-rows.ts';
 import type { ClusterPlan } from '../runtime/plan.ts';
 import type { MailboxReplayLog } from '../runtime/record/mailbox-log.ts';
 import type { StateMachines } from './machines.ts';
@@ -54,8 +54,8 @@ export function createNodeWithPorts(
       openRingReader(actor.arena, ringAddress(actor.arena.layout, worker, 'reports')),
     ),
   );
-  /** Ids of the prefetches in flight. */
-  const prefetches = new Set<number>();
+  /** The counter of each prefetch in flight, by request id. */
+  const prefetches = new Map<number, number>();
   const node = new ServerNode(
     {
       run: cluster.run,
@@ -82,7 +82,8 @@ export function createNodeWithPorts(
         // A request id encodes its worker: see takeRequests.
         grant(id) {
           const worker = id % limits.workersMax;
-          if (prefetches.delete(id)) control.endPrefetch(worker);
+          const pending = prefetches.get(id)!;
+          if (prefetches.delete(id)) Atomics.sub(actor.arena.i32, pending, 1);
           else control.grant(worker);
         },
       },
@@ -92,9 +93,9 @@ export function createNodeWithPorts(
   const takeRequests = (onRequest: (request: RowRequest, worker: number) => void) => {
     requestRings.forEach((ring, worker) => {
       for (let message = ring.take(); message !== undefined; message = ring.take()) {
-        const { id: sequence, at, count, isPrefetch, ...request } = message;
+        const { id: sequence, at, count, pending, ...request } = message;
         const id = sequence * limits.workersMax + worker;
-        if (isPrefetch) prefetches.add(id);
+        if (pending !== undefined) prefetches.set(id, pending);
         const rows = count < 0 ? undefined : actor.arena.i32.slice(at / 4, at / 4 + count);
         onRequest({ ...request, id, rows }, worker);
       }

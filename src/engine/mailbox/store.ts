@@ -27,7 +27,7 @@ import { getStaging, listRows } from '../parameter-server/wire/writer.ts';
 import { packLog, packValues } from '../parameter-server/wire/values.ts';
 import { createCacheLookup, createFoldContext, type ActorContext } from '../runtime/context.ts';
 import { adoptTables, openTableDirectory } from '../runtime/created-tables.ts';
-import { isOnDemand } from '../runtime/freshness-gate.ts';
+import { isOnDemand } from '../runtime/remote-rows.ts';
 import { hasOptimizer } from '../parameter-server/optimizers.ts';
 import { selectRows } from '../parameter-server/row-lists.ts';
 import type { ShardTable } from '../parameter-server/shard.ts';

@@ -69,7 +69,7 @@ export const controlLine = {
   pushed: 144,
   /** First of `actorsMax` lines: activity of an actor, and how often it made progress. */
   state: 224,
-  /** First of `actorsMax` lines: number of granted row requests of worker a. Cell 1: its pending prefetches. Then `lockCells`. */
+  /** First of `actorsMax` lines: number of granted row requests of worker a. Then `lockCells`. */
   granted: 304,
   /** First of `limits.tablesMax` lines: clocks of the other hosts that reads of a table see. */
   tableClocks: 384,

@@ -279,10 +279,6 @@ function createRequestCounters(i32: Int32Array) {
     /** Number of a worker's row requests that have been answered, in any order. */
     granted: (worker: number) => Atomics.load(i32, wordIndex(granted, worker)),
     grant: (worker: number) => void Atomics.add(i32, wordIndex(granted, worker), 1),
-    /** Number of a worker's pending prefetches. */
-    prefetching: (worker: number) => Atomics.load(i32, wordIndex(granted, worker, 1)),
-    beginPrefetch: (worker: number) => void Atomics.add(i32, wordIndex(granted, worker, 1), 1),
-    endPrefetch: (worker: number) => void Atomics.sub(i32, wordIndex(granted, worker, 1), 1),
   };
 }
 

@@ -2,8 +2,6 @@
 // other hosts, three things must be fresh: the clocks of this host's workers, this host's own rows, and its cached
 // rows of other hosts. A row is requested through the mailbox if it is not cached, or if it is too old and its
 // owner does not send updates eagerly.
-import { SystemError } from '../../base/errors.ts';
-import { limits } from '../../base/limits.ts';
 import { ringAddress } from '../memory/layout.ts';
 import { createSender, type RowRequestMessage } from './messages.ts';
 import { openRingWriter } from '../memory/ring.ts';
@@ -16,7 +14,8 @@ import {
 } from '../parameter-server/freshness.ts';
 import type { RequestDecision } from './record/worker-log.ts';
 import { checkRows } from '../parameter-server/read-copies.ts';
-import { anyAge, createRemoteRows } from './remote-rows.ts';
+import { createPrefetcher, type Prefetcher } from './prefetcher.ts';
+import { anyAge, createRemoteRows, isEager, isOnDemand, requiredRowClock } from './remote-rows.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';
 import { createSetup, type ProgramActorContext } from './context.ts';
@@ -30,8 +29,7 @@ export type Gate = {
   /** Asks other hosts for missing declared rows; `isAnswered` returns true when all have arrived. */
   request(clock: number, reads: Reads): void;
   isAnswered(): boolean;
-  /** Asks for rows that pushes from `clock` on will read, without waiting. */
-  prefetch(clock: number, reads: Reads): void;
+  readonly prefetch: Prefetcher['prefetch'];
   /** How many of the slowest writer's clocks a push would see if it read these rows without waiting. */
   visibleClock(reads: Reads): number;
   /** The same for the remote rows of a table, if they are sent on request: each then has its own age. */
@@ -43,18 +41,6 @@ export type Gate = {
   /** Reports the times of a clock, for an adaptive bound. */
   recordClockTimes(clock: number, times: ClockTimes): void;
 };
-
-/**
- * True if values are sent when clocks advance, rather than on request. In lock-step that is always so: every clock
- * ends when all hosts have all values.
- */
-export function isEager({ policy, lockStep }: RunPlan): boolean {
-  return lockStep || policy.consistency !== 'ssp';
-}
-
-/** True if a host gets a row of `table` only when it asks for that row. */
-export const isOnDemand = (plan: RunPlan, { access }: TablePlan): boolean =>
-  access === 'rows' && (plan.exactPrefetch || !isEager(plan));
 
 const noRows: DeclaredRows = { at: 0, count: 0 };
 
@@ -82,7 +68,10 @@ function createRequester({ arena, control, thread }: ProgramActorContext) {
   return {
     offer,
     /** Requests rows for a later push, without waiting for them. */
-    enqueue,
+    send(request: Omit<RowRequestMessage, 'id'>): void {
+      enqueue(request);
+      offer();
+    },
     /** Requests rows that the next push waits for. */
     enqueueAwaited(request: Omit<RowRequestMessage, 'id'>): void {
       awaited += 1;
@@ -105,10 +94,6 @@ function createBarrierTest(actor: ProgramActorContext, setup: ReturnType<typeof 
     return last.is || clock === first;
   };
 }
-
-/** Number of clocks whose updates a cached row must have. 0 if owners send eagerly: a cached row then stays fresh. */
-const requiredRowClock = (plan: RunPlan, table: TablePlan, required: number) =>
-  isOnDemand(plan, table) ? Math.max(0, required) : 0;
 
 /** The bound of a push: its table's bound, or a tighter one with adaptive staleness or at a barrier. */
 function createStalenessBound(
@@ -211,48 +196,8 @@ function createFetch(
   };
 }
 
-/** Asks for the rows that later pushes read, without waiting for them. */
-function createPrefetch(
-  actor: ProgramActorContext,
-  { bound, requester }: Requests,
-): Gate['prefetch'] {
-  const { plan, control, thread } = actor;
-  const remote = createRemoteRows(actor);
-  // An exact prefetch stands in for eager updates, so it also refreshes rows that are within the bound.
-  const refreshesAll = plan.exactPrefetch && isEager(plan);
-  let issued = 0;
-  return (clock, reads) => {
-    if (control.prefetching(thread) === 0) {
-      remote.release();
-      issued = 0;
-    }
-    for (const [name, rows] of Object.entries(reads)) {
-      const table = plan.tables.find((candidate) => candidate.name === name);
-      if (table?.access !== 'rows') {
-        const rule = 'prefetch() names rows of tables with access "rows"';
-        throw new SystemError('ERR_PROGRAM', `${rule}, got table "${name}"`);
-      }
-      checkRows(actor, table, rows, 'prefetch');
-      if (plan.cluster === undefined || (!plan.exactPrefetch && issued >= limits.prefetchesMax))
-        continue;
-      issued += 1;
-      const required = requiredClock(bound.resolve(table.policy, clock), clock);
-      const stale = remote.selectStale(
-        table,
-        rows,
-        refreshesAll ? anyAge : requiredRowClock(plan, table, required),
-      );
-      const missing = remote.pinSome(table, stale);
-      if (missing.count === 0) continue;
-      control.beginPrefetch(thread);
-      requester.enqueue({ table: table.id, ...missing, required, isPrefetch: true });
-    }
-    requester.offer();
-  };
-}
-
 export function createGate(actor: ProgramActorContext): Gate {
-  const { plan, control, program, thread } = actor;
+  const { plan, control, program } = actor;
   const { cluster } = plan;
   const currentPolicy = () => readPolicy(plan.tables, plan.policy);
   const requester = createRequester(actor);
@@ -260,6 +205,10 @@ export function createGate(actor: ProgramActorContext): Gate {
   const inStep = program.inStep?.(setup) ?? false;
   const isBarrier = createBarrierTest(actor, setup);
   const bound = createStalenessBound(actor, currentPolicy(), isBarrier);
+  const { prefetch, hasArrived } = createPrefetcher(actor, {
+    findRequired: ({ policy }, clock) => requiredClock(bound.resolve(policy, clock), clock),
+    send: requester.send,
+  });
   const fetchedClock = (table: TablePlan, reads: Reads) =>
     isOnDemand(plan, table) ? findOldestClock(actor, table, reads) : undefined;
 
@@ -274,7 +223,7 @@ export function createGate(actor: ProgramActorContext): Gate {
       if (inStep && control.minClock() < clock) return false;
       if (cluster === undefined) return true;
       requester.offer();
-      if (plan.exactPrefetch && control.prefetching(thread) > 0) return false;
+      if (!hasArrived(clock)) return false;
       if (!isFresh(tightest, control.shardClock())) return false;
       return (
         !isEager(plan) ||
@@ -283,7 +232,7 @@ export function createGate(actor: ProgramActorContext): Gate {
     },
     ...createFetch(actor, { bound, requester }),
     isAnswered: requester.isAnswered,
-    prefetch: createPrefetch(actor, { bound, requester }),
+    prefetch,
     fetchedClock,
     visibleClock(reads) {
       if (cluster === undefined) return control.minClock();

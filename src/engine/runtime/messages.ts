@@ -91,8 +91,8 @@ export type RowRequestMessage = {
   /** −1: all rows of the table. */
   readonly count: number;
   readonly required: number;
-  /** Absent if the worker waits for these rows. */
-  readonly isPrefetch?: true;
+  /** For a prefetch: index of an i32 to decrement when the rows have arrived. Absent if the worker waits for them. */
+  readonly pending?: number;
 };
 
 export type Event =

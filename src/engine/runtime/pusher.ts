@@ -117,9 +117,9 @@ export function createPusher(actor: ProgramActorContext, sendEarly?: SendEarly):
       const reads = requireSync(program.reads?.(ctx, work), 'reads') ?? {};
       prepared = { log, reads };
       gate.request(slot.clock, reads);
-      const isNeedless = plan.exactPrefetch && plan.cluster === undefined;
-      const prefetched = isNeedless ? undefined : program.prefetch?.(ctx, work);
-      if (prefetched !== undefined) gate.prefetch(slot.clock + 1, prefetched);
+      gate.prefetch(slot.clock, (clock) =>
+        program.prefetch?.(ctx, clock === slot.clock ? work : { ...slot, clock }),
+      );
     },
     push(work, stage = 0, count = 1) {
       assert(prepared !== undefined, 'a push was prepared');

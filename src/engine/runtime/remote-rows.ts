@@ -3,7 +3,23 @@ import { createReusableBuffer, type BufferAllocator } from '../memory/arena.ts';
 import { directoryPosition, type RowCache } from '../parameter-server/row-cache.ts';
 import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';
 import { createCacheLookup, type ActorContext } from './context.ts';
-import { findOwnedRows } from './plan.ts';
+import { findOwnedRows, type RunPlan } from './plan.ts';
+
+/**
+ * True if values are sent when clocks advance, rather than on request. In lock-step that is always so: every clock
+ * ends when all hosts have all values.
+ */
+export function isEager({ policy, lockStep }: RunPlan): boolean {
+  return lockStep || policy.consistency !== 'ssp';
+}
+
+/** True if a host gets a row of `table` only when it asks for that row. */
+export const isOnDemand = (plan: RunPlan, { access }: TablePlan): boolean =>
+  access === 'rows' && (plan.exactPrefetch || !isEager(plan));
+
+/** Number of clocks whose updates a cached row must have. 0 if owners send eagerly: a cached row then stays fresh. */
+export const requiredRowClock = (plan: RunPlan, table: TablePlan, required: number) =>
+  isOnDemand(plan, table) ? Math.max(0, required) : 0;
 
 /** As the `required` clock, selects rows of any age. */
 export const anyAge = 0x7fff_ffff;
@@ -45,15 +61,15 @@ export function createRemoteRows(actor: ActorContext) {
       withDirectory(() => cache.claim(remote, remote.at));
       pinned.push({ cache, slots: remote });
     },
-    /** Pins and returns the first of these remote rows. Half of the cache is left for rows that are needed now. */
-    pinSome(table: TablePlan, { at, count }: DeclaredRows): DeclaredRows {
+    /** Pins and returns the first of these remote rows, until a `share` of the cache is pinned. */
+    pinSome(table: TablePlan, { at, count }: DeclaredRows, share: number): DeclaredRows {
       const cache = caches()[table.id]?.cache;
       if (!cache?.evicts) return { at, count };
       const held = pinned.reduce(
         (sum, pin) => sum + (pin.cache === cache ? pin.slots.count : 0),
         0,
       );
-      const quota = Math.floor(table.cache!.slots / 2 / plan.workers) - held;
+      const quota = Math.floor(table.cache!.slots * share) - held;
       const slots = allocate(count);
       const claimed = withDirectory(() =>
         cache.tryClaim({ at, count: Math.min(count, quota) }, slots),

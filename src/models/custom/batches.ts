@@ -94,11 +94,11 @@ function createBatchBuilder(source: Source) {
 
 type Built = { readonly batch: Batch; readonly buffer: BufferAllocator };
 
-/** The batches of a worker. It holds the current one, and at most one more for each partition. */
+/** The batches of a worker. It holds the current one, and those that were prefetched. */
 export function createBatches(source: Source) {
   const buildBatch = createBatchBuilder(source);
   const free: BufferAllocator[] = [];
-  const upcoming = new Map<number, Built>();
+  const upcoming = new Map<number, Built[]>();
   let current: Built | undefined;
   const build = (rows: Range): Built => {
     const buffer = free.pop() ?? createReusableBuffer(source.arena);
@@ -109,14 +109,13 @@ export function createBatches(source: Source) {
     /** Begins a push of `partition`. */
     begin(partition: number, rows: Range): Batch {
       if (current) free.push(current.buffer);
-      current = upcoming.get(partition) ?? build(rows);
-      upcoming.delete(partition);
+      current = upcoming.get(partition)?.shift() ?? build(rows);
       return current.batch;
     },
-    /** Builds the batch of the partition's next push. */
+    /** Builds the batch of the partition's first push that has none yet. */
     prepareNext(partition: number, rows: Range): Batch {
       const built = build(rows);
-      upcoming.set(partition, built);
+      upcoming.set(partition, [...(upcoming.get(partition) ?? []), built]);
       return built.batch;
     },
   };
