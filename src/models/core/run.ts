@@ -90,7 +90,7 @@ export function countEntries(data: Dataset): number {
 const entryNs = 4;
 
 /** Number of workers to use on this host. `stepNs`: the duration of a step on a single thread. */
-export function countRunWorkers({ host, world, byWork }: Session, stepNs: number): number {
+function countRunWorkers({ host, world, byWork }: Session, stepNs: number): number {
   return byWork === true && world.size === 1
     ? chooseWorkerCount(stepNs, host.threads)
     : host.threads;

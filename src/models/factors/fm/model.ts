@@ -16,6 +16,7 @@ import {
   countRowBytes,
   defaultPasses,
   fmOptions,
+  trainsSerially,
   type FmOptions,
 } from './options.ts';
 import { predictFm } from './predict.ts';
@@ -69,6 +70,7 @@ export const fm = defineModel({
     options['shuffle'] === undefined &&
     data.targets === undefined &&
     (await hasRandomOrder(session, data)),
+  cutBy: (data, options) => (trainsSerially(data, options) ? 1 : undefined),
   spreads: ({ storage }) => storage === 'csr',
   needs: estimateBytes,
   state: checkFmState,

@@ -1,4 +1,5 @@
 // The options of fm, and the defaults that follow from the size of the data.
+import { chooseWorkersForShortSteps } from '../../../base/threads.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { validationOption } from '../../core/holdout.ts';
@@ -79,6 +80,18 @@ export const countBatchEntries = (data: Samples, options: FmOptions): number =>
 
 export const countRowBytes = (data: Samples, { rank }: FmOptions): number =>
   align(4 * countOutputs(data) * (rank + 1), 16);
+
+/** A row takes about 100 ns, and 1 ns for each byte of its embeddings. */
+export function countUsefulWorkers(data: Samples, options: FmOptions, threads: number): number {
+  const rows = chooseBatchSize(data, options);
+  const stepNs = 100 * rows + countBatchEntries(data, options) * countRowBytes(data, options);
+  return chooseWorkersForShortSteps({ steps: (defaultPasses * data.rows) / rows, stepNs }, threads);
+}
+
+/** True if the default batches are too small to share among workers. */
+export const trainsSerially = (data: Samples, options: FmOptions): boolean =>
+  (options.batchSize ?? options.cacheRows) === undefined &&
+  countUsefulWorkers(data, options, 2) === 1;
 
 export const chooseHeldOut = ({ data, passes, validation, options }: FmRequest): number =>
   options.heldOut ??

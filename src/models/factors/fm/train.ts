@@ -11,7 +11,7 @@ import type { FitResult } from '../../core/fit-result.ts';
 import { planHoldout } from '../../core/inner-splits.ts';
 import { requireClasses, resolveTask } from '../../core/labels.ts';
 import type { Session, Tensor } from '../../core/model.ts';
-import { countRunWorkers, hasEndedEarly, run } from '../../core/run.ts';
+import { hasEndedEarly, run } from '../../core/run.ts';
 import { weightOf } from '../../core/sample-weights.ts';
 import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
 import { createTableReader, denseTensor } from '../../custom/trained-tables.ts';
@@ -22,8 +22,8 @@ import {
   chooseBatchSize,
   chooseCacheRows,
   chooseHeldOut,
-  countBatchEntries,
-  countRowBytes,
+  countUsefulWorkers,
+  trainsSerially,
   defaultPasses,
   type FmRequest,
 } from './options.ts';
@@ -64,11 +64,11 @@ async function chooseSettings(
 
 /** Bulk-synchronous results depend on the partitions, so their number is fixed. Otherwise one per worker is fastest. */
 function chooseParallelism(session: Session, { data, options, policy, partitions }: FmRequest) {
-  const { world } = session;
-  const workers = countRunWorkers(
-    session,
-    countBatchEntries(data, options) * countRowBytes(data, options),
-  );
+  const { host, world, byWork } = session;
+  if (world.size === 1 && partitions === undefined && trainsSerially(data, options))
+    return { workers: 1, partitions: 1 };
+  const threads = byWork === true ? countUsefulWorkers(data, options, host.threads) : host.threads;
+  const workers = Math.min(partitions ?? Infinity, threads);
   const perWorker = world.size === 1 ? workers : sumBy(world.threads, Number);
   const loaded = defaultPartitionCount(world);
   // Hosts have loaded whole partitions, which can only be merged evenly.
