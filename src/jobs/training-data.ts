@@ -95,7 +95,14 @@ export async function readTrainingData(
     host,
     hooks,
     world,
-    partitions: job.partitions ?? defaultPartitionCount(world, model.partitions),
+    partitions:
+      job.partitions ??
+      defaultPartitionCount(
+        world,
+        model.prefersPartitionPerWorker && job.consistency !== 'bsp' && !job.checkpoint
+          ? 1
+          : model.partitions,
+      ),
     input: keepNamedColumns(job.input, job),
     ...(isSplitByGroup && { group: apart.group, groupRole: 'split' as const }),
     ...tableOptions,

@@ -327,6 +327,8 @@ export type Model<Data extends Dataset> = {
    * rank 0 trains alone if it has the memory (src/jobs/partition-count.ts).
    */
   cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
+  /** True if hosts should load one partition per worker, unless the run is bulk-synchronous or checkpointed. */
+  readonly prefersPartitionPerWorker?: boolean;
   /** Caps the default staleness on several hosts, for a model whose clocks are long. */
   readonly defaultStalenessMax?: number;
   /** True if the solver needs shuffled rows, because it depends on their order (shuffling.ts). Options may be absent. */

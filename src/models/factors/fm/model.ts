@@ -64,6 +64,7 @@ export const fm = defineModel({
   defaultPasses,
   unused: () => ({ tolerance: 'because it stops by the validation loss' }),
   takesManyCategories: () => true,
+  prefersPartitionPerWorker: true,
   defaultStalenessMax: 2,
   shuffles: ({ shuffle }) => shuffle !== false,
   skipsShuffle: async (session, { data, options }) =>

@@ -22,8 +22,8 @@ export type FmSettings = Pick<FmFacts, 'rank' | 'mean' | 'deviation'> & {
 
 const getSettings = ({ options }: { readonly options: object }) => options as FmSettings;
 
-const adagrad = (learningRate: number) =>
-  ({ kind: 'adagrad', learningRate, initialAccumulator: 1 }) as const;
+const adagrad = (learningRate: number, initialAccumulator = 1) =>
+  ({ kind: 'adagrad', learningRate, initialAccumulator }) as const;
 
 /** True if an epoch has lowered the validation loss by less than 0.01 %. False without validation rows. */
 export const hasStalled = (now: Sums, before: Sums): boolean =>
@@ -36,6 +36,8 @@ export const fmProgram = defineSamples({
     const { rank, learningRate, interceptRate, initialScale, initialIntercept, cacheRows } =
       getSettings(setup);
     const outputs = countOutputs(setup.data);
+    // Starting from a batch's typical curvature keeps the intercept's stale steps from oscillating.
+    const curvature = getSettings(setup).batchSize * (setup.data.classes.length > 0 ? 0.05 : 1);
     const uniform = Array.from({ length: outputs * (rank + 1) }, (_, column) =>
       column % (rank + 1) < rank ? initialScale : 0,
     );
@@ -53,7 +55,7 @@ export const fmProgram = defineSamples({
         name: 'intercept',
         rows: 1,
         columns: outputs,
-        optimizer: adagrad(interceptRate),
+        optimizer: adagrad(interceptRate, 1 + curvature ** 2),
         initial: () => initialIntercept,
       },
     ];

@@ -1,9 +1,10 @@
 // Runs the training of a factorization machine. With validation rows, a trial run finds the number of epochs, and the
 // model is then trained on all rows. So early stopping needs no copy of the best table.
+import { collective } from '../../../base/collective.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { defaultPartitionCount } from '../../../base/world.ts';
+import { defaultPartitionCount, hostPartitionRange } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { findTensor, viewFloats } from '../../core/axes.ts';
@@ -11,6 +12,7 @@ import type { FitResult } from '../../core/fit-result.ts';
 import { planHoldout } from '../../core/inner-splits.ts';
 import { requireClasses, resolveTask } from '../../core/labels.ts';
 import type { Session, Tensor } from '../../core/model.ts';
+import { partitionRows } from '../../core/parallel/rows.ts';
 import { hasEndedEarly, run } from '../../core/run.ts';
 import { weightOf } from '../../core/sample-weights.ts';
 import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
@@ -63,17 +65,30 @@ async function chooseSettings(
 }
 
 /** Bulk-synchronous results depend on the partitions, so their number is fixed. Otherwise one per worker is fastest. */
-function chooseParallelism(session: Session, { data, options, policy, partitions }: FmRequest) {
-  const { host, world, byWork } = session;
-  if (world.size === 1 && partitions === undefined && trainsSerially(data, options))
-    return { workers: 1, partitions: 1 };
+async function chooseParallelism(
+  { host, world, byWork, keeping }: Session,
+  { data, options, policy, partitions: given }: FmRequest,
+) {
+  const [fixed, isBsp] = [defaultPartitionCount(world), policy.consistency === 'bsp'];
+  if (world.size > 1) {
+    const workers = sumBy(world.threads, Number);
+    const { first } = partitionRows(
+      data.rows,
+      workers,
+      hostPartitionRange(world, workers, world.rank).first,
+    );
+    const fits = await collective(world, 'partitions', (comm) =>
+      comm.allGather(first === data.first),
+    );
+    // A checkpoint can resume on other hosts only with the fixed number.
+    return { partitions: given ?? (isBsp || keeping || fits.includes(false) ? fixed : workers) };
+  }
   const threads = byWork === true ? countUsefulWorkers(data, options, host.threads) : host.threads;
-  const workers = Math.min(partitions ?? Infinity, threads);
-  const perWorker = world.size === 1 ? workers : sumBy(world.threads, Number);
-  const loaded = defaultPartitionCount(world);
-  // Hosts have loaded whole partitions, which can only be merged evenly.
-  const isFixed = policy.consistency === 'bsp' || (world.size > 1 && loaded % perWorker !== 0);
-  return { workers, partitions: partitions ?? (isFixed ? loaded : perWorker) };
+  const preferred = trainsSerially(data, options) ? 1 : isBsp ? fixed : threads;
+  const saved =
+    keeping?.next?.program === fmProgram.name ? keeping.next.kept.partitions : undefined;
+  const partitions = given ?? saved ?? preferred;
+  return { partitions, workers: Math.min(partitions, threads) };
 }
 
 /** Starts from the saved rows. New features and classes get random factors, because zeros are a saddle point. */
@@ -124,7 +139,7 @@ async function runEpochs(session: Session, request: FmRequest, data: Samples, op
     audit,
     policy,
     onEvent,
-    ...chooseParallelism(session, request),
+    ...(await chooseParallelism(session, request)),
   };
   const result = await run(session, applyWarmStart(session, request, options), runOptions);
   const read = createTableReader(session, result);
@@ -159,7 +174,7 @@ async function fit(
   const heldOut = chooseHeldOut(request);
   if (heldOut === 0 && validation === undefined) return train(data, {});
   const mark = session.host.arena.mark();
-  const { partitions } = chooseParallelism(session, request);
+  const { partitions } = await chooseParallelism(session, request);
   const joined = await arrangeRows(session, data, {
     partitions,
     validation,
