@@ -54,6 +54,7 @@ const cases = [
   ['mlr', three, {}],
   ['mlr', cells, { standardize: true, 'class-weight': 'balanced' }],
   ['svm', three, { loss: 'squared' }],
+  ['fm', two, { standardize: true }],
   ['svr', two, { loss: 'squared', standardize: true }],
   ['pca', few, { components: 2 }],
   ['logistic', towns, {}],

@@ -1,6 +1,7 @@
 // Mini-batches for `reads: 'features'`. A batch that was built early, to prefetch its table rows, is kept for its push.
 import type { Range } from '../../base/ranges.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import { createBlockCopier } from '../../engine/dataset/rows/file-blocks.ts';
 import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
 import { align } from '../../engine/memory/address.ts';
 import {
@@ -59,13 +60,31 @@ function appendBlock(
   if (scale !== 1) kernels.f32_scale(nonzeros, scale, value + 4 * to);
 }
 
+/** Returns a function that finds the blocks of some rows. Spilled rows are copied to memory, until the next call. */
+function createBlockReader(source: Source): (rows: Range) => readonly SampleBlock[] {
+  const { arena, data } = source;
+  if (data.spill === undefined) return (rows) => sliceSamples(arena, data, rows);
+  const [copier, allocate] = [
+    createBlockCopier(source, data, data.spill),
+    createReusableBuffer(arena),
+  ];
+  return (rows) => {
+    const blocks = copier.slice(data, rows);
+    return copier.copy(
+      blocks,
+      allocate(blocks.reduce((sum, block) => sum + copier.copiedBytes(block), 16)),
+    );
+  };
+}
+
 function createBatchBuilder(source: Source) {
   const { arena, kernels, data } = source;
+  const readBlocks = createBlockReader(source);
   const lines = align(Math.ceil(data.columns / 256), 16);
   const [cells, used] = [allocateCleared(arena, 64 * lines), allocateCleared(arena, lines)];
   return ({ first, last }: Range, allocate: BufferAllocator): Batch => {
     const rows = last - first;
-    const blocks = sliceSamples(arena, data, { first, last });
+    const blocks = readBlocks({ first, last });
     const capacity =
       data.storage === 'csr'
         ? blocks.reduce((sum, { nonzeros }) => sum + nonzeros, 0)

@@ -6,6 +6,7 @@ import type { Axes } from '../../core/axes.ts';
 import { defineModel } from '../../core/define.ts';
 import { labellingForTask } from '../../core/labels.ts';
 import type { TrainedModel } from '../../core/model.ts';
+import { weightsInMemory } from '../../core/sample-weights.ts';
 import type { SizeEstimate } from '../../core/size-estimate.ts';
 import { throwWarmStartError } from '../../core/warm-start-checks.ts';
 import { estimateStandardizeBytes } from '../../linear/shared/scaled-rows.ts';
@@ -73,6 +74,10 @@ export const fm = defineModel({
     (await hasRandomOrder(session, data)),
   cutBy: (data, options) => (trainsSerially(data, options) ? 1 : undefined),
   spreads: ({ storage }) => storage === 'csr',
+  mustNotSpill({ weights, validation }) {
+    if (weights !== undefined) return weightsInMemory;
+    return validation === undefined ? undefined : '--validation keeps rows';
+  },
   needs: estimateBytes,
   state: checkFmState,
   axes: declareAxes,
