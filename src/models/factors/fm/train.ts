@@ -72,16 +72,18 @@ async function chooseParallelism(
   const [fixed, isBsp] = [defaultPartitionCount(world), policy.consistency === 'bsp'];
   if (world.size > 1) {
     const workers = sumBy(world.threads, Number);
+    // A checkpoint can resume on other hosts only with the fixed number.
+    const [best, other] = isBsp || keeping ? [fixed, workers] : [workers, fixed];
+    // The hosts have loaded the rows of one of the two.
     const { first } = partitionRows(
       data.rows,
-      workers,
-      hostPartitionRange(world, workers, world.rank).first,
+      best,
+      hostPartitionRange(world, best, world.rank).first,
     );
     const fits = await collective(world, 'partitions', (comm) =>
       comm.allGather(first === data.first),
     );
-    // A checkpoint can resume on other hosts only with the fixed number.
-    return { partitions: given ?? (isBsp || keeping || fits.includes(false) ? fixed : workers) };
+    return { partitions: given ?? (fits.every(Boolean) ? best : other) };
   }
   const threads = byWork === true ? countUsefulWorkers(data, options, host.threads) : host.threads;
   const preferred = trainsSerially(data, options) ? 1 : isBsp ? fixed : threads;
