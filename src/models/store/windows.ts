@@ -115,6 +115,7 @@ export function copyTensor(arena: Arena, tensor: Tensor): TensorValues {
   for (const window of iterateWindows(tensor)) {
     const bytes = assembleRows([readLocalRows(arena, tensor, window)], tensor, window);
     out.set(bytes, window.first * rowBytes);
+    freeBuffer(bytes);
   }
   return new tensorTypes[tensor.type ?? 'F32'](out.buffer);
 }
