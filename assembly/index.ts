@@ -53,6 +53,7 @@ export * from './models/mf-near';
 export * from './models/mf-choices';
 export { mf_liked, mf_rare } from './models/mf-liked';
 export { mf_rows, mf_moments, mf_rows_error } from './models/mf-rows';
+export { mf_rows_cg } from './models/mf-cg';
 export * from './models/mf-top';
 export { parse_libsvm } from './parse/libsvm';
 export { parse_ratings } from './parse/ratings';

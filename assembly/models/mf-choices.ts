@@ -8,6 +8,7 @@
 //
 // The divisor compensates for the product of an item with itself, like zeros on the diagonal of A Aᵀ (Steck 2019).
 import { loadValues4 } from './mf';
+import { PREFETCH_ROWS, prefetchRows } from './mf-systems';
 import { hsum, madd } from '../simd';
 
 /** x for four normalized ratings v. */
@@ -92,10 +93,12 @@ export function mf_choice_rows(
 ): void {
   const bytes = <usize>rowBytes, ids = load<usize>(part, 12), values = load<usize>(part, 16);
   for (let row = 0; row < n; row++) {
+    const start = <usize>load<i32>(load<usize>(part, 4) + (<usize>row << 2)) << 2;
     const end = <usize>load<i32>(load<usize>(part, 8) + (<usize>row << 2)) << 2;
     const y = own + <usize>row * bytes;
+    for (let j = start; j < end; j += 4 * PREFETCH_ROWS) prefetchRows(0, end - j, ids + j, others, bytes, y);
     memory.fill(y, 0, bytes);
-    for (let j = <usize>load<i32>(load<usize>(part, 4) + (<usize>row << 2)) << 2; j < end; j += 16) {
+    for (let j = start; j < end; j += 16) {
       // The last rating fills an incomplete group of four, with x = 0.
       const j1 = min(j + 4, end - 4), j2 = min(j + 8, end - 4), j3 = min(j + 12, end - 4);
       const z0 = others + <usize>load<u32>(ids + j) * bytes, z1 = others + <usize>load<u32>(ids + j1) * bytes;

@@ -28,7 +28,7 @@ const CHUNK: i32 = 256;
 /** For a few vectors, this is faster than memory.copy, which calls into the runtime. */
 // @ts-ignore: decorator
 @inline
-function copyVectors(to: usize, from: usize, bytes: usize): void {
+export function copyVectors(to: usize, from: usize, bytes: usize): void {
   for (let k: usize = 0; k < bytes; k += 16) v128.store(to + k, v128.load(from + k));
 }
 
@@ -49,7 +49,7 @@ function clearSystem(bytes: usize, H: usize, stride: usize, g: usize): void {
 /** Σ of the squares of `count` f32, in f64. */
 // @ts-ignore: decorator
 @inline
-function squares64(count: i32, y: usize): f64 {
+export function squares64(count: i32, y: usize): f64 {
   let s = f64x2.splat(0);
   let j = 0;
   for (; j + 4 <= count; j += 4) {

@@ -6,7 +6,7 @@ import { hsum, madd, sums4 } from '../simd';
 /** Rows that `prefetchRows` takes at once; a power of two. */
 // @ts-ignore: decorator
 @inline
-const PREFETCH_ROWS: usize = 64;
+export const PREFETCH_ROWS: usize = 64;
 
 /**
  * For a loop over the byte offsets j < end of `ids`: reads the cache lines of the next rows, every PREFETCH_ROWS steps.
@@ -15,7 +15,7 @@ const PREFETCH_ROWS: usize = 64;
  */
 // @ts-ignore: decorator
 @inline
-function prefetchRows(j: usize, end: usize, ids: usize, rows: usize, rowBytes: usize, sink: usize): void {
+export function prefetchRows(j: usize, end: usize, ids: usize, rows: usize, rowBytes: usize, sink: usize): void {
   if (j & (4 * PREFETCH_ROWS - 1)) return;
   let words = 0;
   const second = min<usize>(64, rowBytes - 4), third = min<usize>(128, rowBytes - 4);
@@ -110,7 +110,7 @@ function dot(bytes: usize, d: usize, x: usize): f32 {
 // @ts-ignore: decorator
 @inline
 /** d·x for four rows x. */
-function dots4(bytes: usize, d: usize, x0: usize, x1: usize, x2: usize, x3: usize): v128 {
+export function dots4(bytes: usize, d: usize, x0: usize, x1: usize, x2: usize, x3: usize): v128 {
   let v = v128.load(d);
   let a0 = f32x4.mul(v, v128.load(x0)), a1 = f32x4.mul(v, v128.load(x1));
   let a2 = f32x4.mul(v, v128.load(x2)), a3 = f32x4.mul(v, v128.load(x3));

@@ -25,7 +25,12 @@ type Training = {
   readonly near?: number;
   /** Its defaults were derived from the labels in another way than today, and it keeps them. */
   readonly rawLabels?: true;
+  /** Options that state the data-dependent defaults of its release, which it keeps. */
+  readonly defaults?: string;
 };
+
+/** 0.05 times the standard deviation of the ratings. */
+const alsDefaults = '--lambda 0.066186';
 
 /** Trainings of 2076bdf8, by the folder of their state. Options have their values in the release, where later defaults may differ. */
 const first: Readonly<Record<string, Training>> = {
@@ -42,9 +47,17 @@ const first: Readonly<Record<string, Training>> = {
   logistic: { line: 'logistic classes.csv --lambda 1e-4' },
   medlda: { line: 'medlda texts.tsv --topics 4 --passes 6' },
   mf: { line: 'mf ratings.csv --rank 5 --passes 7' },
-  'mf-als': { line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0' },
+  'mf-als': {
+    line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0',
+    near: 2e-3,
+    defaults: alsDefaults,
+  },
   // Its rows lie block by block.
-  'mf-ccd': { line: 'mf ratings.csv --solver ccd --rank 20 --passes 9 --tolerance 0', near: 1e-3 },
+  'mf-ccd': {
+    line: 'mf ratings.csv --solver ccd --rank 20 --passes 9 --tolerance 0',
+    near: 2e-3,
+    defaults: alsDefaults,
+  },
   mlr: { line: 'mlr classes.csv --lambda 1e-4' },
   'mlr-sgd': { line: 'mlr classes.csv --solver sgd --passes 5 --consistency bsp' },
   nmf: { line: 'nmf wide.csv --rank 2 --passes 40 --tolerance 0', near: 1e-6 },
@@ -103,7 +116,11 @@ const second: Readonly<Record<string, Training>> = {
     line: 'logistic classes.csv --lambda 1e-4 --weights b',
     legacyWeights: true,
   },
-  'mf-als': { line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0' },
+  'mf-als': {
+    line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0',
+    near: 2e-3,
+    defaults: alsDefaults,
+  },
   pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9', near: 1e-6 },
   'svr-hinge': { line: 'svr numbers.csv --loss hinge --tolerance 1e-9', rawLabels: true },
   'two-hosts-boosting': { line: 'boosting classes.csv --trees 8 --depth 5', threads: twoHosts },
@@ -160,11 +177,15 @@ const goOn = (name: string, { threads = [2], job, change = (text) => text }: Res
   });
 
 for (const [name, training] of Object.entries(trainings)) {
-  const { line, threads = [1], partitions, near, legacyWeights } = training;
+  const { line, threads = [1], partitions, near, legacyWeights, defaults } = training;
   test(`stored states: ${name}`, async () => {
     const checkpointer = { everyMs: 3_600_000, hasRawLabels: true, begin: () => ({ keep() {} }) };
     const whole = await trainOnSite(
-      { ...parseTrainJob(line), partitions, ...(legacyWeights && { legacyWeights }) },
+      {
+        ...parseTrainJob(defaults ? `${line} ${defaults}` : line),
+        partitions,
+        ...(legacyWeights && { legacyWeights }),
+      },
       { threads },
       () => (training.rawLabels ? { checkpointer } : {}),
     );

@@ -1,4 +1,4 @@
-// mf_rows of assembly/models/mf-rows.ts: rows solved from their ratings.
+// mf_rows and mf_rows_cg: rows solved from their ratings.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { close, floats, integers, onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
@@ -267,6 +267,44 @@ onEveryBuild('mf_rows: residuals kept and brought up to date are those computed 
       close(lab.f32(at.residuals, total)[j]!, want, gamma(6) * size, `rating ${j}`);
     }
   }
+});
+
+/** Calls never raise the objective, report it, and end where its gradient is 0. */
+function checkCg(lab: Lab, b: number, bias: boolean): void {
+  lab.reset();
+  const shape = { b, blocks: 1, counts, bias, lambda: 0.3, omega: 1.3 };
+  const { at, plan, part, own, x, values, starts, lanesOf } = placeCase(lab, shape, b);
+  const readRow = (row: number) => lanesOf(lab.f32(at.own, own.length), row);
+  const measure = (count: number, row: number) => {
+    const p = readRow(row);
+    const factors = p.map((value, lane) => (bias && lane < 2 ? 0 : value));
+    const rows = Array.from({ length: count }, (_, k) => x(starts[row]! + k));
+    const y = rows.map((q, k) => values[starts[row]! + k]! - dot(p, q));
+    const ridge = shape.lambda * count;
+    const gradient = factors.map((value, lane) =>
+      bias && lane === 1 ? 0 : sum(rows.map((q, k) => y[k]! * q[lane]!)) - ridge * value,
+    );
+    return { loss: dot(y, y) + ridge * dot(factors, factors), slope: Math.hypot(...gradient) };
+  };
+  const total = () => sum(counts.map(measure).map(({ loss }) => loss));
+  const reported = () => dot([...lab.f64(at.sums, 2)], [1, shape.lambda]);
+  const label = `${b} lanes, bias ${bias}`;
+  for (let call = 0; call < 30; call++) {
+    const [before, sums] = [total(), reported()];
+    lab.kernels.mf_rows_cg(0, counts.length, b, plan, part, at.sums);
+    close(reported() - sums, total(), gamma(100) * before, label);
+    assert.ok(total() <= before * (1 + gamma(100)), label);
+  }
+  lab.check(label);
+  counts.forEach((count, row) => {
+    close(measure(count, row).slope, 0, 1e-4 * count, `${label}, row ${row}`);
+    if (count === 0) assert.equal(readRow(row), lanesOf(own, row));
+    if (bias) assert.is(readRow(row)[1], 1);
+  });
+}
+
+onEveryBuild('mf_rows_cg: descends to the minimum of each row', (lab) => {
+  for (const b of [4, 8, 20]) for (const bias of [false, true]) checkCg(lab, b, bias);
 });
 
 test.run();

@@ -263,7 +263,12 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   ],
   'mf solver': [{ file: 'ratings', stated: 'sgd', other: 'als' }],
   'mf lambda': [
-    { file: 'ratings', stated: 0.05 * deviation(opinions), other: 0.5, beside: { solver: 'als' } },
+    {
+      file: 'ratings',
+      stated: 0.05 * deviation(opinions),
+      other: 0.5,
+      beside: { solver: 'als', continuation: false },
+    },
     { file: 'ratings', stated: 0.02 * deviation(opinions), other: 0.5 },
   ],
   'mf confidence': [

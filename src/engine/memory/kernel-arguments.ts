@@ -144,6 +144,7 @@ export const kernelArguments = {
   mf_choice_scores: ['n', 'rowBytes', 'rows'],
   mf_rare: ['n', 'least', 'counts', 'marks'],
   mf_moments: ['n', 'rowBytes', 'rows', 'G'],
+  mf_rows_cg: ['first', 'last', 'lanes', 'plan', 'part', 'sums'],
   mf_top: ['n', 'rowBytes', 'most', 'marks', 'p', 'rows', 'found'],
   mf_sort_items: ['n', 'rowBytes', 'marks', 'rows', 'order', 'work'],
   image_add: ['width', 'height', 'first', 'rows', 'toWidth', 'toHeight', 'pixels', 'line', 'sums'],

@@ -2,7 +2,6 @@
 // no pass goes up, and the end is near the best that an independent solver finds.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Ratings } from '../../../src/engine/dataset/dataset.ts';
 import { Mf } from '../../../src/index.ts';
 import { noisePenalty, penaltyForPass } from '../../../src/models/factors/mf/rows/penalty.ts';
 import { withHost } from '../../helpers/hosts.ts';
@@ -167,10 +166,7 @@ for (const solver of some(solvers, 1)) {
 }
 
 test('mf: the first penalty is that of noise, and falls to the one asked for', () => {
-  // 0.6 · deviation · (√(users/ratings) + √(items/ratings)); a fourth of the users, of the ratings.
-  const data = { users: 400, items: 100, count: 10_000 } as Ratings;
-  close(noisePenalty(data, 2, 1), 0.6 * 2 * (0.2 + 0.1), 1e-12, 'all');
-  close(noisePenalty(data, 2, 4), 0.6 * 2 * (0.2 + 0.2), 1e-12, 'a fourth of the users');
+  close(noisePenalty(Int32Array.of(5, 0, 1, 10)), (0.7 * (2 + 3)) / 16, 1e-12, 'noise');
   const course = (noise: number, lambda: number) =>
     [0, 1, 2, 3, 4, 5].map((pass) => Number(penaltyForPass(pass, noise, lambda).toFixed(6)));
   assert.equal(course(1, 0.3), [1, 0.6, 0.3, 0.3, 0.3, 0.3]);
@@ -206,6 +202,21 @@ for (const solver of solvers) {
     },
   );
 }
+
+test('mf: the default λ follows the noise, and a warm start begins with it', async () => {
+  const { train, held } = plant({ users: 200, items: 100, share: 0.4 }, 5);
+  const prng = createTestPrng(9);
+  const addNoise = (triples: readonly Triple[]) =>
+    triples.map(([user, item, r]) => ({ user, item, rating: r + 3 * (prng.uniform() - 0.5) }));
+  const [ratings, unseen] = [addNoise(train), addNoise(held)];
+  const estimator = new Mf({ solver: 'als', rank: 16 });
+  const model = await estimator.fit(ratings);
+  const fixed = await estimator.clone({ lambda: 0.06 }).fit(ratings);
+  const [adapted, plain] = [await model.score(unseen), await fixed.score(unseen)];
+  assert.ok(adapted.rmse < 0.97 * plain.rmse, `${adapted.rmse} against ${plain.rmse}`);
+  const warm = await estimator.clone({ warmStart: model, passes: 1 }).fit(ratings);
+  close(warm.summary.objective, model.summary.objective, 0.01, 'warm start');
+});
 
 test('mf: rank 1, one item: the closed form of a ridge', async () => {
   await withHost(1, async (host) => {

@@ -19,6 +19,21 @@ function estimateRatings(
   return samples === 0 ? 0 : (total * runCount) / samples;
 }
 
+/** Number of ratings in rows [first, last) of a part. Sampled if there are many rows. */
+function estimatePartRatings(
+  { first, last, part }: Readonly<Record<'first' | 'last' | 'part', number>>,
+  data: MemoryReader,
+): number {
+  const [starts, ends] = [data.address(part + 4), data.address(part + 8)];
+  const samples = Math.min(last - first, maxSamples);
+  let ratings = 0;
+  for (let i = 0; i < samples; i++) {
+    const row = 4 * (first + Math.floor((i * (last - first)) / samples));
+    ratings += data.i32(ends + row) - data.i32(starts + row);
+  }
+  return (ratings * (last - first)) / Math.max(1, samples);
+}
+
 type ChoiceArguments = Readonly<Record<'runCount' | 'end' | 'rowBytes' | 'runs' | 'code', number>>;
 
 /** For each rating, a user's row is added to an item's row, or the other way round. */
@@ -52,14 +67,7 @@ export const factorCosts: Costs = {
   },
   mf_rows({ first, last, from, to, plan, part }, data) {
     const [b, other] = [data.i32(plan), data.i32(plan + 12)];
-    const [starts, ends] = [data.address(part + 4), data.address(part + 8)];
-    const samples = Math.min(last - first, maxSamples);
-    let ratings = 0;
-    for (let i = 0; i < samples; i++) {
-      const row = 4 * (first + Math.floor((i * (last - first)) / samples));
-      ratings += data.i32(ends + row) - data.i32(starts + row);
-    }
-    ratings *= (last - first) / Math.max(1, samples);
+    const ratings = estimatePartRatings({ first, last, part }, data);
     const blocks = to - from;
     return {
       bytes: 8 * ratings + 4 * b * blocks * (2 * (last - first) + Math.min(ratings, other)),
@@ -67,6 +75,17 @@ export const factorCosts: Costs = {
       operations: blocks * (ratings * (b * b + 6 * b) + (last - first) * (b ** 3 / 3)),
       loads: ratings * blocks,
       among: 4 * b * other,
+    };
+  },
+  mf_rows_cg({ first, last, lanes, plan, part }, data) {
+    const ratings = estimatePartRatings({ first, last, part }, data);
+    const other = data.i32(plan + 12);
+    return {
+      bytes: 8 * ratings + 4 * lanes * (2 * (last - first) + Math.min(ratings, other)),
+      // The residuals and two steps: five products with the rated rows.
+      operations: lanes * (10 * ratings + 30 * (last - first)),
+      loads: ratings,
+      among: 4 * lanes * other,
     };
   },
   mf_codable: ({ count }) => ({ bytes: 4 * count, operations: 5 * count }),

@@ -30,7 +30,7 @@ import {
   type WarmStartRows,
   type WarmStartSide,
 } from './layout.ts';
-import { getMfFacts } from './packed.ts';
+import { getFitSettings, getMfFacts } from './packed.ts';
 import type { MfContext } from './context.ts';
 import { call } from '../../core/parallel/call.ts';
 import { getPartIds, ensurePiece, partRange } from './shards.ts';
@@ -62,7 +62,12 @@ export function loadWarmStartRows(
       biases: loadTensor(arena, from, `${side}Bias`),
     };
   };
-  return { user: loadSide('user'), item: loadSide('item'), mean: getMfFacts(from).mean };
+  return {
+    user: loadSide('user'),
+    item: loadSide('item'),
+    mean: getMfFacts(from).mean,
+    lambda: getFitSettings(from).lambda,
+  };
 }
 
 /** Copies the rows of a part from a trained model; `scale`: the unit of the ratings. */

@@ -26,6 +26,8 @@ export type WarmStartRows = {
   readonly item: WarmStartSide;
   /** The model's mean, which a warm start keeps. */
   readonly mean: number;
+  /** The model's λ, from which the default of als and ccd continues. */
+  readonly lambda: number;
 };
 
 export type MfOptions = {

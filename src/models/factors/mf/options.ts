@@ -24,7 +24,8 @@ const defaultShrinkage = 5;
 /**
  * Default λ, as a multiple of the ratings' standard deviation (absolute for implicit counts). λ must follow the rating
  * scale, because the penalty grows linearly with that scale, while the squared error grows quadratically.
- * als and ccd reach the minimum, so they need more regularization than SGD, which stops early.
+ * als and ccd reach the minimum, so they need more regularization than SGD, which stops early. Noisy ratings
+ * raise their λ further: see rows/penalty.ts.
  */
 const defaultLambda = { sgd: 0.02, als: 0.05, ccd: 0.05, implicit: 0.02 } as const;
 
@@ -38,7 +39,7 @@ export const options = {
     min: 0,
     max: 1e9,
     defaultText:
-      '0.05 (als, ccd) or 0.02 (sgd) × the standard deviation of the ratings; implicit 0.02',
+      '0.02 (sgd) or at least 0.05 (als, ccd) × the standard deviation of the ratings; implicit 0.02',
   }),
   bias: flag(
     'fit user and item biases; without them the prediction is p·q, plus the mean with sgd',
@@ -66,10 +67,11 @@ export const options = {
     max: 1e9,
     defaultText: '1 / the mean count',
   }),
-  subspace: integer(
-    'als, ccd: number of factors solved jointly, a multiple of 4; 0: 16 for als, 8 for ccd',
-    { default: 0, min: 0, max: 64 },
-  ),
+  subspace: integer('als, ccd: number of factors solved jointly, a multiple of 4; 0: automatic', {
+    default: 0,
+    min: 0,
+    max: 64,
+  }),
   schedule: choice(
     'ccd: order of the factor blocks in an epoch; dynamic: largest objective decrease first',
     ['cyclic', 'static', 'random', 'dynamic'],

@@ -93,6 +93,12 @@ export function locateCounts(ctx: Pick<Context<unknown>, 'buffer' | 'data'>) {
   return { user, item: user + countUsersOrItems(ctx, 'user') * 4 };
 }
 
+/** The number of ratings of each user or item. */
+export function viewCounts(ctx: Pick<Context<unknown>, 'arena' | 'buffer' | 'data'>, side: Side) {
+  const at = locateCounts(ctx)[side] / 4;
+  return ctx.arena.i32.subarray(at, at + countUsersOrItems(ctx, side));
+}
+
 type OrderOptions = {
   /** Seed of the shuffle of each side; 0: ids stay in their order. */
   readonly seeds: Readonly<Record<Side, number>>;

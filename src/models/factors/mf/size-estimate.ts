@@ -8,7 +8,7 @@ import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { countBytes, mfShape, sides, countUsersOrItems, type MfOptions } from './layout.ts';
 import { resolveSolverConfig, type MfRequest } from './options.ts';
-import { gatherBytes, rowsShape } from './rows/layout.ts';
+import { rowsShape, solveWorkBytes } from './rows/layout.ts';
 import { rowCacheBytes } from './rows/row-cache.ts';
 import { mfRows } from './rows/program.ts';
 import { mfSgd } from './sgd.ts';
@@ -29,7 +29,8 @@ function sortedBytes(data: Ratings, config: ReturnType<typeof resolveSolverConfi
   const ratingBytes = 8 + (options.confidence > 0 ? 4 : 0) + (options.solver === 'ccd' ? 4 : 0);
   const sorted = 2 * ratingBytes * count + 8 * (users + items);
   const momentBytes = options.confidence > 0 ? (Math.log2(grid) + 1) * rowBytes * lanes : 0;
-  return { all: sorted, part: sorted / 2 / grid, room: gatherBytes + momentBytes };
+  const workBytes = solveWorkBytes(options, Math.min(count / grid, Math.max(users, items)));
+  return { all: sorted, part: sorted / 2 / grid, room: workBytes + momentBytes };
 }
 
 const resolveConfig = (data: Ratings, options: Options) =>

@@ -81,6 +81,11 @@ export const factors: TimingCases = {
     bytes: rowBytes / perUser + rowBytes / perItem + 8,
     args: rows,
   },
+  mf_rows_cg: {
+    per: 'rating',
+    bytes: rowBytes / perUser + rowBytes / perItem + 8,
+    args: (lab, n) => ({ ...rows(lab, n), lanes: rank }),
+  },
   mf_confidence: {
     per: 'rating',
     bytes: 8,

@@ -20,7 +20,7 @@ export type RowsOptions = MfOptions & {
   /** Confidence a of implicit feedback, c = 1 + a·r; 0: ratings are explicit. */
   readonly confidence: number;
   readonly nonNegative: boolean;
-  /** Number of factors per block; 0: derived from the solver and the rank. */
+  /** Number of factors per block; 0: derived from the solver and the rank, or see `usesCg`. */
   readonly subspace: number;
   /** Training ends when a pass lowers the objective by less than this share. */
   readonly tolerance: number;
@@ -40,6 +40,14 @@ export const minPilotRatings = 200_000;
 /** Bytes for the gathered ratings of a row. They are read several times, which is fastest in a core's cache. */
 export const gatherBytes = 8 * 1024 * 1024;
 const defaultBlockWidth = { als: 16, ccd: 8 } as const;
+
+/** True if whole rows are solved by conjugate gradients, which handle neither constraints nor implicit feedback. */
+export const usesCg = ({ solver, subspace, confidence, nonNegative }: RowsOptions): boolean =>
+  solver === 'als' && subspace === 0 && confidence === 0 && !nonNegative;
+
+/** A thread's work memory: small arrays, then the vectors of the longest row, or its residuals and gathered rows. */
+export const solveWorkBytes = (options: RowsOptions, longest: number): number =>
+  1024 * 1024 + (usesCg(options) ? 16 * longest : gatherBytes + 4 * longest);
 
 export type RowsShape = MfShape & {
   /** `b`: number of factors per block, a multiple of 4. `blocks`: number of blocks. */

@@ -11,11 +11,12 @@ import {
   type PhaseSteps,
 } from '../../../core/parallel/phases.ts';
 import { getRatings, readResult, writeResults, sides, countUsersOrItems } from '../layout.ts';
+import { viewCounts } from '../prepare.ts';
 import { computeTestError } from '../test-error.ts';
 import { getPartRows, describeCheckpointRows } from '../shards.ts';
 import { pilotStride, rowsShape, type RowsOptions } from './layout.ts';
 import { fetchNeededRows, assignRoundParts, countRounds } from './row-cache.ts';
-import { noisePenalty, penaltyForPass } from './penalty.ts';
+import { decayPasses, noisePenalty, penaltyForPass } from './penalty.ts';
 import { selectRows, type SolveTask } from './solve.ts';
 import { run } from './phases.ts';
 import { computeMoments, computeObjective } from './objective.ts';
@@ -76,6 +77,8 @@ type State = {
   objective: number;
   before: number;
   lowered: number[];
+  /** Lowest training RMSE while λ decays, which sets the default λ. Older checkpoints lack it. */
+  noise?: number;
   /** True if rows are stored whole. Checkpoints of older versions store the rows of ccd block by block. */
   whole?: boolean;
 };
@@ -159,16 +162,24 @@ function planPasses(ctx: Scheduler<RowsOptions>) {
   const isColdStart = options.from === undefined;
   const pilot = rowsShape(ctx).pilot && isColdStart;
   const deviation = options.continuation && isColdStart ? readResult(ctx, 'scale') : 0;
-  const targetLambda = readResult(ctx, 'lambda');
-  const noise = (every: number) => noisePenalty(getRatings(ctx), deviation, every);
-  const warmUpLambda = Math.max(targetLambda, noise(pilot ? pilotStride : 1));
+  const [users = 0, items = 0] = sides.map((side) => noisePenalty(viewCounts(ctx, side)));
+  // Non-negativity regularizes by itself.
+  const followsNoise = options.continuation && options.relative.lambda && !options.nonNegative;
+  const minLambda = readResult(ctx, 'lambda');
+  const initialNoise = options.from ? options.from.lambda / (users + items || 1) : deviation;
+  // The pilot leaves an item fewer ratings.
+  const warmUpNoise = deviation * (users + items * Math.sqrt(pilot ? pilotStride : 1));
   return {
     pilot,
-    asked: targetLambda,
-    begin: pilot || warmUpLambda > targetLambda ? -warmUpPasses : 0,
-    paramsForPass: (pass: number): PassParams => ({
+    initial: { pass: pilot || warmUpNoise > minLambda ? -warmUpPasses : 0, noise: initialNoise },
+    findTarget: ({ noise = 0 }: State) =>
+      Math.max(minLambda, followsNoise ? noise * (users + items) : 0),
+    paramsForPass: (pass: number, target: number): PassParams => ({
       omega: pass === 0 || pass === -warmUpPasses ? 1 : overRelaxation,
-      lambda: pass < 0 ? warmUpLambda : penaltyForPass(pass, noise(1), targetLambda),
+      lambda:
+        pass < 0
+          ? Math.max(target, warmUpNoise)
+          : penaltyForPass(pass, deviation * (users + items), target),
     }),
   };
 }
@@ -191,6 +202,7 @@ function* finishPass(
   if (options.confidence > 0) ctx.report(report);
   else {
     const trainRmse = Math.sqrt(errors / getRatings(ctx).count);
+    if (state.pass <= decayPasses) state.noise = Math.min(state.noise ?? 0, trainRmse);
     const testMetrics = options.test && { rmse: yield* computeTestError(ctx, rowsShape(ctx).grid) };
     ctx.report({ ...report, trainRmse, ...testMetrics });
   }
@@ -204,18 +216,20 @@ function* finishPass(
 export function* runPasses(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
   const { options } = ctx;
   const shape = rowsShape(ctx);
-  const { pilot, asked: targetLambda, begin, paramsForPass } = planPasses(ctx);
+  const { pilot, initial, findTarget, paramsForPass } = planPasses(ctx);
   const passContext: PassContext = { ctx, costs: createCosts(() => 1) };
   let progress: CcdProgress | undefined;
   yield* walkPasses(ctx, {
     *begin(): PhaseSteps<State> {
       yield* run('first', onParts(ctx, shape.grid));
       for (const side of sides) yield* computeMoments(ctx, side);
-      return { pass: begin, objective: Infinity, before: Infinity, lowered: [], whole: true };
+      return { ...initial, objective: Infinity, before: Infinity, lowered: [], whole: true };
     },
     restored: (state) => upgradeBlockedRows(ctx, state),
     *pass(state: State) {
-      const params = paramsForPass(state.pass);
+      const targetLambda = findTarget(state);
+      writeResults(ctx, { lambda: targetLambda });
+      const params = paramsForPass(state.pass, targetLambda);
       if (state.pass < 0) {
         yield* runAlsPass(passContext, pilot, params);
         state.pass += 1;

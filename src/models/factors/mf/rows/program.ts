@@ -1,9 +1,8 @@
 // mf by alternating least squares and by coordinate descent: model-parallel, schedule and push. The objective,
 // explicit or implicit, is in ../model.ts; rows are solved by assembly/models/mf-rows.ts.
 //
-//   als    users: every block of every row, one after the other; then items. If the rank fits into one block, this is
-//          alternating least squares; larger ranks are solved block by block, beginning with the values of the
-//          previous pass.
+//   als    all users, then all items. A row begins with its values of the previous pass, and takes a few steps of
+//          conjugate gradients (assembly/models/mf-cg.ts), or solves its blocks one after the other: see `usesCg`.
 //   ccd    block by block: the users' rows of a block, then the items' (CCD++, Yu et al. 2012, with b factors in
 //          place of one). Residuals of all ratings are stored twice, for users and for items. A phase first applies
 //          the previous phase's changes to its own copy. Residuals are too large for checkpoints, so a run can resume

@@ -1,6 +1,7 @@
 // The workers' side of a pass: each worker solves the rows of its parts.
 import type { Range } from '../../../../base/ranges.ts';
 import { SystemError } from '../../../../base/errors.ts';
+import { align } from '../../../../engine/memory/address.ts';
 import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
 import {
@@ -11,9 +12,16 @@ import {
   countUsersOrItems,
   type Side,
 } from '../layout.ts';
-import { locateCounts } from '../prepare.ts';
+import { viewCounts } from '../prepare.ts';
 import { ensurePiece, partRange, getPartRows } from '../shards.ts';
-import { descriptorAddress, pilotStride, readDescriptor, gatherBytes } from './layout.ts';
+import {
+  descriptorAddress,
+  pilotStride,
+  readDescriptor,
+  gatherBytes,
+  solveWorkBytes,
+  usesCg,
+} from './layout.ts';
 import { locateCachedRows, type RowSelection } from './row-cache.ts';
 import { openPart } from './prepare.ts';
 import type { RowsContext } from './context.ts';
@@ -23,13 +31,9 @@ import { call } from '../../../core/parallel/call.ts';
 const maxRowRatings = 7_000_000;
 
 /** The length of the longest row. @throws ERR_LIMIT if it has more ratings than a thread has memory for */
-export function findLongestRow(
-  ctx: Parameters<typeof locateCounts>[0] & Pick<RowsContext, 'arena'>,
-): number {
+export function findLongestRow(ctx: Parameters<typeof viewCounts>[0]): number {
   const longest = sides.map((side) => {
-    const at = locateCounts(ctx)[side] / 4;
-    const counts = ctx.arena.i32.subarray(at, at + countUsersOrItems(ctx, side));
-    const maxCount = counts.reduce((max, count) => Math.max(max, count), 0);
+    const maxCount = viewCounts(ctx, side).reduce((max, count) => Math.max(max, count), 0);
     if (maxCount <= maxRowRatings) return maxCount;
     const rule = `a ${side} can have at most ${maxRowRatings} ratings with --solver als or ccd`;
     throw new SystemError('ERR_LIMIT', `${rule}, got ${maxCount}: use --solver sgd`);
@@ -80,8 +84,7 @@ function writePlan(ctx: RowsContext, part: number, task: SolveTask): void {
       ? ensurePiece(ctx, `${side}Deltas`, { side, part, bytesPerRow: deltaBytes })
       : 0;
   const base = implicit ? ctx.buffer(`${other}Moments`) : 0;
-  // Small arrays, gathered rows, and the residuals of the longest row.
-  const bytes = 1024 * 1024 + gatherBytes + 4 * readResult(ctx, 'longest');
+  const bytes = solveWorkBytes(options, readResult(ctx, 'longest'));
   if (state.solveScratch === 0) state.solveScratch = arena.allocate(bytes);
   const rows = getPartRows(ctx, side, part).rows;
   arena.i32.set(
@@ -97,7 +100,7 @@ function saveResiduals(ctx: RowsContext, side: Side, part: number): void {
 }
 
 export function solvePart(ctx: RowsContext, part: number, task: SolveTask): void {
-  const { kernels, arena, state } = ctx;
+  const { kernels, arena, state, options } = ctx;
   const { side, blocks, applied, pilot } = task;
   const sums = ctx.buffer(`${side}Sums`) + part * 16;
   arena.f64.fill(0, sums / 8, sums / 8 + 2);
@@ -106,10 +109,13 @@ export function solvePart(ctx: RowsContext, part: number, task: SolveTask): void
   const { first, last } = partRange(ctx, side, part);
   const descriptor = openPart(ctx, side, part, pilot);
   writePlan(ctx, part, task);
+  const { plan, shape } = state;
+  const lanes = align(shape.skip + options.rank, 4);
   for (let row = 0; row < last - first; row += rowsPerCall) {
     ctx.poll();
     const end = Math.min(last - first, row + rowsPerCall);
-    kernels.mf_rows(row, end, blocks.first, blocks.last, applied, state.plan, descriptor, sums);
+    if (usesCg(options)) kernels.mf_rows_cg(row, end, lanes, plan, descriptor, sums);
+    else kernels.mf_rows(row, end, blocks.first, blocks.last, applied, plan, descriptor, sums);
   }
   saveResiduals(ctx, side, part);
 }
