@@ -41,7 +41,9 @@ const ladders = new Map<string, Ladder>();
 const resolvePath = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 for (const name of series) {
   const output = resolvePath(`../bench/ladder.${name}.wasm`);
-  await compile(resolvePath('../../assembly/bench/ladder.ts'), output, variants[name]);
+  // The module shares its memory with the package's kernels, and must not overwrite their constants.
+  const flags = [...variants[name], '--memoryBase', String(32 * 1024)];
+  await compile(resolvePath('../../assembly/bench/ladder.ts'), output, flags);
   const module = new WebAssembly.Module(readFileSync(output));
   const { exports } = new WebAssembly.Instance(module, { env: { memory } });
   ladders.set(name, exports as Ladder);
