@@ -3,7 +3,7 @@
 //
 //   PERPETUUM_BENCH_ROWS      the programs to measure, by parts of their names (peers/result-cache.ts)
 //   PERPETUUM_BENCH_REPEATS   runs of each program, default 3
-//   PERPETUUM_BENCH_FM        options of `fm`, in place of `--passes 1`
+//   PERPETUUM_BENCH_FM        options of `fm`, in place of the tuned ones
 import { digits, reportFailure, smoke, table } from './bench.ts';
 import {
   listConsistencyPrograms,

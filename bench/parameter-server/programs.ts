@@ -39,7 +39,10 @@ export type Program = {
   readonly run: (files: Files) => Promise<Run>;
 };
 
-const fmOptions = `--rank 16 ${process.env['PERPETUUM_BENCH_FM'] ?? '--passes 1'}`;
+const override = process.env['PERPETUUM_BENCH_FM'];
+const fmOptions = override ?? '--rank 16 --passes 1 --lambda 0.2';
+/** The same batches under both consistency models, small enough for `bsp` to reach the target loss in one pass. */
+const consistencyOptions = override ?? `${fmOptions} --partitions 2 --batch-size 4096`;
 
 const runPeer =
   (command: readonly string[], passes: number): Program['run'] =>
@@ -111,7 +114,7 @@ export function listConsistencyPrograms(): readonly Program[] {
   return Object.entries(trainers).flatMap(([fault, trainer]) => {
     const [bsp, essp] = ['bsp', 'essp'].map((consistency) => ({
       name: `${fault}, ${consistency}`,
-      run: runModel('fm', `${fmOptions} --consistency ${consistency}`, trainer),
+      run: runModel('fm', `${consistencyOptions} --consistency ${consistency}`, trainer),
     }));
     return [bsp!, { ...essp!, baseline: bsp!.name }];
   });
