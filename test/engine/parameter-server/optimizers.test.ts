@@ -4,39 +4,15 @@ import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { foldLog, wholeTable } from '../../../src/engine/parameter-server/fold.ts';
-import type { Optimizer, TableSpec } from '../../../src/engine/parameter-server/types.ts';
+import type { TableSpec } from '../../../src/engine/parameter-server/types.ts';
 import { addPayload } from '../../../src/engine/parameter-server/wire/apply.ts';
 import { packLog } from '../../../src/engine/parameter-server/wire/values.ts';
 import { denseRow } from '../../helpers/cluster.ts';
 import { createBench } from '../../helpers/wire.ts';
+import { optimize } from '../../oracle/optimizers.ts';
 
 const bench = createBench();
 const { arena, place } = bench;
-const shrink = (x: number, by: number) => Math.sign(x) * Math.max(0, Math.abs(x) - by);
-
-/** One weight after its gradients, from 0. */
-function optimize(
-  { kind, learningRate: rate, l1 = 0, l2 = 0 }: Optimizer,
-  gradients: readonly number[],
-) {
-  let [w, n, z, m, v] = [0, 0.1, 0, 0, 0];
-  for (const [i, raw] of gradients.entries()) {
-    const g = kind === 'ftrl' ? raw : raw + l2 * w;
-    z += g - ((Math.sqrt(n + g * g) - Math.sqrt(n)) / rate) * w;
-    [n, m, v] = [n + g * g, 0.9 * m + 0.1 * g, 0.999 * v + 0.001 * g * g];
-    const descend = (direction: number, eta: number) => shrink(w - eta * direction, eta * l1);
-    w = {
-      sgd: descend(g, rate),
-      adagrad: descend(g, rate / Math.sqrt(n)),
-      ftrl: -shrink(z, l1) / (Math.sqrt(n) / rate + l2),
-      adam: descend(
-        m / (1 - 0.9 ** (i + 1)),
-        rate / (Math.sqrt(v / (1 - 0.999 ** (i + 1))) + 1e-8),
-      ),
-    }[kind];
-  }
-  return w;
-}
 
 function createTable(spec: Partial<TableSpec>) {
   const tables = bench.tables([{ name: 't', rows: 3, columns: 1, ...spec }]);
