@@ -187,7 +187,7 @@ test('memory need: hosts keep their shares on disk where they have no addresses 
   const numbers = { ...estimateSamples(600_000), labels: 'number' as const };
   assert.match(
     String(await refusal(choosePolicy('neighbours', 40e6, undefined, 1), numbers)),
-    /neighbours would need at least .*: neighbours keeps its rows in memory\n.*dnn can train out of core/,
+    /neighbours would need at least .*: neighbours keeps its rows in memory\n.*dnn, fm can train out of core/,
   );
   assert.is(
     (await choosePolicy('mf', undefined, 'disk').choose(estimateRatings(10)))?.directory,

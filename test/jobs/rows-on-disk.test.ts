@@ -294,7 +294,7 @@ test('rows on disk: models that cannot say at once what they would need, and whi
     () => few('neighbours'),
     'ERR_LIMIT',
     // Others learn numbers, or groups, or have too little room as well.
-    /would need .* MB .*\nlogistic, mlr, .*dnn can train out of core, reading rows from disk$/,
+    /would need .* MB .*\nlogistic, mlr, .*dnn, fm can train out of core, reading rows from disk$/,
   );
   await refused(
     () => few('kmeans', { 'batch-size': 100 }),

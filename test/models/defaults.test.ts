@@ -194,7 +194,8 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     { file: 'class', stated: 'squared', other: 'hinge' },
     { file: 'class', stated: 'hinge', other: 'squared', beside: { kernel: 'rbf' } },
   ],
-  'fm batch-size': [{ file: 'class', stated: 32, other: 8 }],
+  // With --cache-rows, the number of partitions does not depend on whether a batch size is given.
+  'fm batch-size': [{ file: 'class', stated: 32, other: 8, beside: { 'cache-rows': 9 } }],
   'fm shuffle': [{ file: 'class', stated: true, other: false }],
   'fm held-out': [{ file: 'noise', stated: 0, other: 0.3 }],
   'svr lambda': [

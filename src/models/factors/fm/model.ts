@@ -55,7 +55,7 @@ export const fm = defineModel({
   formula: [
     '(1/n) Σ_i c_i loss(y_i, b + Σ_j w_j x_ij + Σ_{j<k} ⟨v_j, v_k⟩ x_ij x_ik)',
     'loss: log loss, or half the squared error; c_i: sample weight times class weight',
-    'reported as the mean over the last epoch, without the L2 penalty',
+    'reported as the mean over the last epoch, without the regularization term',
   ].join('\n'),
   purpose: 'column',
   everyday: ['rank', 'lambda', 'passes', 'task', 'weights'],

@@ -62,6 +62,7 @@ export const fmOptions = {
     "shard the table over the hosts, and cache this many of the others' features",
     {
       min: 1,
+      max: 1e9,
       defaultText: 'enough for the batches in flight, if the table exceeds 512 MiB',
     },
   ),
