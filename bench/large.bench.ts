@@ -110,15 +110,6 @@ const largest: Readonly<Record<string, Kind>> = {
     size: 28_700_000,
     args: (columns) => ['logistic', longTail(data, columns), ...words('--lambda 1e-4 --passes 2')],
   },
-  fm: {
-    unit: 'features, rank 16',
-    size: 27_000_000,
-    args: (columns) => [
-      'fm',
-      randomRows(data, { rows: Math.ceil(columns / 400), columns, classes: 2, value: 1 }),
-      ...words('--passes 1'),
-    ],
-  },
   program: {
     unit: 'rows of 256 numbers in a table',
     size: 3_200_000,
