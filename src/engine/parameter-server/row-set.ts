@@ -70,7 +70,7 @@ export class RowSet {
     const [words, used, size] = [this.#words, this.#used, this.rows];
     for (let i = 0; i < rows.length; i++) {
       const row = rows[i]!;
-      assert(row >= 0 && row < size, 'the row is of the table');
+      if (row < 0 || row >= size) assert(false, 'the row is of the table');
       words[row >>> 5]! |= 1 << row;
       used[row >>> 10]! |= 1 << (row >>> 5);
     }
@@ -87,11 +87,11 @@ export class RowSet {
   addAll(other: RowSet, within = other, without?: RowSet): void {
     assert(other.rows === this.rows, 'sets over one table');
     const [words, used, others, allowed] = [this.#words, this.#used, other.#words, within.#words];
-    const excluded = without && without.#words;
+    const [excluded, mask] = without ? [without.#words, -1] : [others, 0];
     const indices = other.#listWords();
     for (let k = 0; k < indices.length; k++) {
       const i = indices[k]!;
-      words[i]! |= others[i]! & allowed[i]! & ~(excluded?.[i] ?? 0);
+      words[i]! |= others[i]! & allowed[i]! & ~(excluded[i]! & mask);
       used[i >>> 5]! |= 1 << i;
     }
     this.#wordList = undefined;

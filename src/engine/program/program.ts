@@ -318,7 +318,7 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    */
   prefetch?(ctx: PushContext<Options, State>, work: Work): Reads;
   /**
-   * True if `prefetch` names exactly the rows that the partition reads at `work.clock + 1`. It is then called up to half the
+   * True if `prefetch` names exactly the rows that `work.partition` reads at `work.clock + 1`. It is then called up to half the
    * staleness bound earlier, and that push waits for the rows. Owners send a host only the rows that it names, instead of every
    * change of every row that it has read. For data-parallel programs.
    */

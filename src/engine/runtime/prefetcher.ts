@@ -1,14 +1,18 @@
 // Asks other hosts for the rows that a worker's later pushes read.
 //
 // An exact prefetch looks half the staleness bound ahead, so that a slow link or a stalled owner holds up no push. Only
-// rare rows get that old: a frequent row is refreshed by every later prefetch.
+// rare rows get that old: a frequent row is refreshed by every later prefetch. The rows of all of a worker's
+// partitions go into one request.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { upTo } from '../../base/lists.ts';
-import { allocateCleared } from '../memory/arena.ts';
+import { sumBy, upTo } from '../../base/lists.ts';
+import { allocateCleared, createReusableBuffer } from '../memory/arena.ts';
 import { checkRows } from '../parameter-server/read-copies.ts';
 import { readPolicy } from '../parameter-server/table.ts';
-import type { TablePlan } from '../parameter-server/types.ts';
+import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';
+import { createIdLocalizer } from '../program/distinct-ids.ts';
+import { findWorkerPartitions } from './plan.ts';
+import type { PushSlot } from './push-context.ts';
 import type { Reads } from '../program/program.ts';
 import type { ProgramActorContext } from './context.ts';
 import type { RowRequestMessage } from './messages.ts';
@@ -20,9 +24,12 @@ type Ports = {
   send(request: Omit<RowRequestMessage, 'id'>): void;
 };
 
+/** Names the rows of the push that follows a given one. */
+type ListNext = (after: PushSlot) => Reads | undefined;
+
 export type Prefetcher = {
-  /** Called before each push at `clock`. `listNext` names the rows of the push that follows a given clock. */
-  prefetch(clock: number, listNext: (after: number) => Reads | undefined): void;
+  /** Called before each push. */
+  prefetch(push: PushSlot, listNext: ListNext): void;
   /** False while exact prefetches for `clock` are under way. */
   hasArrived(clock: number): boolean;
 };
@@ -32,6 +39,40 @@ function findDeclaredTable({ plan }: ProgramActorContext, name: string): TablePl
   if (table?.access === 'rows') return table;
   const rule = 'prefetch() names rows of tables with access "rows"';
   throw new SystemError('ERR_PROGRAM', `${rule}, got table "${name}"`);
+}
+
+/** Returns a function that yields, for each table, the distinct remote rows of several pushes. */
+function createUnion(actor: ProgramActorContext) {
+  const { arena } = actor;
+  const [copies, allocate] = [createRemoteRows(actor), createReusableBuffer(arena)];
+  const localizers: ReturnType<typeof createIdLocalizer>[] = [];
+  const merge = (table: TablePlan, lists: readonly DeclaredRows[]): DeclaredRows => {
+    const total = sumBy(lists, ({ count }) => count);
+    const joined = allocate(8 * total);
+    let end = joined;
+    for (const { at, count } of lists) {
+      arena.copy(end, at, 4 * count);
+      end += 4 * count;
+    }
+    const localize = (localizers[table.id] ??= createIdLocalizer(actor, table.rows));
+    return { at: end, count: localize(total, joined, end) };
+  };
+  return function* (pushes: readonly PushSlot[], listNext: ListNext) {
+    copies.release();
+    const byTable = new Map<TablePlan, DeclaredRows[]>();
+    for (const push of pushes) {
+      for (const [name, rows] of Object.entries(listNext(push) ?? {})) {
+        const table = findDeclaredTable(actor, name);
+        checkRows(actor, table, rows, 'prefetch');
+        byTable.set(table, [
+          ...(byTable.get(table) ?? []),
+          copies.selectStale(table, rows, anyAge),
+        ]);
+      }
+    }
+    for (const [table, lists] of byTable)
+      yield [table, lists.length === 1 ? lists[0]! : merge(table, lists)] as const;
+  };
 }
 
 /** Prefetches whose lists and pins are released together. `cacheShare`: the fraction of a cache that they may pin. */
@@ -45,14 +86,12 @@ function createGroup(actor: ProgramActorContext, ports: Ports, cacheShare: numbe
   let issued = 0;
   return {
     isIdle,
-    request(clock: number, reads: Reads = {}): void {
+    request(clock: number, lists: Iterable<readonly [TablePlan, DeclaredRows]>): void {
       if (isIdle()) {
         remote.release();
         issued = 0;
       }
-      for (const [name, rows] of Object.entries(reads)) {
-        const table = findDeclaredTable(actor, name);
-        checkRows(actor, table, rows, 'prefetch');
+      for (const [table, rows] of lists) {
         if (!plan.exactPrefetch && issued++ >= limits.prefetchesMax) continue;
         const required = ports.findRequired(table, clock);
         const stale = remote.selectStale(
@@ -78,16 +117,16 @@ export function createPrefetcher(actor: ProgramActorContext, ports: Ports): Pref
   const depth = exactPrefetch ? Math.min(limits.prefetchesMax, Math.max(1, halfBound)) : 1;
   // Half of a cache is left for the rows that are needed now.
   const groups = upTo(depth).map(() => createGroup(actor, ports, 0.5 / workers / depth));
-  let firstClock: number | undefined;
+  const unite = createUnion(actor);
+  const { first, last } = findWorkerPartitions(actor.plan, actor.thread);
+  let requestedClock = 0;
   return {
-    prefetch(clock, listNext) {
-      firstClock ??= clock;
-      for (
-        let target = clock + (clock === firstClock ? 1 : depth);
-        target <= clock + depth;
-        target++
-      ) {
-        groups[target % depth]!.request(target, listNext(target - 1));
+    prefetch(push, listNext) {
+      if (!exactPrefetch) return groups[0]!.request(push.clock + 1, unite([push], listNext));
+      for (let clock = Math.max(requestedClock, push.clock); clock < push.clock + depth; clock++) {
+        const pushes = upTo(last - first).map((i) => ({ partition: first + i, clock }));
+        requestedClock = clock + 1;
+        groups[requestedClock % depth]!.request(requestedClock, unite(pushes, listNext));
       }
     },
     hasArrived: (clock) => !exactPrefetch || groups[clock % depth]!.isIdle(),

@@ -117,9 +117,7 @@ export function createPusher(actor: ProgramActorContext, sendEarly?: SendEarly):
       const reads = requireSync(program.reads?.(ctx, work), 'reads') ?? {};
       prepared = { log, reads };
       gate.request(slot.clock, reads);
-      gate.prefetch(slot.clock, (clock) =>
-        program.prefetch?.(ctx, clock === slot.clock ? work : { ...slot, clock }),
-      );
+      gate.prefetch(slot, (after) => program.prefetch?.(ctx, after === slot ? work : after));
     },
     push(work, stage = 0, count = 1) {
       assert(prepared !== undefined, 'a push was prepared');

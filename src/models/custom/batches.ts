@@ -5,12 +5,13 @@ import { createBlockCopier } from '../../engine/dataset/rows/file-blocks.ts';
 import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
 import { align } from '../../engine/memory/address.ts';
 import {
-  allocateCleared,
   createReusableBuffer,
   type Arena,
   type BufferAllocator,
 } from '../../engine/memory/arena.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
+import { createIdLocalizer } from '../../engine/program/distinct-ids.ts';
+import type { PartitionWork } from '../../engine/program/program.ts';
 
 /**
  * The rows of a push as one sparse matrix (CSR), for kernels. In place of its feature, each entry has the position of that
@@ -78,10 +79,9 @@ function createBlockReader(source: Source): (rows: Range) => readonly SampleBloc
 }
 
 function createBatchBuilder(source: Source) {
-  const { arena, kernels, data } = source;
+  const { arena, data } = source;
   const readBlocks = createBlockReader(source);
-  const lines = align(Math.ceil(data.columns / 256), 16);
-  const [cells, used] = [allocateCleared(arena, 64 * lines), allocateCleared(arena, lines)];
+  const localize = createIdLocalizer(source, data.columns);
   return ({ first, last }: Range, allocate: BufferAllocator): Batch => {
     const rows = last - first;
     const blocks = readBlocks({ first, last });
@@ -106,7 +106,7 @@ function createBatchBuilder(source: Source) {
       arena.f32.set(arena.f64.subarray(from, from + rows), weight / 4);
     }
     const entries = arena.i32[rowStart / 4 + rows]!;
-    const featureCount = kernels.batch_localize(entries, lines, position, cells, used, features);
+    const featureCount = localize(entries, position, features);
     return { rows, first, rowStart, position, value, target, weight, features, featureCount };
   };
 }
@@ -117,7 +117,7 @@ type Built = { readonly batch: Batch; readonly buffer: BufferAllocator };
 export function createBatches(source: Source) {
   const buildBatch = createBatchBuilder(source);
   const free: BufferAllocator[] = [];
-  const upcoming = new Map<number, Built[]>();
+  const upcoming = new Map<number, (Built & { readonly clock: number })[]>();
   let current: Built | undefined;
   const build = (rows: Range): Built => {
     const buffer = free.pop() ?? createReusableBuffer(source.arena);
@@ -126,14 +126,15 @@ export function createBatches(source: Source) {
   return {
     current: () => current?.batch,
     /** Begins a push of `partition`. */
-    begin(partition: number, rows: Range): Batch {
+    begin({ partition, clock }: PartitionWork, rows: Range): Batch {
       if (current) free.push(current.buffer);
-      current = upcoming.get(partition)?.shift() ?? build(rows);
+      const queue = upcoming.get(partition);
+      current = queue?.[0]?.clock === clock ? queue.shift()! : build(rows);
       return current.batch;
     },
-    /** Builds the batch of the partition's first push that has none yet. */
-    prepareNext(partition: number, rows: Range): Batch {
-      const built = build(rows);
+    /** Builds the batch of a later push. A partition's clocks must ascend. */
+    prepare({ partition, clock }: PartitionWork, rows: Range): Batch {
+      const built = { ...build(rows), clock };
       upcoming.set(partition, [...(upcoming.get(partition) ?? []), built]);
       return built.batch;
     },

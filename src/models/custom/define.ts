@@ -247,13 +247,16 @@ function createFeatureReads(
   return {
     exactPrefetch: true,
     reads(ctx, { partition, clock }) {
-      const batch = ctx.state.batches!.begin(partition, findRows(ctx, partition, clock));
+      const batch = ctx.state.batches!.begin({ partition, clock }, findRows(ctx, partition, clock));
       return ctx.state.named.declareDistinct(toReads(ctx.state, batch));
     },
     prefetch: (ctx, { partition, clock }) =>
       toReads(
         ctx.state,
-        ctx.state.batches!.prepareNext(partition, findRows(ctx, partition, clock + 1)),
+        ctx.state.batches!.prepare(
+          { partition, clock: clock + 1 },
+          findRows(ctx, partition, clock + 1),
+        ),
       ),
   };
 }
