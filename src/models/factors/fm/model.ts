@@ -37,7 +37,7 @@ function declareAxes({ facts }: TrainedModel, options: FmOptions): Axes {
 
 function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOptions): number {
   const { columns } = data;
-  const cached = chooseCacheRows(data, options, { hosts, staleness: 2 });
+  const cached = chooseCacheRows(data, options, { hosts, staleness: 1 });
   // Own rows have an optimizer state, and copies of other hosts' rows have pending gradients.
   const tableRows = 2 * (columns / hosts + (hosts === 1 ? 0 : (cached ?? columns)));
   const entries = countBatchEntries(data, options);
@@ -66,7 +66,7 @@ export const fm = defineModel({
   unused: () => ({ tolerance: 'because it stops by the validation loss' }),
   takesManyCategories: () => true,
   prefersPartitionPerWorker: true,
-  defaultStalenessMax: 2,
+  defaultStalenessMax: 1,
   shuffles: ({ shuffle }) => shuffle !== false,
   skipsShuffle: async (session, { data, options }) =>
     options['shuffle'] === undefined &&

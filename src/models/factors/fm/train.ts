@@ -1,10 +1,7 @@
 // Runs the training of a factorization machine. With validation rows, a trial run finds the number of epochs, and the
 // model is then trained on all rows. So early stopping needs no copy of the best table.
-import { collective } from '../../../base/collective.ts';
-import { sumBy } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { defaultPartitionCount, hostPartitionRange } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { findTensor, viewFloats } from '../../core/axes.ts';
@@ -12,7 +9,6 @@ import type { FitResult } from '../../core/fit-result.ts';
 import { planHoldout } from '../../core/inner-splits.ts';
 import { requireClasses, resolveTask } from '../../core/labels.ts';
 import type { Session, Tensor } from '../../core/model.ts';
-import { partitionRows } from '../../core/parallel/rows.ts';
 import { hasEndedEarly, run } from '../../core/run.ts';
 import { weightOf } from '../../core/sample-weights.ts';
 import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
@@ -24,11 +20,10 @@ import {
   chooseBatchSize,
   chooseCacheRows,
   chooseHeldOut,
-  countUsefulWorkers,
-  trainsSerially,
   defaultPasses,
   type FmRequest,
 } from './options.ts';
+import { chooseParallelism, planClocks } from './parallelism.ts';
 import { fmProgram, hasStalled, type FmSettings } from './program.ts';
 import { measureLabels, prepareFeatures, withScaling } from './scaling.ts';
 import { countOutputs } from './stored.ts';
@@ -62,35 +57,6 @@ async function chooseSettings(
     // Every host has the whole model of a warm start.
     cacheRows: from ? undefined : chooseCacheRows(data, options, execution),
   };
-}
-
-/** Bulk-synchronous results depend on the partitions, so their number is fixed. Otherwise one per worker is fastest. */
-async function chooseParallelism(
-  { host, world, byWork, keeping }: Session,
-  { data, options, policy, partitions: given }: FmRequest,
-) {
-  const [fixed, isBsp] = [defaultPartitionCount(world), policy.consistency === 'bsp'];
-  if (world.size > 1) {
-    const workers = sumBy(world.threads, Number);
-    // A checkpoint can resume on other hosts only with the fixed number.
-    const [best, other] = isBsp || keeping ? [fixed, workers] : [workers, fixed];
-    // The hosts have loaded the rows of one of the two.
-    const { first } = partitionRows(
-      data.rows,
-      best,
-      hostPartitionRange(world, best, world.rank).first,
-    );
-    const fits = await collective(world, 'partitions', (comm) =>
-      comm.allGather(first === data.first),
-    );
-    return { partitions: given ?? (fits.every(Boolean) ? best : other) };
-  }
-  const threads = byWork === true ? countUsefulWorkers(data, options, host.threads) : host.threads;
-  const preferred = trainsSerially(data, options) ? 1 : isBsp ? fixed : threads;
-  const saved =
-    keeping?.next?.program === fmProgram.name ? keeping.next.kept.partitions : undefined;
-  const partitions = given ?? saved ?? preferred;
-  return { partitions, workers: Math.min(partitions, threads) };
 }
 
 /** Starts from the saved rows. New features and classes get random factors, because zeros are a saddle point. */
@@ -134,14 +100,15 @@ async function runEpochs(session: Session, request: FmRequest, data: Samples, op
     const { pass = 0, passes = 0 } = event.values;
     session.onProgress(event.clock, { pass, passes, ...averageLosses(event.values, options) });
   };
+  const { batchSize, ...parallelism } = await planClocks(session, request, options);
   const runOptions = {
     data,
-    options,
+    options: { ...options, batchSize },
     seed,
     audit,
     policy,
     onEvent,
-    ...(await chooseParallelism(session, request)),
+    ...parallelism,
   };
   const result = await run(session, applyWarmStart(session, request, options), runOptions);
   const read = createTableReader(session, result);

@@ -1,0 +1,69 @@
+// Divides the training of a factorization machine into partitions and clocks.
+import { limits } from '../../../base/limits.ts';
+import { collective } from '../../../base/collective.ts';
+import { sumBy } from '../../../base/lists.ts';
+import { defaultPartitionCount, hostPartitionRange } from '../../../base/world.ts';
+import { partitionRows } from '../../core/parallel/rows.ts';
+import type { Session } from '../../core/model.ts';
+import { countUsefulWorkers, trainsSerially, type FmRequest } from './options.ts';
+import { fmProgram, type FmSettings } from './program.ts';
+
+/** Bulk-synchronous results depend on the partitions, so their number is fixed. Otherwise one per worker is fastest. */
+export async function chooseParallelism(
+  { host, world, byWork, keeping }: Session,
+  { data, options, policy, partitions: given }: FmRequest,
+) {
+  const [fixed, isBsp] = [defaultPartitionCount(world), policy.consistency === 'bsp'];
+  if (world.size > 1) {
+    const workers = sumBy(world.threads, Number);
+    // A checkpoint can resume on other hosts only with the fixed number.
+    const [best, other] = isBsp || keeping ? [fixed, workers] : [workers, fixed];
+    // The hosts have loaded the rows of one of the two.
+    const { first } = partitionRows(
+      data.rows,
+      best,
+      hostPartitionRange(world, best, world.rank).first,
+    );
+    const fits = await collective(world, 'partitions', (comm) =>
+      comm.allGather(first === data.first),
+    );
+    return { partitions: given ?? (fits.every(Boolean) ? best : other) };
+  }
+  const threads = byWork === true ? countUsefulWorkers(data, options, host.threads) : host.threads;
+  const preferred = trainsSerially(data, options) ? 1 : isBsp ? fixed : threads;
+  const saved =
+    keeping?.next?.program === fmProgram.name ? keeping.next.kept.partitions : undefined;
+  const partitions = given ?? saved ?? preferred;
+  return { partitions, workers: Math.min(partitions, threads) };
+}
+
+/** Hosts exchange their gradients at least this often in an epoch, and after at most this many mini-batches. */
+const [minExchanges, maxBatchesPerClock] = [64, 16];
+
+/**
+ * The partitions, and the rows of a clock. On several hosts, sending a row costs more than training with it, so a clock has
+ * several mini-batches. A host's own features are updated after each; the others share one request and one summed gradient.
+ */
+export async function planClocks(
+  session: Session,
+  request: FmRequest,
+  { batchSize, cacheRows }: FmSettings,
+) {
+  const { world, keeping } = session;
+  const { data, policy } = request;
+  const parallelism = await chooseParallelism(session, request);
+  const { partitions } = parallelism;
+  // A bounded cache would have to hold the rows of all these batches.
+  const isFixed = (request.partitions ?? cacheRows) !== undefined || policy.staleness === 0;
+  if (world.size === 1 || isFixed) return { ...parallelism, batchSize };
+  // A checkpoint fixes the number of partitions.
+  const room = keeping
+    ? partitions / sumBy(world.threads, Number)
+    : limits.partitionsMax / partitions;
+  const most = Math.min(maxBatchesPerClock, data.rows / batchSize / minExchanges, room);
+  const batches = Math.max(1, Math.floor(most));
+  return {
+    partitions: keeping ? partitions : batches * partitions,
+    batchSize: batches * batchSize,
+  };
+}
