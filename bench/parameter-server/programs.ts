@@ -112,9 +112,13 @@ export function listSpeedPrograms(): readonly Program[] {
 export function listConsistencyPrograms(): readonly Program[] {
   const trainers = { '2 ms of delay': onHosts(2, { delayMs: 2 }), stalls: trainWithStalls };
   return Object.entries(trainers).flatMap(([fault, trainer]) => {
-    const [bsp, essp] = ['bsp', 'essp'].map((consistency) => ({
+    const [bsp, essp] = Object.entries({ bsp: 0, essp: 6 }).map(([consistency, staleness]) => ({
       name: `${fault}, ${consistency}`,
-      run: runModel('fm', `${consistencyOptions} --consistency ${consistency}`, trainer),
+      run: runModel(
+        'fm',
+        `${consistencyOptions} --consistency ${consistency} --staleness ${staleness}`,
+        trainer,
+      ),
     }));
     return [bsp!, { ...essp!, baseline: bsp!.name }];
   });
