@@ -36,7 +36,7 @@ function clientWith(step: (client: Client, config: ClientConfig) => ClientStep):
 }
 
 /** `changed` takes the outputs of the shard, also those without an input. */
-function shardWith(
+export function shardWith(
   make: (
     shard: Shard,
     config: ShardConfig,

@@ -235,7 +235,9 @@ function copyWarmStart(
   if (warmStart === undefined) return {};
   const fitted = fittedByModel.get(warmStart);
   if (fitted !== undefined)
-    return { from: { ...copyModelToHost(host, loadServedTensors(fitted)), options: fitted.options } };
+    return {
+      from: { ...copyModelToHost(host, loadServedTensors(fitted)), options: fitted.options },
+    };
   throw new SystemError('ERR_CONFIG', 'warmStart must be a model returned by fit or load');
 }
 

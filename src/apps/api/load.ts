@@ -44,8 +44,10 @@ type SupervisedModel = (ClassModel<AnyLabel> | NumberModel) &
   };
 
 /** Opens a model but leaves large tensors on disk, since a request reads only a few of their rows. */
-const openLazily = (select: typeof servesByRows): typeof openModel => (directory, arena) =>
-  openModel(directory, arena, select, true);
+const openLazily =
+  (select: typeof servesByRows): typeof openModel =>
+  (directory, arena) =>
+    openModel(directory, arena, select, true);
 
 /** The estimator classes, keyed by the model name in model.json. */
 const estimatorsByModel = new Map(
@@ -131,7 +133,10 @@ export async function load(directory: string, ...rest: unknown[]): Promise<objec
       `${directory} holds a pipeline: use load(…, PipelineModel)`,
     );
   }
-  const fitted = await loadFitted(directory, openLazily(type === estimators.Mf ? recommendsByRows : servesByRows));
+  const fitted = await loadFitted(
+    directory,
+    openLazily(type === estimators.Mf ? recommendsByRows : servesByRows),
+  );
   if (fitted.facts['program'] !== undefined) {
     const rule = `${directory} contains ${fitted.model}, a custom algorithm`;
     throw new SystemError('ERR_CONFIG', `${rule}: use load(…, program), or pass its module`);

@@ -443,11 +443,15 @@ function planLogs(arena: Arena, plan: RunPlan, declared: number | undefined): Ru
   };
 }
 
-/** Tables with declared rows are the large ones. On several hosts, their `initial` must not depend on the order of calls anyway. */
+/**
+ * Tables with declared rows are the large ones. A function that does not take the row's generator may keep state between its
+ * calls, so one thread calls it for all rows in order.
+ */
 const listUnfilled = (specs: readonly TableSpec[]): readonly number[] =>
-  specs.flatMap(({ access, initial }, id) =>
-    access === 'rows' && initial && !localInitializers.has(initial) ? [id] : [],
-  );
+  specs.flatMap(({ access, initial }, id) => {
+    if (access !== 'rows' || initial === undefined || localInitializers.has(initial)) return [];
+    return typeof initial === 'function' && initial.length < 2 ? [] : [id];
+  });
 
 /** Allocates tables, buffers and logs in the arena and writes down where they are. */
 function allocatePlan(

@@ -86,7 +86,11 @@ export const vectorModelOpener =
 
 /** Models whose output is a score for each class, or, if there are no classes, the predicted number. */
 export const scoreModelOpener =
-  (open: ScorerFactory, createInterval?: IntervalFactory, { allowsNaN = false, openEncoder = createEncoder } = {}) =>
+  (
+    open: ScorerFactory,
+    createInterval?: IntervalFactory,
+    { allowsNaN = false, openEncoder = createEncoder } = {},
+  ) =>
   (saved: SavedModel): RowModel => {
     const facts = saved.facts as unknown as Metadata;
     const tensors = createTensorLookup(saved.tensors);

@@ -37,7 +37,11 @@ function openFmModel(saved: SavedModel): RowModel {
     // The scorer reads a sparse row as it is.
     return (row) => (takesSparseRows && isSparseRow(row) ? (row as never) : encode(row));
   };
-  const open = scoreModelOpener((facts, tensors) => createFmScorer(facts, tensors, readRow), undefined, { openEncoder });
+  const open = scoreModelOpener(
+    (facts, tensors) => createFmScorer(facts, tensors, readRow),
+    undefined,
+    { openEncoder },
+  );
   return open(saved);
 }
 

@@ -14,7 +14,10 @@ export const typeField = ({ type }: Table) => (type === 'i32' ? { type: 'I32' as
  * Turns a dense table into a tensor in place: the run is over, so its rows can be packed without padding. With
  * cacheRows, a host has only its own rows.
  */
-export function* denseTensor({ host: { kernels } }: Session, table: Table): Generator<void, Tensor> {
+export function* denseTensor(
+  { host: { kernels } }: Session,
+  table: Table,
+): Generator<void, Tensor> {
   const { name, rows, columns, rowBytes, cache } = table;
   const { own, base: at } = cache ?? { own: { first: 0, last: rows }, base: table.at };
   const count = own.last - own.first;
@@ -37,4 +40,3 @@ export function createTableReader({ host: { arena } }: Session, { plan }: RunRes
     return arena.i32.subarray(from, from + table.columns);
   };
 }
-

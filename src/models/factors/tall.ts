@@ -45,19 +45,8 @@ export function createTallOps(
     /** Aᵀ B, where A has m columns and B has n. */
     cross(A: TallMatrix, m: number, B: TallMatrix, n: number): CellReader {
       const columns = roundUpToEven(n);
-      kernels.f64_gemm_strided(
-        0,
-        m,
-        columns,
-        d,
-        8,
-        A.rowBytes,
-        A.at,
-        B.rowBytes,
-        B.at,
-        columns * 8,
-        work,
-      );
+      const operands = [8, A.rowBytes, A.at, B.rowBytes, B.at] as const;
+      kernels.f64_gemm_strided(0, m, columns, d, ...operands, columns * 8, work);
       const cells = f64.slice(work / 8, work / 8 + m * columns);
       return (i, j) => cells[i * columns + j]!;
     },
@@ -81,19 +70,8 @@ export function createTallOps(
         const rows = Math.min(blockRows, d - first);
         const [from, C] = [isInPlace ? auxiliary : A.at + first * across, to.at + first * rowBytes];
         if (isInPlace) kernels.basis_copy(rows, m, rowBytes, C, across, from);
-        kernels.f64_gemm_strided(
-          Number(add),
-          rows,
-          columns,
-          m,
-          across,
-          8,
-          from,
-          columns * 8,
-          work,
-          rowBytes,
-          C,
-        );
+        const operands = [across, 8, from, columns * 8, work] as const;
+        kernels.f64_gemm_strided(Number(add), rows, columns, m, ...operands, rowBytes, C);
       }
     },
     copy: (A: TallMatrix, n: number, to: TallMatrix) =>

@@ -10,6 +10,7 @@ test('member: rows that a worker waits for are installed, then marked as fresh, 
   const store: Partial<NodeStore> = {
     newTables: () => [],
     takeEvictedRows: () => [],
+    selectOwned: (_, rows) => rows.filter((row) => row >= 4),
     install: () => void events.push('install'),
     markFresh: (_, rows, clock) => void events.push(`rows ${rows.join()} have clock ${clock}`),
   };

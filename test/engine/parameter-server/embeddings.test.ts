@@ -8,8 +8,9 @@ import { allocateLogs, openDeltaLog } from '../../../src/engine/parameter-server
 import { foldLog, wholeTable } from '../../../src/engine/parameter-server/fold.ts';
 import { createLock } from '../../../src/engine/parameter-server/lock.ts';
 import { findOwnedRows, type RunPlan } from '../../../src/engine/runtime/plan.ts';
-import { denseRow, runCluster } from '../../helpers/cluster.ts';
+import { denseRow, runCluster, tryCluster } from '../../helpers/cluster.ts';
 import { importProgram, request, withHost } from '../../helpers/hosts.ts';
+import { shardWith } from '../../helpers/ps-planted.ts';
 import { createBench } from '../../helpers/wire.ts';
 import { countUses, program, type EmbeddingOptions } from '../../programs/embedding-program.ts';
 
@@ -114,6 +115,39 @@ test('exact prefetch: only the first push fetches rows itself, and rows that are
   );
   assert.ok(exact![0]!.tableBytes[0]! < eager![0]!.tableBytes[0]!);
 });
+
+test('the audit finds a row that its owner sent with too old a clock', () => {
+  const machines = shardWith(() => ({
+    changed: (outputs) =>
+      outputs.map((output) => (output.kind === 'push' ? { ...output, clock: 0 } : output)),
+  }));
+  const run = {
+    hosts: 3,
+    threads: 1,
+    consistency: 'ssp',
+    staleness: 2,
+    options: small,
+    slowRank: 1,
+  } as const;
+  const { fault } = tryCluster(program, { ...run, more: { tuning: { machines } } });
+  assert.is(fault?.code, 'ERR_STALENESS');
+  assert.match(fault!.message, 'clocks of another host');
+});
+
+test('an initial function without a generator is called for all rows in order', () =>
+  withHost(3, async (host) => {
+    let calls = 0;
+    const initial = () => new Float32Array(63).fill(calls++, 62);
+    const tables: typeof program.tables = (setup) => [{ ...program.tables(setup)[0]!, initial }];
+    const { plan } = await host.run(
+      { ...program, tables },
+      request('embedding-program', small, { partitions: 3 }),
+    );
+    assert.equal(
+      collectRows([{ arena: host.arena, plan }]).map((row) => row[62]),
+      upTo(small.rows),
+    );
+  }));
 
 test('uniform initial values fill their range, and are the same on any threads and hosts', () => {
   const options = { ...small, cacheRows: 300 };

@@ -201,9 +201,10 @@ longTest('replay: the secret of a launch is not written down', async () => {
 test('replay: programs whose caches depend on more than the record has are refused', () => {
   type Arguments = Parameters<typeof planLockOrder>;
   const program = { name: 'ahead', prefetch: () => ({}) } as unknown as Arguments[1];
-  const plan = { lockStep: false, tables: [] } as unknown as Arguments[2];
+  const plan = { lockStep: false, tables: [], cluster: {} } as unknown as Arguments[2];
   const arena = { allocate: () => 64 } as unknown as Arguments[0];
   assert.throws(() => planLockOrder(arena, program, plan), /--record does not support row caches/);
+  assert.is(planLockOrder(arena, program, { ...plan, cluster: undefined }).tickets?.at, 64);
   const plain = { name: 'plain' } as unknown as Arguments[1];
   assert.is(planLockOrder(arena, plain, plan).tickets?.at, 64);
 });

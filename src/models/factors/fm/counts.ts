@@ -57,7 +57,11 @@ export const fmCounts = defineProgram<Options, null, null, StepState<null, void>
 });
 
 /** Writes the counts to `counts`. All hosts must call this. */
-export async function countFeatures(session: Session, data: Samples, counts: number): Promise<FeatureCounts> {
+export async function countFeatures(
+  session: Session,
+  data: Samples,
+  counts: number,
+): Promise<FeatureCounts> {
   const { arena } = session.host;
   const mark = arena.mark();
   const partitions = sumBy(session.world.threads, Number);

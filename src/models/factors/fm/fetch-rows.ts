@@ -38,7 +38,10 @@ function* copyMarkedRows({ host }: Session, table: Tensor, bits: Uint8Array, int
   for (let row = first; row < last; row++) {
     if (bits[row >> 3] === 0) row |= 7;
     if ((bits[row >> 3]! & (1 << (row & 7))) === 0) continue;
-    into.set(readLocalRows(host.arena, table, { first: row, last: row + 1 }).bytes, count * rowBytes);
+    into.set(
+      readLocalRows(host.arena, table, { first: row, last: row + 1 }).bytes,
+      count * rowBytes,
+    );
     if (++count % 64 === 0) yield;
   }
   return into.subarray(0, count * rowBytes);
@@ -49,7 +52,10 @@ function exchangeRows(session: Session, table: Tensor, bits: Uint8Array, into: U
   return collective(session.world, 'embeddings', async (comm) => {
     const buffer = new Uint8Array(Math.max(...(await comm.allGather(into.length))));
     for (const [rank, wanted] of (await comm.gather(bits)).entries()) {
-      const owned = await runCooperatively(copyMarkedRows(session, table, wanted, buffer), session.signal);
+      const owned = await runCooperatively(
+        copyMarkedRows(session, table, wanted, buffer),
+        session.signal,
+      );
       const parts = await comm.gather(owned, rank);
       let offset = 0;
       for (const part of rank === session.world.rank ? parts : []) {
@@ -61,7 +67,11 @@ function exchangeRows(session: Session, table: Tensor, bits: Uint8Array, into: U
 }
 
 /** For a sharded table, all hosts must call this. */
-export async function fetchRows(session: Session, trained: TrainedModel, data: Samples): Promise<TrainedModel> {
+export async function fetchRows(
+  session: Session,
+  trained: TrainedModel,
+  data: Samples,
+): Promise<TrainedModel> {
   const table = findTensor(trained, 'embeddings')!;
   if ((table.files ?? table.own) === undefined) return trained;
   const { arena, kernels } = session.host;
@@ -80,5 +90,8 @@ export async function fetchRows(session: Session, trained: TrainedModel, data: S
     { name: 'marks', shape: [words], type: 'I32', at: marks },
     { name: 'before', shape: [words], type: 'I32', at: before },
   ];
-  return { ...trained, tensors: [...trained.tensors.filter((other) => other !== table), ...fetched] };
+  return {
+    ...trained,
+    tensors: [...trained.tensors.filter((other) => other !== table), ...fetched],
+  };
 }

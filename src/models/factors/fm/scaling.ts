@@ -7,7 +7,11 @@ import { allocateCleared } from '../../../engine/memory/arena.ts';
 import { findTensor, viewFloats } from '../../core/axes.ts';
 import { countClassRows } from '../../core/label-values.ts';
 import type { Session, Tensor } from '../../core/model.ts';
-import { computeMoments, hasUniformScale, listMeasuredColumns } from '../../core/parallel/moments.ts';
+import {
+  computeMoments,
+  hasUniformScale,
+  listMeasuredColumns,
+} from '../../core/parallel/moments.ts';
 import { readLabels } from '../../core/read-labels.ts';
 import { storeFloats } from '../../core/row-columns.ts';
 import { countWeights, weightOf } from '../../core/sample-weights.ts';
@@ -23,7 +27,10 @@ type Scaling = readonly Tensor[];
 /** Sparse columns with zeros are not centred. Their nonzero values get a root mean square of 1. */
 async function fitScaling(session: Session, data: Samples): Promise<Scaling> {
   const { arena } = session.host;
-  const [centres, scales] = [new Float32Array(data.columns), new Float32Array(data.columns).fill(1)];
+  const [centres, scales] = [
+    new Float32Array(data.columns),
+    new Float32Array(data.columns).fill(1),
+  ];
   const rows = data.weights?.total ?? data.rows;
   const mark = arena.mark();
   const { count, sum, squares } = await computeMoments(session, data);
@@ -56,7 +63,12 @@ export function withScaling<T>(
     return at;
   };
   const inverses = store(scales!.map((scale) => 1 / scale));
-  return withScaledRows(session, data, { shifts: store(centres!), factors: store(scales!), inverses }, use);
+  return withScaledRows(
+    session,
+    data,
+    { shifts: store(centres!), factors: store(scales!), inverses },
+    use,
+  );
 }
 
 /** Chooses the scaling, and counts the features of the scaled rows. A warm start keeps the scaling of its model. */
@@ -65,7 +77,9 @@ export async function prepareFeatures(session: Session, { data, from, options }:
   const counts = arena.allocate(4 * data.columns);
   const count = async (scaling: Scaling) => {
     const mark = arena.mark();
-    const counted = await withScaling(session, data, scaling, (rows) => countFeatures(session, rows, counts));
+    const counted = await withScaling(session, data, scaling, (rows) =>
+      countFeatures(session, rows, counts),
+    );
     arena.release(mark);
     return { ...counted, scaling };
   };
@@ -85,19 +99,30 @@ export async function measureLabels(
 ): Promise<Pick<FmSettings, 'mean' | 'deviation' | 'initialIntercept'>> {
   if (from !== undefined) {
     const { mean, deviation } = from.facts as FmFacts;
-    return { mean, deviation, initialIntercept: [...viewFloats(arena, findTensor(from, 'intercept')!)] };
+    return {
+      mean,
+      deviation,
+      initialIntercept: [...viewFloats(arena, findTensor(from, 'intercept')!)],
+    };
   }
   const weights = countWeights(arena, data);
   if (data.classes.length > 0) {
     const rows = await countClassRows(data, { arena, world }, weights);
     const logs = rows.map((count) => Math.log((rows.length * (count + 1)) / weightOf(data)));
-    return { mean: 0, deviation: 1, initialIntercept: logs.length > 2 ? logs : [logs[1]! - logs[0]!] };
+    return {
+      mean: 0,
+      deviation: 1,
+      initialIntercept: logs.length > 2 ? logs : [logs[1]! - logs[0]!],
+    };
   }
   const labels = readLabels(arena, data);
   const average = async (term: (label: number) => number) => {
     let sum = 0;
     for (let row = 0; row < labels.length; row++) sum += (weights?.[row] ?? 1) * term(labels[row]!);
-    return sumBy(await collective(world, 'labels', (comm) => comm.allGather(sum)), Number) / weightOf(data);
+    return (
+      sumBy(await collective(world, 'labels', (comm) => comm.allGather(sum)), Number) /
+      weightOf(data)
+    );
   };
   // Rounding removes the bits that depend on the number of hosts.
   const mean = Math.fround(await average((label) => label));
