@@ -156,7 +156,7 @@ export class ProgramModel {
     if (typeof model.noProbabilities === 'string') {
       throw new SystemError(
         'ERR_CONFIG',
-        `${model.name} has no probabilities: ${model.noProbabilities}`,
+        `the model has no probabilities: ${model.noProbabilities}`,
       );
     }
     if (Array.isArray(data) && data.length === 0) return [];

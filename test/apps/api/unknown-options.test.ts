@@ -57,6 +57,14 @@ const listMethods = (model: object) =>
     .flatMap((owner) => Object.entries(Object.getOwnPropertyDescriptors(owner)))
     .flatMap(([name, { value }]) => (typeof value === 'function' ? [name] : []));
 
+const coin = library.defineSamples({
+  passes: 1,
+  tables: () => [{ name: 'w', rows: 1, columns: 1 }],
+  push: () => undefined,
+  probabilities: true,
+  predict: () => [0.5, 0.5],
+});
+
 /** Methods that only look something up. */
 const lookups = ['constructor', 'weightOf', 'rowOf', 'tensor', 'of'];
 
@@ -102,8 +110,13 @@ test('unknown options: fit, and every method of every kind of fitted model', () 
       for (const name of listMethods(model).filter((method) => !lookups.includes(method))) {
         // The options of a pipeline must have the prefix of a part.
         if (name === 'clone' && model instanceof library.PipelineModel) continue;
+        // The program is a regressor, so a classifier stands in for it.
+        const isRegressor = fit === 'run' && name === 'predictProbabilities';
+        const target = isRegressor ? await library.run(coin, { data: X, target: y }) : model;
         const args = argumentsByMethod[name] ?? [/(One|Of)$/.test(name) ? X[0] : data[0]];
-        await assertWarns(`${index} ${name}`, (options) => invoke(model, name, [...args, options]));
+        await assertWarns(`${index} ${name}`, (options) =>
+          invoke(target, name, [...args, options]),
+        );
       }
     }
   }));
