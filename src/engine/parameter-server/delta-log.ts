@@ -69,34 +69,38 @@ function checkCount(table: TablePlan, count: number): void {
   throw new SystemError('ERR_PROGRAM', `${rule}, inc gives ${count}`);
 }
 
+const findNextSegment = (i32: Int32Array, segment: number) => 16 * i32[segment / 4 + 1]!;
+
 /** Addresses of the segments of the log at `at`. */
 export function listSegments(i32: Int32Array, at: number): readonly number[] {
   const segments = [];
-  for (let segment = at; segment !== 0; segment = 16 * i32[segment / 4 + 1]!)
+  for (let segment = at; segment !== 0; segment = findNextSegment(i32, segment))
     segments.push(segment);
   return segments;
 }
 
-/** The records of the segment at `at`, in order. */
+/** The records of the log at `at`, in order. */
 function* readRecords(
   i32: Int32Array,
   at: number,
   tables: readonly TablePlan[],
 ): Generator<DeltaRecord> {
-  const end = at + (i32[at / 4] ?? 0);
-  let address = at + HEADER_BYTES;
-  while (address < end) {
-    // Making a view for each record would take longer than folding it.
-    const readWord = (word: number) => i32[address / 4 + word] ?? 0;
-    const [table, kind, first, count] = [readWord(0), readWord(1), readWord(2), readWord(3)];
-    const keys = address + HEADER_BYTES;
-    const entryBytes = pad(count * 4);
-    const rowsBytes = count * (tables[table]?.rowBytes ?? 0);
-    const keyBytes = [0, entryBytes, entryBytes, 16][kind] ?? 0;
-    const valueBytes = [rowsBytes, rowsBytes, entryBytes, entryBytes][kind] ?? 0;
-    const values = keys + keyBytes;
-    yield { table, kind, first, count, keys, values };
-    address = values + valueBytes;
+  for (let segment = at; segment !== 0; segment = findNextSegment(i32, segment)) {
+    const end = segment + (i32[segment / 4] ?? 0);
+    let address = segment + HEADER_BYTES;
+    while (address < end) {
+      // Making a view for each record would take longer than folding it.
+      const readWord = (word: number) => i32[address / 4 + word] ?? 0;
+      const [table, kind, first, count] = [readWord(0), readWord(1), readWord(2), readWord(3)];
+      const keys = address + HEADER_BYTES;
+      const entryBytes = pad(count * 4);
+      const rowsBytes = count * (tables[table]?.rowBytes ?? 0);
+      const keyBytes = [0, entryBytes, entryBytes, 16][kind] ?? 0;
+      const valueBytes = [rowsBytes, rowsBytes, entryBytes, entryBytes][kind] ?? 0;
+      const values = keys + keyBytes;
+      yield { table, kind, first, count, keys, values };
+      address = values + valueBytes;
+    }
   }
 }
 
@@ -129,7 +133,7 @@ function createAppender(arena: Arena, start: { at: number; bytes: number }, grow
       );
       i32.set([allocateLogs(arena, size) / 16, size], at / 4 + 1);
     }
-    [at, bytes] = [16 * i32[at / 4 + 1]!, i32[at / 4 + 2]!];
+    [at, bytes] = [findNextSegment(i32, at), i32[at / 4 + 2]!];
     i32[at / 4] = HEADER_BYTES;
   };
   return {
@@ -200,8 +204,6 @@ export function openDeltaLog(arena: Arena, at: number, bytes: number, grows = fa
       i32[index + 3] = count;
       truncate(columns + 2 * pad(count * 4));
     },
-    *records(tables) {
-      for (const segment of listSegments(i32, at)) yield* readRecords(i32, segment, tables);
-    },
+    records: (tables) => readRecords(i32, at, tables),
   };
 }

@@ -6,7 +6,7 @@ import { splitRange } from '../../base/ranges.ts';
 import { listRecordRows, recordKind, type DeltaLog, type DeltaRecord } from './delta-log.ts';
 import { hasOptimizer } from './optimizers.ts';
 import { reduceRecord } from './reduce.ts';
-import { selectRows, subtractRange, type RowChunk } from './row-lists.ts';
+import { isOneChunk, selectRows, subtractRange, type RowChunk } from './row-lists.ts';
 import { mergeSparseRow } from './sparse-rows.ts';
 import type { TablePlan, FoldContext, RowRange } from './types.ts';
 
@@ -91,9 +91,14 @@ function addRecord(
     case recordKind.range:
       return foldRange(ctx, table, record, rows);
     case recordKind.rows: {
+      const { count, keys, values } = record;
+      if (isOneChunk(count, table.rowBytes)) {
+        const add = table.type === 'i32' ? ctx.kernels.i32_rows_add : ctx.kernels.f32_rows_add;
+        return add(count, table.rowBytes, keys, values, table.at, rows.first, rows.last);
+      }
       const scope = { range: rows, rowBytes: table.rowBytes };
       for (const chunk of selectRows(ctx, listRecordRows(record), scope)) {
-        const badRow = addChunk(ctx, table, chunk, record.values);
+        const badRow = addChunk(ctx, table, chunk, values);
         if (badRow >= 0) return badRow;
       }
       return -1;

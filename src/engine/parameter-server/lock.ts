@@ -10,7 +10,7 @@
 //   ticket 8                     [ read ]▶
 //   ticket 9           [ fold ]▶
 //
-//   lock line     { next ticket, futex that is bumped when a section moves }
+//   lock line     { next ticket, futex that is bumped when a section moves, number of sleeping threads }
 //   each thread   { mode, ticket, position before which its section is done }
 import type { Steps } from '../../base/steps.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -42,10 +42,13 @@ type LockOptions = {
 
 const modes = { idle: 0, read: 1, write: 2, takingTicket: 3 } as const;
 
+/** Checks before a thread sleeps: about as long as it takes to wake one. */
+const spins = 1000;
+
 function openSection({ i32, layout }: Arena, control: Control, options: LockOptions) {
   const { thread, name = 'lock', onTicket } = options;
   const counter = controlIndex(controlLine[name]);
-  const futex = counter + 1;
+  const [futex, sleepers] = [counter + 1, counter + 2];
   const locate = (actor: number) => controlIndex(controlLine.granted + actor, lockCells[name]);
   const self = locate(thread);
   let [mode, ticket, held] = [0, 0, 0];
@@ -53,7 +56,12 @@ function openSection({ i32, layout }: Arena, control: Control, options: LockOpti
   const publish = (cell: number, value: number) => {
     Atomics.store(i32, cell, value);
     Atomics.add(i32, futex, 1);
-    Atomics.notify(i32, futex);
+    if (Atomics.load(i32, sleepers) > 0) Atomics.notify(i32, futex);
+  };
+  const sleep = (seen: number) => {
+    Atomics.add(i32, sleepers, 1);
+    control.sleep(futex, seen);
+    Atomics.sub(i32, sleepers, 1);
   };
   // If the other thread begins a new section between these loads, that section has a later ticket, and its `publish` wakes this one.
   const isInTheWay = (other: number, position: number): boolean => {
@@ -74,11 +82,15 @@ function openSection({ i32, layout }: Arena, control: Control, options: LockOpti
     },
     advance(position: number): void {
       if (held > 0) publish(self + 2, held);
-      for (let actor = 0; actor < layout.threadCount;) {
-        const seen = Atomics.load(i32, futex);
-        if (!isInTheWay(locate(actor), position)) actor++;
-        else if (control.stopped()) throw new Stopped();
-        else control.sleep(futex, seen);
+      for (let actor = 0; actor < layout.threadCount; actor++) {
+        const other = locate(actor);
+        // Most sections are shorter than a sleep, and all later tickets would wait for the sleeper.
+        for (let tries = 0; other !== self && isInTheWay(other, position); tries++) {
+          if (tries < spins) continue;
+          if (control.stopped()) throw new Stopped();
+          const seen = Atomics.load(i32, futex);
+          if (isInTheWay(other, position)) sleep(seen);
+        }
       }
       held = position;
     },

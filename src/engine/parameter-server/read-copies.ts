@@ -5,7 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 import { align } from '../memory/address.ts';
 import { createReusableBuffer, type Arena, type BufferAllocator } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
-import { intersectRanges, selectRows, subtractRange } from './row-lists.ts';
+import { intersectRanges, isOneChunk, selectRows, subtractRange } from './row-lists.ts';
 import { locateSlots } from './row-cache.ts';
 import { locateSparseRow } from './sparse-rows.ts';
 import { directoryBytes } from './table.ts';
@@ -77,6 +77,10 @@ function gatherRows(ctx: FoldContext, table: TablePlan, declared: DeclaredRows, 
     }
   };
   return (range: RowRange): void => {
+    if (!cache && range.last - range.first === table.rows && isOneChunk(declared.count, rowBytes)) {
+      kernels.rows_gather(declared.count, rowBytes, declared.at, table.at, out);
+      return;
+    }
     gather(intersectRanges(range, cache?.own ?? range));
     if (cache) for (const remote of subtractRange(range, cache.own)) gather(remote, cache);
   };
@@ -95,8 +99,8 @@ export function createSnapshots(
   const pools: BufferAllocator[] = [];
   return (table: TablePlan, rows: DeclaredRows | undefined): Snapshot => {
     const { access, rowBytes } = table;
-    if (access === 'owned' || access === 'none') return table;
-    if (rows === undefined && inPlace && table.order === 'column') return table;
+    if (access === 'owned' || access === 'none') return { at: table.at };
+    if (rows === undefined && inPlace && table.order === 'column') return { at: table.at };
     const allocate = (pools[table.id] ??= createAllocator(table));
     if (table.layout === 'sparse') return { at: takeSparse(arena, kernels, allocate, table, rows) };
     const at = allocate((rows?.count ?? table.rows) * rowBytes);

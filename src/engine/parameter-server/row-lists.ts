@@ -18,6 +18,10 @@ const chunkBytes = 32 * 1024;
 /** Size of `FoldContext.lists`. */
 export const listsBytes = 8 * selectedMax;
 
+/** True for a list that is too short to repay selecting and preloading its rows. */
+export const isOneChunk = (count: number, rowBytes: number): boolean =>
+  count * rowBytes <= chunkBytes;
+
 /** Yields the listed rows that lie within `range`, in order. Calls with the same `ctx` must not overlap. */
 export function* selectRows(
   ctx: FoldContext,

@@ -14,6 +14,10 @@ export type SweepStep = { readonly position: number; selectRows(table: TablePlan
 const stepBytes = 32 * 1024;
 const samplesPerStep = 8;
 
+const oneStep: readonly SweepStep[] = [
+  { position: sweepEnd, selectRows: ({ rows }) => ({ first: 0, last: rows }) },
+];
+
 const findRow = ({ rows }: TablePlan, position: number) => Math.ceil((position / sweepEnd) * rows);
 const countBytes = ({ table, count }: TableAccess) => count * table.rowBytes;
 
@@ -38,8 +42,9 @@ export function planSweep(
 ): readonly SweepStep[] {
   const bytes = accesses.reduce((sum, access) => sum + countBytes(access), 0);
   const steps = Math.min(8 * (workers - 1), Math.floor(bytes / accesses.length / stepBytes));
-  const findLargest = () => accesses.reduce((a, b) => (countBytes(b) > countBytes(a) ? b : a));
-  const positions = [...(steps > 1 ? findQuantiles(arena, findLargest(), steps) : []), sweepEnd];
+  if (!(steps > 1)) return oneStep;
+  const largest = accesses.reduce((a, b) => (countBytes(b) > countBytes(a) ? b : a));
+  const positions = [...findQuantiles(arena, largest, steps), sweepEnd];
   return positions.map((position, i) => ({
     position,
     selectRows: (table) => ({

@@ -146,8 +146,9 @@ function createFolder(actor: ProgramActorContext, partitions: Range) {
     openDeltaLog(arena, logAddress(plan, partitions.first + i), plan.logs.bytes),
   );
   return {
+    foldsEachPush,
     *endPush({ partition, clock }: PartitionWork): Generator<Step, void> {
-      if (!foldsEachPush || partition === partitions.last - 1) return;
+      if (partition === partitions.last - 1) return;
       if (replayLog?.isReplaying) yield { kind: 'ready' };
       foldStale([logs[partition - partitions.first]!], clock);
     },
@@ -170,7 +171,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
   const length = createRunLength(actor, () => pusher.hasEnded);
   const pushStages = createStagedPush(actor, pusher);
   const partitions = findWorkerPartitions(plan, worker);
-  const { endPush, endClock } = createFolder(actor, partitions);
+  const { foldsEachPush, endPush, endClock } = createFolder(actor, partitions);
   const { gate } = pusher;
   const { replayLog } = actor;
   const checkpointer = createPassCheckpointer(actor);
@@ -204,7 +205,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
           pusher.push(work);
           yield { kind: 'pushed', clock, partition };
         }
-        yield* endPush(work);
+        if (foldsEachPush) yield* endPush(work);
       }
       pusher.updateLedger();
       gate.recordClockTimes(clock, { waitedMs, busyMs: nowMs() - startMs - waitedMs });

@@ -35,7 +35,8 @@ export function createStaleFold(actor: ActorContext) {
   };
   return (logs: readonly DeltaLog[], clock: number): void => {
     control.setActivity(thread, 'folding');
-    const records = logs.flatMap((log) => [...log.records(tables)]);
+    const records: DeltaRecord[] = [];
+    for (const log of logs) for (const record of log.records(tables)) records.push(record);
     const accesses = records.map((record) => {
       const { list, first, count } = listRecordRows(record);
       return { table: tables[record.table]!, list, first, count };
