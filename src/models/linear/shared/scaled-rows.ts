@@ -18,7 +18,6 @@ import { storageCode } from '../../core/parallel/rows.ts';
 
 /** Values per kernel call: about a millisecond of work. */
 const chunkValues = 1 << 19;
-const partitions = 16;
 /** Data with at most this many values is copied: 8 MiB. */
 export const maxCopiedValues = 1 << 21;
 
@@ -155,8 +154,7 @@ async function copyBlocks(
     isCopied(b) ? host.arena.allocate(countValues(data, block) * 4 + 16) : 0,
   );
   const options: Task = { ...transform, kind: 'copy', addresses, converted: 0 };
-  if (addresses.some(Boolean))
-    await runLocal(session, standardizeColumns, { data, options, partitions });
+  if (addresses.some(Boolean)) await runLocal(session, standardizeColumns, { data, options });
   const blocks = data.blocks.map((block, b) => {
     const at = addresses[b]!;
     if (at === 0) return block;
@@ -187,8 +185,7 @@ export async function withScaledRows<T>(
   const converted = arena.allocate(blocks.length * 4);
   arena.clear(converted, blocks.length * 4);
   const restore: Task = { ...transform, kind: 'restore', addresses, converted };
-  const runTask = (options: Task) =>
-    runLocal(session, standardizeColumns, { data, options, partitions });
+  const runTask = (options: Task) => runLocal(session, standardizeColumns, { data, options });
   try {
     await runTask({ ...restore, kind: 'borrow' });
     const isUnconverted = (b: number) => arena.i32[converted / 4 + b] === 0;
