@@ -13,13 +13,13 @@ test('a table is standardized on 17 threads', () =>
       [...upTo(60).map((j) => Math.sin(i * (j + 1)).toFixed(3)), i % 2].join(),
     );
     writeFileSync(file, [[...upTo(60).map((j) => `x${j}`), 'y'].join(), ...lines].join('\n'));
-    const { code, stderr } = await perpetuum([
+    const { code, err } = await perpetuum([
       'train',
       'fm',
       file,
       ...'--threads 17 --partitions 17 --passes 1 --quiet'.split(' '),
     ]);
-    assert.is(code, 0, stderr);
+    assert.is(code, 0, err);
   }));
 
 test.run();
