@@ -1,7 +1,8 @@
 // The hosts that take part in a job, as one of them sees it. All run the same job, and exchange the values that
 // they have to agree on.
+import { hostPartitions, numberWorkers } from './assignment.ts';
 import { SystemError } from './errors.ts';
-import { splitRange, type Range } from './ranges.ts';
+import type { Range } from './ranges.ts';
 
 /**
  * Restricts an `allGather` to one receiver or one sender.
@@ -23,6 +24,8 @@ export type World = {
   readonly sharesCores?: boolean;
   /** Number of partitions, if a resumed state or the model's `cutBy` has set it. */
   readonly partitions?: number;
+  /** Partitions by rank, if work has been moved between the hosts: see assignment.ts. */
+  readonly shares?: readonly number[] | undefined;
   /**
    * Gathers the bytes of the other hosts, indexed by rank. Every host calls it with the same `name`. The buffer of
    * `bytes` may be detached, and this host's own entry may be empty.
@@ -67,14 +70,9 @@ function countWorkers(threads: readonly number[]): number {
 
 /** The partitions [first, last), out of `partitions`, that belong to the workers of host `rank`. */
 export function hostPartitionRange(
-  { threads }: Pick<World, 'threads'>,
+  { threads, shares }: Pick<World, 'threads' | 'shares'>,
   partitions: number,
   rank: number,
 ): Range {
-  const workerRange = (worker: number) => splitRange(partitions, countWorkers(threads), worker);
-  const next = countWorkers(threads.slice(0, rank + 1));
-  return {
-    first: workerRange(countWorkers(threads.slice(0, rank))).first,
-    last: workerRange(next - 1).last,
-  };
+  return hostPartitions(numberWorkers(threads, shares), partitions, rank);
 }

@@ -7,6 +7,7 @@
 //
 // So a host sends and adds about one vector (two for an all-reduce), however many hosts and partitions there are. If
 // its partitions are not one node of the reduction tree, it sends one vector for each of its largest nodes.
+import { hostPartitions } from '../../base/assignment.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import { align } from '../memory/address.ts';
 import { allGather } from './gather.ts';
@@ -36,9 +37,7 @@ function assignLeaves({ hosts }: Group<unknown>, { terms, leaves }: ResolvedRedu
   if (!Array.isArray(terms)) {
     return { leaves: hosts.length, ranges: hosts.map((_, h) => ({ first: h, last: h + 1 })) };
   }
-  const boundary = (worker: number) => splitRange(leaves, hosts.at(-1)!.last, worker).first;
-  const ranges = hosts.map(({ first, last }) => ({ first: boundary(first), last: boundary(last) }));
-  return { leaves, ranges };
+  return { leaves, ranges: hosts.map((_, host) => hostPartitions(hosts, leaves, host)) };
 }
 
 function* sumVectorsOnHost<Wait>(

@@ -1,5 +1,6 @@
 // The plan of a run: everything a thread needs to take part, as plain data. The supervisor makes it
 // once, and actors receive it by structured clone. Large data stays in shared memory.
+import { numberWorkers, workerPartitions, type HostWorkers } from '../../base/assignment.ts';
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import { SystemError, toFault, withLocation } from '../../base/errors.ts';
@@ -149,7 +150,7 @@ export type ClusterPlan = {
   readonly firstWorker: number;
   readonly workers: number;
   /** Workers of each host, by rank. */
-  readonly hosts: readonly Range[];
+  readonly hosts: readonly HostWorkers[];
   readonly clocks: number;
   readonly sending: SendOptions;
   /** Indexed by table. */
@@ -177,8 +178,7 @@ export function toGlobalWorker({ cluster }: RunPlan, worker: number): number {
 
 /** Partitions of worker `worker` of this host. */
 export function findWorkerPartitions(plan: RunPlan, worker: number): Range {
-  const workers = plan.cluster?.workers ?? plan.workers;
-  return splitRange(plan.partitions, workers, toGlobalWorker(plan, worker));
+  return workerPartitions(listHostWorkers(plan), plan.partitions, toGlobalWorker(plan, worker));
 }
 
 /** Rows of a table that this host owns: all of them in a single-host run. */
@@ -226,6 +226,8 @@ export type RunRequest = Omit<RunPlan, PlannedKey> & {
   readonly local?: boolean;
   /** True if the run continues an earlier run of this job, which paused for a checkpoint. */
   readonly goesOn?: boolean;
+  /** See `World.shares`. */
+  readonly shares?: readonly number[] | undefined;
   /** True if the workers have threads of their own, on which they can initialize tables. */
   readonly hasThreads?: boolean;
   /** Maximum useful number of workers in a run on one host; default: one per thread. */
@@ -281,12 +283,6 @@ export function planTable(
     throw new SystemError('ERR_PROGRAM', `${rule}, got staleness ${table.policy.staleness}`);
   }
   return { table, replica: cluster && planReplica(arena, table, lockStep) };
-}
-
-/** Assigns each host a consecutive range of worker numbers. */
-function numberWorkers(threads: readonly number[]): readonly Range[] {
-  let first = 0;
-  return threads.map((count) => ({ first, last: (first += count) }));
 }
 
 /** Refuses sparse tables: hosts of a scheduled run share bytes by their offset in a table, and sparse rows may move. */
@@ -464,7 +460,7 @@ function allocatePlan(
   const { options, data, seed } = request;
   const workers = topology === undefined ? (request.workers ?? threads) : threads;
   const total = topology?.threads.reduce((sum, each) => sum + each, 0) ?? workers;
-  const hosts = numberWorkers(topology?.threads ?? [workers]);
+  const hosts = numberWorkers(topology?.threads ?? [workers], topology && request.shares);
   const requested = { options, data, workers: total, hosts, partitions: request.partitions, seed };
   const isDistributed = topology !== undefined;
   const partitions = choosePartitions(program, request, {

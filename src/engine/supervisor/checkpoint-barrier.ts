@@ -101,7 +101,7 @@ export async function runWithCheckpoints(
     const goesOn = before !== undefined;
     const result = mergeRunResults(
       before,
-      await host.run(program, { ...request, resume, goesOn }, hooks),
+      await host.run(program, { ...request, resume, goesOn, shares: world.shares }, hooks),
     );
     const { plan } = result;
     if (!needsPauseToSave({ plan, program })) return result;
