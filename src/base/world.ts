@@ -8,11 +8,13 @@ import type { Range } from './ranges.ts';
  * Restricts an `allGather` to one receiver or one sender.
  * `only`: rank of the only host that needs the bytes. All other hosts are sent the bytes in `others` instead.
  * `from`: rank of the only host whose bytes are needed. The loss of any other host is then ignored.
+ * `to`: with `from`, makes it a message between two hosts. No other host takes part.
  */
 export type GatherOptions = {
   readonly only?: number;
   readonly others?: Uint8Array;
   readonly from?: number;
+  readonly to?: number;
 };
 
 export type World = {

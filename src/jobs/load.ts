@@ -297,7 +297,12 @@ async function searchAndTrain(
     hooks,
     async load(job) {
       const read = await readTrainingData(host, model, { job, hooks, world });
-      return finishLoading(host, { ...loadRequest, hooks }, { ...prepared, job, world }, read);
+      return finishLoading(
+        host,
+        { ...loadRequest, hooks },
+        { ...prepared, job, world, resumed: undefined },
+        read,
+      );
     },
     createRequest: (loaded) => {
       const { data, validation } = loaded;

@@ -102,7 +102,7 @@ export class PacketDispatcher implements NetworkListener {
   async gather(
     name: string,
     bytes: Uint8Array,
-    { only, others = bytes, from }: GatherOptions = {},
+    { only, others = bytes, from, to: addressee }: GatherOptions = {},
   ): Promise<readonly Uint8Array[]> {
     const { rank, size } = this.#network;
     const pending = this.#getOrCreateGather(name);
@@ -116,7 +116,7 @@ export class PacketDispatcher implements NetworkListener {
     });
     const sent = Array.from({ length: size }, async (_, to) => {
       const isReceiver = only === undefined || to === only;
-      const isSender = from === undefined || from === rank;
+      const isSender = (from ?? rank) === rank && (addressee ?? to) === to;
       if (isSender && to !== rank && !this.#lost.has(to))
         await this.#sendPart(to, name, isReceiver ? bytes : others);
     });
