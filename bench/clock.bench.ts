@@ -8,7 +8,7 @@ import { parseArgs, promisify } from 'node:util';
 import type { TrainDone } from '../src/jobs/job.ts';
 import { digits, parameter, smoke, table } from './bench.ts';
 import { parseChildSeconds } from './command.ts';
-import type { ClockCase } from './programs/barrier-program.ts';
+import type { ClockCase } from './programs/clock-cost-program.ts';
 import { findFreePort, parseDone } from './scale-out/hosts.ts';
 
 type Layout = { readonly hosts: number; readonly threads: number };
@@ -49,7 +49,7 @@ async function measureClocks(layout: Layout): Promise<string[][]> {
       : { 'empty, one worker has work': { clocks, active: 1 } }),
   };
   const option = `cases=${btoa(JSON.stringify(Object.values(cases)))}`;
-  const { done } = await train(layout, [locate('./barrier-program.js'), data, '--set', option]);
+  const { done } = await train(layout, [locate('./clock-cost-program.js'), data, '--set', option]);
   return Object.keys(cases).map((name, index) => [
     `${describe(layout)}: ${name}`,
     ...['wall', 'cpu', 'sleeps'].map((cost) => digits(done.metrics[`${cost}${index}`]!)),
