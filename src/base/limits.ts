@@ -132,7 +132,7 @@ export const limits = {
   wireBytesMax: 4 * MiB,
   /** Batch size for saving a model: this many bytes of rows are gathered from all hosts at a time. */
   saveBatchBytes: 4 * MiB,
-  /** Rows are shuffled across hosts in rounds of about this many bytes, over all hosts together. */
+  /** A host sends and receives about this many bytes in one round of a shuffle. */
   shuffleRoundBytes: 8 * MiB,
   /** Size of a message with predictions for rank 0, and of all that a host computes before its turn to send. */
   streamedBytes: 1 * MiB,

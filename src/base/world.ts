@@ -4,18 +4,18 @@ import { hostPartitions, numberWorkers } from './assignment.ts';
 import { SystemError } from './errors.ts';
 import type { Range } from './ranges.ts';
 
-/**
- * Restricts an `allGather` to one receiver or one sender.
- * `only`: rank of the only host that needs the bytes. All other hosts are sent the bytes in `others` instead.
- * `from`: rank of the only host whose bytes are needed. The loss of any other host is then ignored.
- * `to`: with `from`, makes it a message between two hosts. No other host takes part.
- */
 export type GatherOptions = {
-  readonly only?: number;
-  readonly others?: Uint8Array;
+  /** Makes it an all-to-all: host r is sent only the bytes from `ends[r − 1]` to `ends[r]`. */
+  readonly ends?: readonly number[];
+  /** Rank of the only host that sends. The loss of any other host is then ignored. */
   readonly from?: number;
+  /** With `from`, makes it a message between two hosts. No other host takes part. */
   readonly to?: number;
 };
+
+/** The bytes of an `allGather` that are sent to host `to`. */
+export const selectMessage = (bytes: Uint8Array, to: number, { ends }: GatherOptions = {}) =>
+  ends === undefined ? bytes : bytes.subarray(ends[to - 1] ?? 0, ends[to]);
 
 export type World = {
   readonly rank: number;

@@ -36,6 +36,8 @@ export type VirtualRun = {
   readonly waited: number;
   /** Mean number of bytes that a host has sent. */
   readonly bytesSent: number;
+  /** Bytes that each host has sent plus those that it has received. */
+  readonly bytesByHost: readonly number[];
   /** The most that a host has sent or received. */
   readonly busiest: { readonly bytes: number; readonly packets: number };
   /** Real time of the scheduler, which `seconds` does not include. */
@@ -214,10 +216,12 @@ function summarizeTraffic(network: VirtualNetwork, size: number) {
   const hosts = Array.from({ length: size }, (_, rank) => network.host(rank)?.statistics() ?? []);
   const sumByHost = (field: keyof LinkStatistics) =>
     hosts.map((links) => links.reduce((sum, link) => sum + link[field], 0));
+  const [sent, received] = [sumByHost('bytesSent'), sumByHost('bytesReceived')];
   return {
-    bytesSent: sumByHost('bytesSent').reduce((sum, bytes) => sum + bytes, 0) / size,
+    bytesByHost: sent.map((bytes, rank) => bytes + received[rank]!),
+    bytesSent: sent.reduce((sum, bytes) => sum + bytes, 0) / size,
     busiest: {
-      bytes: Math.max(...sumByHost('bytesSent'), ...sumByHost('bytesReceived')),
+      bytes: Math.max(...sent, ...received),
       packets: Math.max(...sumByHost('packetsSent'), ...sumByHost('packetsReceived')),
     },
   };

@@ -1,7 +1,8 @@
 // Combines per-row values of all hosts between runs, in the order of the rows. Results then have the bits that a single
 // host computes. All hosts must call these functions.
-import { collective } from '../../../base/collective.ts';
+import { collective, scatter } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
+import { splitRange } from '../../../base/ranges.ts';
 import type { World } from '../../../base/world.ts';
 
 const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
@@ -14,24 +15,28 @@ const toNumbers = (bytes: Uint8Array) => new Float64Array(new Uint8Array(bytes).
  * An exclusive scan: each host in turn adds its rows to the sums of the lower ranks. `before`: the sums that this host
  * began with. `total`: the sums after the last host.
  */
-export function scanHosts(
+export async function scanHosts(
   world: World,
   length: number,
   addRows: (sums: Float64Array) => void,
 ): Promise<Readonly<Record<'before' | 'total', Float64Array>>> {
-  return collective(world, 'scan', async (comm) => {
-    let total = new Float64Array(length);
-    let before = total;
-    for (let rank = 0; rank < world.size; rank++) {
-      const isMine = rank === world.rank;
-      if (isMine) {
-        before = total.slice();
-        addRows(total);
-      }
-      total = toNumbers((await comm.gather(isMine ? toBytes(total) : new Uint8Array(0)))[rank]!);
-    }
-    return { before, total };
-  });
+  let before = new Float64Array(length);
+  let received = before;
+  for (let from = 0; from < world.size; from++) {
+    const message = await scatter(world, from, () => {
+      before = received;
+      const sums = before.slice();
+      addRows(sums);
+      return world.threads.map((_, to) => {
+        if (from + 1 < world.size) return to === from + 1 ? toBytes(sums) : new Uint8Array(0);
+        // The last host sends each host one shard of the total, not all of it.
+        const { first, last } = splitRange(length, world.size, to);
+        return toBytes(sums.subarray(first, last));
+      });
+    });
+    received = toNumbers(message);
+  }
+  return { before, total: await concatHosts(world, received) };
 }
 
 /** Concatenates the arrays of all hosts, by rank. */
