@@ -42,7 +42,6 @@ const nodeOnlyModules = [
   'src/jobs/user-program.ts',
   'src/jobs/validation.ts',
   'src/models/core/evaluate-hosts.ts',
-  'src/models/core/stream-rows.ts',
   'src/models/linear/solvers/migrate.ts',
   'src/models/store/host-group.ts',
   'src/models/store/parts.ts',

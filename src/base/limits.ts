@@ -134,9 +134,10 @@ export const limits = {
   saveBatchBytes: 4 * MiB,
   /** A host sends and receives about this many bytes in one round of a shuffle. */
   shuffleRoundBytes: 8 * MiB,
-  /** Size of a message with predictions for rank 0, and of all that a host computes before its turn to send. */
-  streamedBytes: 1 * MiB,
-  streamedAheadBytes: 64 * MiB,
+  /** A broadcast takes a tree if that saves rank 0 this many bytes: half a millisecond at 1 Gbit/s, or about ten hops. */
+  broadcastSavedBytesMin: 64 * 1024,
+  /** Unacknowledged packets in that tree: enough for every level of `hostsMax` hosts to be busy. */
+  broadcastPacketsMax: 16,
   /** Maximum columns of a table with a reducer. A reducer needs whole rows, so a row must fit into one payload. */
   reducedColumnsMax: 65_536,
   /** Candidates of a hyperparameter search. */

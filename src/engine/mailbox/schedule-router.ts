@@ -29,6 +29,7 @@ import { acquirePayload, releasePayload, retainPayload } from '../transport/payl
 import type { ClusterPlan } from '../runtime/plan.ts';
 import { allHosts } from '../runtime/sharing.ts';
 import type { SpaceRange, Spaces } from '../runtime/spaces.ts';
+import { BroadcastTree } from './broadcast-tree.ts';
 import { CollectiveExchange } from './collective-exchange.ts';
 import { packValue, unpackValue } from './long-values.ts';
 import type { RouterMessage, RouterMessageBody } from './messages.ts';
@@ -72,6 +73,7 @@ export class ScheduleRouter {
   readonly bytesSent: number[];
   readonly #ports: RouterPorts;
   readonly #exchange: CollectiveExchange;
+  readonly #tree: BroadcastTree;
   readonly #forwarders: readonly Forwarder[];
   /** Reports that wait for space in the scheduler's ring. */
   readonly #reports: WorkerReport[] = [];
@@ -94,6 +96,12 @@ export class ScheduleRouter {
       canSend: (to) => ports.outbox.canSend(to),
       send: (to, body, payload) => this.#send(to, body, payload),
       wake: () => ports.wake(),
+    });
+    this.#tree = new BroadcastTree({
+      rank: cluster.rank,
+      size: cluster.size,
+      canSend: (to) => ports.outbox.canSend(to),
+      send: (to, body, payload) => this.#send(to, body, payload),
     });
     this.#assigned = workers.map(() => []);
     const workerForwarders = workers.map((ring, worker) =>
@@ -124,6 +132,8 @@ export class ScheduleRouter {
   get waitingFor(): string {
     const { waitsFor } = this.#exchange;
     if (waitsFor !== undefined) return `rank ${waitsFor} in a collective at clock ${this.#clock}`;
+    const child = this.#tree.waitsFor;
+    if (child !== undefined) return `rank ${child} to relay a broadcast at clock ${this.#clock}`;
     for (const [worker, ranks] of this.#unflushed) {
       const [rank] = ranks;
       if (rank !== undefined) {
@@ -142,7 +152,7 @@ export class ScheduleRouter {
     if (rank > 0)
       return {
         clocks: hosts.map((_, hostRank) => (hostRank === rank ? this.#clock : 0)),
-        waitsFor: this.#exchange.waitsFor ?? 0,
+        waitsFor: this.#exchange.waitsFor ?? this.#tree.waitsFor ?? 0,
       };
     const clocks = hosts.map(() => this.#clock);
     for (const [worker, [oldest = this.#clock]] of this.#inFlight) {
@@ -152,7 +162,10 @@ export class ScheduleRouter {
     const busy = [...this.#inFlight.keys()].map((worker) => this.#findRank(worker));
     return {
       clocks,
-      waitsFor: this.#exchange.waitsFor ?? busy.find((hostRank) => hostRank !== rank),
+      waitsFor:
+        this.#exchange.waitsFor ??
+        this.#tree.waitsFor ??
+        busy.find((hostRank) => hostRank !== rank),
     };
   }
 
@@ -161,6 +174,7 @@ export class ScheduleRouter {
     if (this.#pumping) return;
     this.#pumping = true;
     try {
+      this.#tree.pump();
       for (const forwarder of this.#forwarders) forwarder.next();
       this.#deliverAssignments();
       this.#deliverReports();
@@ -181,6 +195,12 @@ export class ScheduleRouter {
         );
       case 'shared':
         return this.#storeShared(message.ranges, packet.payload);
+      case 'broadcast':
+        this.#storeShared(message.ranges, packet.payload);
+        return this.#tree.add(message.ranges, packet.payload);
+      case 'relayed':
+        this.#tree.acknowledge(from);
+        break;
       case 'segment':
         this.#exchange.receive(from, message, packet.payload);
         if (this.#exchange.isReceiving) return;
@@ -213,12 +233,14 @@ export class ScheduleRouter {
   *#forwardOrders(orders: Receiver<SchedulerMessage>): Forwarder {
     for (;;) {
       const order = orders.take();
+      const isDirect = order !== undefined && (order.kind !== 'shared' || order.to !== allHosts);
+      if (isDirect) while (this.#tree.waitsFor !== undefined) yield;
       if (order === undefined) yield;
       else if (order.kind === 'work') {
         yield* this.#waitForCapacity(this.#findRank(order.worker));
         this.#assign(order);
       } else if (order.kind === 'shared') {
-        yield* this.#share(order.to === allHosts ? this.#listPeers() : [order.to], order.ranges);
+        yield* this.#share(order.to, order.ranges);
       } else if (order.kind === 'passed') {
         yield* this.#transferPiece(order);
       } else {
@@ -238,7 +260,7 @@ export class ScheduleRouter {
       else if (message.kind === 'signal') this.#send(this.#findRank(message.worker), message);
       else if (message.kind === 'shared' || message.kind === 'passed') {
         if (message.kind === 'passed') yield* this.#transferPiece(message);
-        else yield* this.#share([message.to], message.ranges);
+        else yield* this.#share(message.to, message.ranges);
         // Rank 0 gets the bytes before the report, over the same link; other ranks must confirm them.
         if (needsConfirmation && message.to !== 0) unconfirmed.add(message.to);
       } else {
@@ -274,15 +296,18 @@ export class ScheduleRouter {
     yield* this.#waitForCapacity(to);
     this.#send(to, { kind: 'piece', spaceId, bytes, capacityBytes: spaces.pieceCapacity(spaceId) });
     const at = spaces.at({ space: spaceId, offset: 0, bytes });
-    yield* this.#share([to], [at, spaceId, 0, bytes]);
+    yield* this.#share(to, [at, spaceId, 0, bytes]);
     spaces.dropPiece(spaceId);
   }
 
-  /** Sends parts in packets of at most limits.wireBytes, as links have capacity. */
-  *#share(ranks: readonly number[], numbers: readonly number[]): Forwarder {
+  /** Sends parts in packets of at most limits.wireBytes, as links have capacity. `receiver` may be `allHosts`. */
+  *#share(receiver: number, numbers: readonly number[]): Forwarder {
     const { outbox, memory } = this.#ports;
     const packet: { parts: AddressedRange[]; bytes: number } = { parts: [], bytes: 0 };
-    const hasCapacity = () => ranks.every((to) => outbox.canSend(to));
+    const sharedBytes = numbers.reduce((sum, bytes, i) => (i % 4 === 3 ? sum + bytes : sum), 0);
+    const tree = receiver === allHosts && this.#tree.carries(sharedBytes) ? this.#tree : undefined;
+    const ranks = receiver === allHosts ? this.#listPeers() : [receiver];
+    const hasCapacity = () => tree?.hasCapacity ?? ranks.every((to) => outbox.canSend(to));
     const send = () => {
       const payload = acquirePayload(packet.bytes);
       let at = 0;
@@ -291,7 +316,9 @@ export class ScheduleRouter {
         at += part.bytes;
       }
       const ranges = packet.parts.flatMap(({ space, offset, bytes }) => [space, offset, bytes]);
-      for (const to of ranks) this.#send(to, { kind: 'shared', ranges }, retainPayload(payload));
+      if (tree) tree.add(ranges, payload);
+      else
+        for (const to of ranks) this.#send(to, { kind: 'shared', ranges }, retainPayload(payload));
       releasePayload(payload);
       packet.parts.length = 0;
       packet.bytes = 0;
@@ -299,7 +326,7 @@ export class ScheduleRouter {
     for (let i = 0; i < numbers.length; i += 4) {
       const [at = 0, space = 0, offset = 0, totalBytes = 0] = numbers.slice(i, i + 4);
       const whole = { at, space, offset, bytes: totalBytes };
-      this.#countSent(whole, ranks.length);
+      this.#countSent(whole, tree?.copies ?? ranks.length);
       for (let done = 0; done < whole.bytes;) {
         const bytes = Math.min(whole.bytes - done, limits.wireBytes - packet.bytes);
         packet.parts.push({ at: at + done, space, offset: offset + done, bytes });

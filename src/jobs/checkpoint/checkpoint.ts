@@ -34,7 +34,7 @@ import {
   writeStateFiles,
   type StateFile,
 } from './state-files.ts';
-import { extractDefaults, diffIdentities, computeIdentity, type Identity } from './identity.ts';
+import { extractDefaults, diffIdentities, prepareIdentity, type Identity } from './identity.ts';
 
 export type Checkpoint = {
   readonly checkpointer: Checkpointer;
@@ -363,7 +363,7 @@ type CheckpointContext = {
 /** Checks the states' identity, and warns if other kernels computed them. @throws ERR_CONFIG on all hosts */
 function verifySameTraining(
   resumed: ResumeInfo,
-  identity: () => Promise<Identity>,
+  identity: (saved: Identity) => Promise<Identity>,
   {
     directory,
     kernels,
@@ -372,7 +372,7 @@ function verifySameTraining(
 ): Promise<void> {
   return collective(resumed.world, 'identity', async () => {
     if (resumed.identity === undefined) return;
-    checkIdentity(directory, resumed.identity, await identity());
+    checkIdentity(directory, resumed.identity, await identity(resumed.identity));
     if (resumed.identity.kernels === kernels) return;
     const text = `the checkpoint was computed with ${resumed.identity.kernels} kernels, but this machine has ${kernels} ones`;
     hooks.onEvent({ kind: 'warning', text: `${text}: the model may differ slightly` });
@@ -387,8 +387,7 @@ export async function openCheckpoint(
 ): Promise<Checkpoint> {
   const { directory, everyMs } = job.checkpoint;
   const { world, states } = resumed;
-  let measured: Promise<Identity> | undefined;
-  const identity = () => (measured ??= computeIdentity(job, kernels, hooks));
+  const identity = await prepareIdentity(job, { world, kernels }, hooks);
   await verifySameTraining(resumed, identity, { directory, kernels, hooks });
   let [failed, shouldAnnounce] = [false, false];
   const fail = (thrown: unknown) => {
