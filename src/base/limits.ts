@@ -275,8 +275,10 @@ export const limits = {
   restartsDefault: 3,
   /** Time that a host waits for all others to join. */
   joinTimeoutMs: 60_000,
-  /** Longest single futex wait: the delay until a stop request is noticed. */
+  /** Longest single futex wait of a thread that has work. */
   gateWaitMs: 20,
+  /** The same for a worker without work. Work and stop requests wake it at once. */
+  idleWaitMs: 1_000,
   /** Steps shorter than `sharedStepNs` run on one worker. Longer steps get one worker per `workerStepNs` of work. */
   sharedStepNs: 3_000_000,
   workerStepNs: 400_000,

@@ -57,7 +57,10 @@ type RouterPorts = {
     | undefined;
   /** `thread`: the index of a worker on this host. */
   raiseSignal(thread: number): void;
-  wake(): void;
+  wakeWorker(thread: number): void;
+  wakeScheduler(): void;
+  /** Called before a worker of this host gets work. */
+  expectReport(): void;
 };
 
 /** Forwards messages. Yields while there is no message, or no capacity to send one. */
@@ -81,8 +84,11 @@ export class ScheduleRouter {
   readonly #assigned: readonly Assignment[][];
   /** On rank 0, by worker: the clocks of its assignments that have no report yet, oldest first. */
   readonly #inFlight = new Map<number, number[]>();
+  /** On rank 0, by clock: the number of reports that the scheduler lacks. */
+  readonly #undelivered = new Map<number, number>();
   /** By worker: the ranks that have not yet confirmed that worker's shared bytes. */
   readonly #unflushed = new Map<number, Set<number>>();
+  #hasUnannouncedReports = false;
   #clock = 0;
   #ended = false;
   #pumping = false;
@@ -95,7 +101,7 @@ export class ScheduleRouter {
       memory: ports.memory,
       canSend: (to) => ports.outbox.canSend(to),
       send: (to, body, payload) => this.#send(to, body, payload),
-      wake: () => ports.wake(),
+      wake: () => ports.wakeWorker(0),
     });
     this.#tree = new BroadcastTree({
       rank: cluster.rank,
@@ -123,7 +129,7 @@ export class ScheduleRouter {
     return this.#ended && delivered && this.#ports.outbox.waitMs === undefined;
   }
 
-  /** True while a message waits for space in a thread's ring. Readers do not announce that they have made some. */
+  /** True while a message waits for space in a thread's ring. */
   get waitsForRing(): boolean {
     return this.#reports.length > 0 || this.#assigned.some((waiting) => waiting.length > 0);
   }
@@ -176,7 +182,8 @@ export class ScheduleRouter {
     try {
       this.#tree.pump();
       for (const forwarder of this.#forwarders) forwarder.next();
-      this.#deliverAssignments();
+      for (let worker = 0; worker < this.#assigned.length; worker++)
+        this.#deliverAssignments(worker);
       this.#deliverReports();
     } finally {
       this.#pumping = false;
@@ -216,7 +223,7 @@ export class ScheduleRouter {
         break;
       case 'signal':
         this.#ports.raiseSignal(message.worker - this.#ports.cluster.firstWorker);
-        return this.#ports.wake();
+        return this.#ports.wakeWorker(message.worker - this.#ports.cluster.firstWorker);
       case 'work':
         this.#assign({ ...message, work: unpackValue(message.work, packet.payload) });
         break;
@@ -364,8 +371,12 @@ export class ScheduleRouter {
     const common = { kind: 'work', clock, ...(active !== undefined && { active }) } as const;
     const to = this.#findRank(worker);
     this.#clock = clock;
-    if (rank === 0) this.#inFlight.set(worker, [...(this.#inFlight.get(worker) ?? []), clock]);
+    if (rank === 0) {
+      this.#inFlight.set(worker, [...(this.#inFlight.get(worker) ?? []), clock]);
+      this.#undelivered.set(clock, (this.#undelivered.get(clock) ?? 0) + 1);
+    }
     if (to === rank) {
+      this.#ports.expectReport();
       this.#enqueueAssignment(worker - firstWorker, { ...common, work });
       return;
     }
@@ -375,20 +386,16 @@ export class ScheduleRouter {
 
   #enqueueAssignment(worker: number, assignment: Assignment): void {
     this.#assigned[worker]?.push(assignment);
-    this.#deliverAssignments();
+    this.#deliverAssignments(worker);
   }
 
-  /** Delivers queued assignments to workers whose rings have space. The queue is bounded by the work in flight. */
-  #deliverAssignments(): void {
-    let delivered = false;
-    this.#assigned.forEach((waiting, worker) => {
-      const inbox = this.#ports.workers[worker]?.inbox;
-      while (waiting[0] !== undefined && inbox?.offer(waiting[0]) === true) {
-        waiting.shift();
-        delivered = true;
-      }
-    });
-    if (delivered) this.#ports.wake();
+  /** Delivers queued assignments while the worker's ring has space. The queue is bounded by the work in flight. */
+  #deliverAssignments(worker: number): void {
+    const waiting = this.#assigned[worker]!;
+    while (waiting.length > 0 && this.#ports.workers[worker]!.inbox.offer(waiting[0]!)) {
+      waiting.shift();
+      this.#ports.wakeWorker(worker);
+    }
   }
 
   #end(clocks: number): void {
@@ -404,15 +411,22 @@ export class ScheduleRouter {
     this.#reports.push({ worker, clock, partial, pushMs });
   }
 
+  /** Wakes the scheduler when it has all reports of a clock, or must make space for more. */
   #deliverReports(): void {
     const inbox = this.#ports.scheduler?.inbox;
-    let delivered = false;
-    for (let next = this.#reports[0]; next !== undefined; next = this.#reports[0]) {
-      if (inbox?.offer(next) !== true) break;
-      this.#reports.shift();
-      delivered = true;
+    while (this.#reports.length > 0 && inbox?.offer(this.#reports[0]!) === true) {
+      const { clock } = this.#reports.shift()!;
+      const left = (this.#undelivered.get(clock) ?? 1) - 1;
+      this.#hasUnannouncedReports = left > 0;
+      if (left > 0) this.#undelivered.set(clock, left);
+      else {
+        this.#undelivered.delete(clock);
+        this.#ports.wakeScheduler();
+      }
     }
-    if (delivered) this.#ports.wake();
+    if (this.#reports.length === 0 || !this.#hasUnannouncedReports) return;
+    this.#hasUnannouncedReports = false;
+    this.#ports.wakeScheduler();
   }
 
   #findRank(worker: number): number {

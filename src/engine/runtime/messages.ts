@@ -23,7 +23,7 @@ export type WorkOrder = {
   readonly clock: number;
   readonly work: unknown;
   /** Number of workers that have work in this clock; absent if all do. */
-  readonly active?: number;
+  readonly active?: number | undefined;
 };
 
 export type Assignment = WorkOrder | { readonly kind: 'end' };
@@ -183,16 +183,12 @@ export function createLongSender<M>(ring: RingWriter, wake: () => void): Sender<
   };
 }
 
-/**
- * A typed receiver. Both ends run the same version, so every decoded record is an M. `wake` tells the writer of a long
- * message that there is space for more of it.
- */
-export function createReceiver<M>(ring: RingReader, wake?: () => void): Receiver<M> {
+/** A typed receiver. Both ends run the same version, so every decoded record is an M. */
+export function createReceiver<M>(ring: RingReader): Receiver<M> {
   const decoder = createValueDecoder();
   let fragments: Uint8Array[] = [];
   return {
     take() {
-      const before = fragments.length;
       for (let record = ring.take(); record !== undefined; record = ring.take()) {
         if (record[0] !== fragmentMark) return decoder.decode(record) as M;
         fragments.push(record.subarray(2));
@@ -201,7 +197,6 @@ export function createReceiver<M>(ring: RingReader, wake?: () => void): Receiver
         fragments = [];
         return decoder.decode(whole) as M;
       }
-      if (fragments.length > before) wake?.();
       return undefined;
     },
   };

@@ -196,6 +196,10 @@ const createdBytes = 16 + limits.tablesMax * limits.createdTableBytes;
 export const hasInlineScheduler = ({ scheduled, pipeline, program, cluster }: RunPlan): boolean =>
   scheduled && pipeline === 0 && 'builtIn' in program && (cluster?.rank ?? 0) === 0;
 
+/** The thread that runs the scheduler. */
+export const findSchedulerThread = (plan: RunPlan): number =>
+  hasInlineScheduler(plan) ? 0 : plan.scheduler;
+
 export const ledgerTable = '#ledger';
 
 type PlannedKey =

@@ -75,7 +75,9 @@ function open(rank: number, size = 3) {
             inbox: { offer: (message) => room.ring && reported.push(message) > 0 },
           }
         : undefined,
-    wake: () => undefined,
+    wakeWorker: () => undefined,
+    wakeScheduler: () => undefined,
+    expectReport: () => undefined,
   });
   const packet = (from: number, body: RouterMessageBody, payload = new Uint8Array(0)) =>
     relay.packet(from, { header: { ...body, run: 7 }, payload });

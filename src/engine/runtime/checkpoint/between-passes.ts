@@ -107,6 +107,7 @@ export function createPassCheckpointer(actor: ProgramActorContext) {
     *restore(): Generator<Step, void> {
       if (thread > 0) {
         announce();
+        control.wakeThread(0);
         yield wait(() => control.met() >= first);
         return;
       }
