@@ -95,6 +95,7 @@ const createScheduled = <Work>(
 ) =>
   defineProgram<object, Work, undefined>({
     name: 'scheduled',
+    start: () => undefined,
     tables: () => [],
     buffers: () => [{ name: 'sum', bytes: 2 * leaderSumBytes }],
     pipeline: () => pipeline,
@@ -173,6 +174,7 @@ test('wake-ups: a signal wakes only its receiver', () => {
 test('wake-ups: a bulk-synchronous clock wakes a worker once for each stage, and once after the fold', () => {
   const program = defineProgram({
     name: 'staged',
+    start: () => undefined,
     tables: () => [{ name: 'count', rows: 1, columns: 1 }],
     clocks: () => clocks,
     stages: () => 2,
