@@ -120,6 +120,7 @@ export function listConsistencyPrograms(): readonly Program[] {
         trainer,
       ),
     }));
-    return [bsp!, { ...essp!, baseline: bsp!.name }];
+    const defaults = { name: `${fault}, default essp`, run: runModel('fm', fmOptions, trainer) };
+    return [bsp!, ...[essp!, defaults].map((program) => ({ ...program, baseline: bsp!.name }))];
   });
 }

@@ -5,7 +5,12 @@ import { sumBy } from '../../../base/lists.ts';
 import { defaultPartitionCount, hostPartitionRange } from '../../../base/world.ts';
 import { partitionRows } from '../../core/parallel/rows.ts';
 import type { Session } from '../../core/model.ts';
-import { countUsefulWorkers, trainsSerially, type FmRequest } from './options.ts';
+import {
+  countRowsInFlight,
+  countUsefulWorkers,
+  trainsSerially,
+  type FmRequest,
+} from './options.ts';
 import { fmProgram, type FmSettings } from './program.ts';
 
 /** Bulk-synchronous results depend on the partitions, so their number is fixed. Otherwise one per worker is fastest. */
@@ -50,17 +55,19 @@ export async function planClocks(
   { batchSize, cacheRows }: FmSettings,
 ) {
   const { world, keeping } = session;
-  const { data, policy } = request;
+  const { data, options, policy } = request;
   const parallelism = await chooseParallelism(session, request);
   const { partitions } = parallelism;
-  // A bounded cache would have to hold the rows of all these batches.
-  const isFixed = (request.partitions ?? cacheRows) !== undefined || policy.staleness === 0;
+  const isFixed = request.partitions !== undefined || policy.staleness === 0;
   if (world.size === 1 || isFixed) return { ...parallelism, batchSize };
   // A checkpoint fixes the number of partitions.
   const room = keeping
     ? partitions / sumBy(world.threads, Number)
     : limits.partitionsMax / partitions;
-  const most = Math.min(maxBatchesPerClock, data.rows / batchSize / minExchanges, room);
+  const inFlight = countRowsInFlight(data, options, { hosts: world.size, ...policy });
+  const cached =
+    cacheRows === undefined || cacheRows >= data.columns ? Infinity : cacheRows / inFlight;
+  const most = Math.min(maxBatchesPerClock, data.rows / batchSize / minExchanges, room, cached);
   const batches = Math.max(1, Math.floor(most));
   return {
     partitions: keeping ? partitions : batches * partitions,
