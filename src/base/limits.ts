@@ -20,8 +20,8 @@ export const limits = {
   residentBytes: 64 * MiB,
   /** While a host updates its own model rows, it holds about this many bytes of other hosts' rows at a time. */
   remoteRowCacheBytes: 64 * MiB,
-  /** Partitions of a data-parallel run. */
-  partitionsMax: 1000,
+  /** Partitions of a run: one for each worker of the largest cluster. */
+  partitionsMax: 16_384,
   /** Threads that read files: more would leave less than 3.5 GiB for the data. */
   loadersMax: 12,
   /** Threads that format output: one writer cannot keep more of them busy. */

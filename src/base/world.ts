@@ -24,7 +24,7 @@ export type World = {
   readonly threads: readonly number[];
   /** True if some hosts compete for the cores of one machine. */
   readonly sharesCores?: boolean;
-  /** Number of partitions, if a resumed state or the model's `cutBy` has set it. */
+  /** Number of partitions, if a checkpoint or the size of the data has fixed it. */
   readonly partitions?: number;
   /** Partitions by rank, if work has been moved between the hosts: see assignment.ts. */
   readonly shares?: readonly number[] | undefined;
@@ -56,9 +56,12 @@ export function singleHostWorld(threads: number): World {
   };
 }
 
-const minPartitions = 16;
+export const minPartitions = 16;
 
-/** Default number of partitions; every worker has at least one. `min`: smallest number that the model allows. */
+/** The sizes that the number of partitions follows. `entries`: the values that a pass reads. */
+export type DataSize = Readonly<Record<'entries' | 'columns', number>>;
+
+/** The number of partitions: the fixed one, or else one for each worker and at least `min`. */
 export function defaultPartitionCount(
   { threads, partitions }: Pick<World, 'threads' | 'partitions'>,
   min = minPartitions,

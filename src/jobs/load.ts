@@ -33,6 +33,8 @@ import {
   checkHoldoutAllowed,
   formatUnusedTimeWarning,
 } from './holdout-evaluation.ts';
+import { countDataPartitions, measureData } from '../models/core/parallel/partition-count.ts';
+import { createPartitionRule } from './load-partitions.ts';
 
 async function resolveModel(name: string): Promise<Trainable | Chooser> {
   if (name === 'auto') return (await import('../models/auto/model.ts')).auto;
@@ -312,6 +314,12 @@ async function searchAndTrain(
   });
 }
 
+function withPartitions(prepared: PreparedJob, partitions: number | undefined): PreparedJob {
+  if (partitions === undefined) return prepared;
+  const world = { ...prepared.world, partitions };
+  return { ...prepared, world, resumed: prepared.resumed && { ...prepared.resumed, world } };
+}
+
 /** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
 export async function withLoadedTraining(
   host: JobHost,
@@ -323,13 +331,14 @@ export async function withLoadedTraining(
   if (job.search !== undefined) return searchAndTrain(host, loadRequest, prepared, train);
   const hooks = filterHooks(world, loadRequest.hooks);
   const mark = host.arena.mark();
-  const loaded = await readTrainingData(host, model, { job, hooks, world, from });
-  const partitions = await choosePartitionCount(
+  const partitionRule = await createPartitionRule({ job, model, world, hooks });
+  const loaded = await readTrainingData(host, model, { job, hooks, world, from, partitionRule });
+  const { partitions, reloads } = await choosePartitionCount(
     { job, model, world, host, hooks },
     { loaded, resumed },
   );
-  if (partitions === undefined)
-    return train(await finishLoading(host, loadRequest, prepared, loaded));
+  const partitioned = withPartitions(prepared, partitions);
+  if (!reloads) return train(await finishLoading(host, loadRequest, partitioned, loaded));
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
   for (const data of [loaded.data, loaded.test]) await removeSpill(data, warn);
   host.arena.release(mark);
@@ -343,16 +352,12 @@ export async function withLoadedTraining(
     });
     return train(await finishLoading(host, loadRequest, updated, rows));
   };
-  if (partitions > 1) {
-    const repartitioned = { ...world, partitions };
-    return reloadAndTrain({
-      ...prepared,
-      world: repartitioned,
-      resumed: resumed && { ...resumed, world: repartitioned },
-    });
-  }
+  if (partitions !== 1) return reloadAndTrain(partitioned);
   const { runOnRankZero } = await import('./rank-zero.ts');
-  const trainSingleHost = async () =>
-    reloadAndTrain(await switchToSingleHost(host, loadRequest, prepared));
+  const trainSingleHost = async () => {
+    const alone = await switchToSingleHost(host, loadRequest, prepared);
+    const count = countDataPartitions({ ...alone, options: job.options }, measureData(loaded.data));
+    return reloadAndTrain(withPartitions(alone, count));
+  };
   return runOnRankZero(host, { world, hooks: loadRequest.hooks }, trainSingleHost);
 }

@@ -47,14 +47,13 @@ function describeEnd(outcome: TrainOutcome, host: JobHost, reported: number) {
 
 /** Opens the checkpoint, which saves the states of the job. @throws ERR_CONFIG */
 async function maybeOpenCheckpoint(
-  { job, resumed, allHooks, model, host: { arena } }: LoadedTraining,
+  { job, resumed, allHooks, host: { arena } }: LoadedTraining,
   kernels: string,
 ): Promise<Checkpoint | undefined> {
   const { checkpoint } = job;
   if (checkpoint === undefined || resumed === undefined) return undefined;
   const { openCheckpoint } = await import('./checkpoint/checkpoint.ts');
-  const { partitions } = model;
-  const context = { kernels, hooks: allHooks, partitions, arena };
+  const context = { kernels, hooks: allHooks, arena };
   return openCheckpoint({ ...job, checkpoint }, resumed, context);
 }
 

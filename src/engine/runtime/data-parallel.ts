@@ -23,7 +23,7 @@ import {
   createPassCheckpointer,
   needsPauseToSave,
 } from './checkpoint/between-passes.ts';
-import { logAddress, findWorkerPartitions } from './plan.ts';
+import { logAddress, findWorkerPartitions, hasPartitions } from './plan.ts';
 import { countClocks } from '../program/module.ts';
 import type { PartitionWork } from '../program/program.ts';
 import { createPusher } from './pusher.ts';
@@ -101,7 +101,7 @@ function hashLogSample({ arena, plan }: ProgramActorContext, partitions: Range):
 
 /**
  * Decides how many clocks the run has. It ends before the program's last clock if the program is done, if an early end
- * is requested, or to pause for a checkpoint. Worker 0 of rank 0 sets the last clock, far enough ahead that every other
+ * is requested, or to pause for a checkpoint. The first busy worker of rank 0 sets the last clock, far enough ahead that every other
  * worker learns of it in time.
  */
 function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
@@ -110,7 +110,8 @@ function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
   const totalClocks = countClocks(program, setup);
   const passClocks = program.passClocks?.(setup);
   if (passClocks === undefined) return { clocks: () => totalClocks, isPaused: () => false };
-  const isLeader = thread === 0 && (plan.cluster?.rank ?? 0) === 0;
+  const leader = upTo(plan.workers).find((worker) => hasPartitions(plan, worker)) ?? 0;
+  const isLeader = thread === leader && (plan.cluster?.rank ?? 0) === 0;
   const canCheckpoint = isLeader && needsPauseToSave(actor);
   const startMs = nowMs();
   const isCheckpointDue = () =>
@@ -207,7 +208,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
         }
         if (foldsEachPush) yield* endPush(work);
       }
-      pusher.updateLedger();
+      if (partitions.last > partitions.first) pusher.updateLedger();
       gate.recordClockTimes(clock, { waitedMs, busyMs: nowMs() - startMs - waitedMs });
       isReady = yield* endClock(clock);
       pusher.createdTables.check(clock);

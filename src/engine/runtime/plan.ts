@@ -181,6 +181,12 @@ export function findWorkerPartitions(plan: RunPlan, worker: number): Range {
   return workerPartitions(listHostWorkers(plan), plan.partitions, toGlobalWorker(plan, worker));
 }
 
+/** False for a worker of this host without partitions. It only keeps pace with the clocks. */
+export function hasPartitions(plan: RunPlan, worker: number): boolean {
+  const { first, last } = findWorkerPartitions(plan, worker);
+  return last > first;
+}
+
 /** Rows of a table that this host owns: all of them in a single-host run. */
 export function findOwnedRows(cluster: ClusterPlan | undefined, rows: number): Range {
   return splitRange(rows, cluster?.size ?? 1, cluster?.rank ?? 0);
@@ -326,11 +332,18 @@ function choosePartitions(
   );
 }
 
-/** @throws ERR_CONFIG if there are too few partitions for the workers of all hosts, or too many */
-function checkPartitions(program: AnyProgram, partitions: number, workers: number): void {
-  if (partitions < workers && program.schedule === undefined) {
-    const rule = `--partitions must be at least the number of threads, ${workers}`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${partitions}`);
+/** @throws ERR_CONFIG if there are too many partitions, or too few for a user's data-parallel program */
+function checkPartitions(
+  program: AnyProgram,
+  source: ProgramSource,
+  { partitions, workers, hosts }: Setup<unknown>,
+): void {
+  // `ctx.end` of partition 0 must reach rank 0, which ends the run.
+  const needed = Math.ceil(workers / hosts[0]!.last);
+  if (partitions < needed && program.schedule === undefined && 'url' in source) {
+    const rule = `these hosts need at least ${needed} partitions, so that rank 0 has one`;
+    const remedy = 'use fewer hosts, or start a new run with more --partitions';
+    throw new SystemError('ERR_CONFIG', `${rule}, got ${partitions}\n${remedy}`);
   }
   if (partitions > limits.partitionsMax) {
     const rule = `--partitions must be at most ${limits.partitionsMax}`;
@@ -471,8 +484,8 @@ function allocatePlan(
     setup: requested,
     isSharded: isDistributed,
   });
-  checkPartitions(program, partitions, total);
   const setup: Setup<unknown> = { ...requested, partitions };
+  checkPartitions(program, request.program, setup);
   const call = createProgramCaller(program);
   const specs = [...call('tables', () => requireList(program.tables(setup), 'tables'))];
   if (request.audit && program.schedule === undefined)

@@ -355,8 +355,6 @@ type CheckpointContext = {
   /** The host's kernel variant. */
   readonly kernels: string;
   readonly hooks: JobHooks;
-  /** The model's minimum number of partitions. */
-  readonly partitions: number | undefined;
   readonly arena: Arena;
 };
 
@@ -383,7 +381,7 @@ function verifySameTraining(
 export async function openCheckpoint(
   job: CheckpointedJob,
   resumed: ResumeInfo,
-  { kernels, hooks, partitions: minPartitions, arena }: CheckpointContext,
+  { kernels, hooks, arena }: CheckpointContext,
 ): Promise<Checkpoint> {
   const { directory, everyMs } = job.checkpoint;
   const { world, states } = resumed;
@@ -412,7 +410,7 @@ export async function openCheckpoint(
   });
   const files = createStateFiles(directory, { world, arena }, { idle: writer.idle, fail });
   if (world.rank > 0) return createFollowerCheckpoint(resumed, files);
-  const partitions = defaultPartitionCount(world, minPartitions);
+  const partitions = defaultPartitionCount(world);
   const cancelWarning = warnIfNeverSaved(job, everyMs, hooks);
   return {
     checkpointer: createCheckpointer(resumed, files, {

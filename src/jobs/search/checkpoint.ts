@@ -23,7 +23,7 @@ export async function openSearchCheckpoint(
   const checkpoint = await openCheckpoint(
     { ...job, checkpoint: job.checkpoint },
     { ...resumed, world },
-    { kernels: host.variant ?? 'release', hooks, partitions: undefined, arena: host.arena },
+    { kernels: host.variant ?? 'release', hooks, arena: host.arena },
   );
   const { checkpointer } = checkpoint;
   const run = checkpointer.begin('search');

@@ -46,6 +46,7 @@ import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
 import { lockStepUnusedOptions } from '../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../core/sample-weights.ts';
+import { countRowPartitions } from '../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 300, tolerance: 1e-5 };
 /** Word counts with at least `minTextColumns` columns get `textRestarts` runs by default. */
@@ -218,6 +219,7 @@ export const kmeans = defineModel({
     if (weights !== undefined) return weightsInMemory;
     return batchSize > 0 ? '--batch-size keeps rows' : undefined;
   },
+  countPartitions: countRowPartitions,
   cutBy: chooseRowPartitions,
   needs(estimate, values) {
     const clusters = values.clusters === 'auto' ? maxAutoClusters : values.clusters;

@@ -27,6 +27,8 @@ import { withFeatureStats } from './feature-stats.ts';
 import { withSampleWeights, weightsOption, type SampleWeights } from './sample-weights.ts';
 import type { FitMetrics, FitResult, RunField } from './fit-result.ts';
 import { withLabelScaling } from './label-scaling.ts';
+import type { DataSize } from '../../base/world.ts';
+import { withDataPartitions } from './parallel/partition-count.ts';
 
 type DataOf<Kind> = Extract<Dataset, { readonly kind: Kind }>;
 
@@ -53,6 +55,7 @@ type ModelDefinition<
   | 'train'
   | 'evaluate'
   | 'cutBy'
+  | 'countPartitions'
   | 'mustNotSpill'
   | 'needs'
   | 'writes'
@@ -81,6 +84,7 @@ type ModelDefinition<
   readonly evaluate?: Model<Data>['evaluate'];
   /** Replaces `evaluate` for the test data after training. `false`: `train` evaluates the test data itself. */
   readonly test?: Model<Data>['evaluate'] | false;
+  countPartitions?(size: DataSize, options: OptionValues<O>): number | undefined;
   readonly cutBy?: PartitionCountRule<Data, OptionValues<O>>;
   mustNotSpill?(options: OptionValues<O>): string | undefined;
   needs?(sizes: SizeEstimate<Data>, options: OptionValues<O>): number;
@@ -147,15 +151,17 @@ function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
     needs: baseNeeds,
     writes,
     cutBy,
+    countPartitions,
     perColumn,
   }: {
     readonly mustNotSpill: ((options: OptionValues<O>) => string | undefined) | undefined;
     readonly needs: ((sizes: SizeEstimate<Data>, options: OptionValues<O>) => number) | undefined;
     readonly writes: ((data: Data, options: OptionValues<O>) => number) | undefined;
     readonly cutBy: PartitionCountRule<Data, OptionValues<O>> | undefined;
+    readonly countPartitions: ModelDefinition<'samples', O, Samples>['countPartitions'];
     readonly perColumn: unknown;
   },
-): Pick<Model<Data>, 'mustNotSpill' | 'needs' | 'writes' | 'cutBy'> {
+): Pick<Model<Data>, 'mustNotSpill' | 'needs' | 'writes' | 'cutBy' | 'countPartitions'> {
   const needs =
     baseNeeds && perColumn
       ? (withNonEmptyEstimate(baseNeeds as never) as typeof baseNeeds)
@@ -168,6 +174,7 @@ function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
     ...(cutBy && {
       cutBy: (data, options, hosts) => cutBy(data, resolveOptions(table, options), hosts),
     }),
+    countPartitions: (size, options) => countPartitions?.(size, resolveOptions(table, options)),
     ...(writes && { writes: (data, options) => writes(data, resolveOptions(table, options)) }),
   };
 }
@@ -266,6 +273,7 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
   train,
   state,
   cutBy,
+  countPartitions,
   mustNotSpill,
   needs,
   writes,
@@ -300,10 +308,10 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     ...(table['weights'] === weightsOption.weights && { weightRules: sampleWeights }),
     // The cast is needed because TypeScript cannot infer the data type from `Kind`.
     input: input as DataOf<Kind>['kind'],
-    async train(session, rawRequest) {
+    async train(outer, rawRequest) {
+      const session = withDataPartitions(outer, defined, rawRequest);
       const options = resolveOptions(table, rawRequest.options);
-      const { name } = model;
-      const named = { name, ...warmStartRule };
+      const named = { name: model.name, ...warmStartRule };
       const warm = await prepareWarmStart(session, named, rawRequest, (from) =>
         axes?.(from, options),
       );
@@ -313,14 +321,14 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
       // TypeScript cannot relate a kind to its data: only samples have targets.
       const fitEach = multiTarget
         ? undefined
-        : each?.fitEachTarget(fit as never, { model: name, state });
+        : each?.fitEachTarget(fit as never, { model: model.name, state });
       const fitRequest = { ...request, options };
       const fitResult = await ((fitEach as typeof train | undefined) ?? fit)(session, fitRequest);
       const score = test ?? model.evaluate;
-      const context = { model: { name, state }, request, warm, score };
+      const context = { model: { ...named, state }, request, warm, score };
       return finishTraining<DataOf<Kind>>(session, fitResult, context);
     },
-    ...wrapMemoryRules(table, { mustNotSpill, needs, writes, cutBy, perColumn }),
+    ...wrapMemoryRules(table, { mustNotSpill, needs, writes, cutBy, countPartitions, perColumn }),
     ...warmStartRule,
     ...(unused && {
       unused: (options, data) => toCommandLineKeys(unused(resolveOptions(table, options), data)),

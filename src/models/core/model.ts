@@ -18,7 +18,7 @@ import type { SizeEstimate } from './size-estimate.ts';
 import type { Unused } from './unused.ts';
 import type { Explainer } from '../explain/explanation.ts';
 import type { Range } from '../../base/ranges.ts';
-import type { World } from '../../base/world.ts';
+import type { DataSize, World } from '../../base/world.ts';
 import type { Snapshot, LocalSlice } from '../../engine/program/passes.ts';
 import type { Event, JobHost, Policy, RunResult } from '../../engine/supervisor/host.ts';
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
@@ -320,11 +320,11 @@ export type Model<Data extends Dataset> = {
   spreads?(data: Data, options: ModelOptions): boolean;
   /** True if the training needs the names (ids) of the rows, too. */
   readonly ids?: boolean;
-  /** Minimum number of partitions, unless the user sets the number: see `partitionsFor`. */
-  readonly partitions?: number;
+  /** Default number of partitions: see parallel/partition-count.ts. Undefined: one for each worker, and at least 16. */
+  countPartitions?(size: DataSize, options: ModelOptions): number | undefined;
   /**
-   * Number of partitions for this data and host count, unless the user sets it. Undefined: use the default. With 1,
-   * rank 0 trains alone if it has the memory (src/jobs/partition-count.ts).
+   * Overrides `countPartitions` on several hosts, unless undefined. With 1, rank 0 trains alone if it has the memory
+   * (src/jobs/partition-count.ts).
    */
   cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
   /** True if hosts should load one partition per worker, unless the run is bulk-synchronous or checkpointed. */

@@ -30,6 +30,7 @@ import { factorizeRows } from '../factorize/program.ts';
 import { computeMeanAndStdDev, warnIfScalesDiffer } from '../../core/parallel/moments.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 50, tolerance: 1e-3 };
 
@@ -159,6 +160,7 @@ export const sparseCoding = defineModel({
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
   // A mini-batch is a contiguous slice of each partition.
   shuffles: (flags) => Number(flags['batch-size'] ?? 0) > 0,
+  countPartitions: countRowPartitions,
   cutBy: chooseRowPartitions,
   needs(sizeEstimate, { atoms: rank }) {
     const partitions = defaultPartitionCount({ threads: [sizeEstimate.threads] });

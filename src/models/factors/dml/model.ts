@@ -38,6 +38,7 @@ import { findPreconditioner, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { readLabels } from '../../core/read-labels.ts';
+import { minPartitions } from '../../../base/world.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
@@ -247,6 +248,7 @@ export const dml = defineModel({
   purpose: 'patterns',
   everyday: ['rank', 'similar', 'dissimilar', 'standardize'],
   ...({ input: 'samples', whole: true } as const),
+  countPartitions: () => minPartitions,
   options,
   defaultPasses: defaultLimits.passes,
   tolerance: improvementTolerance(defaultLimits.tolerance),

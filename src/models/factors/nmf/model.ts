@@ -33,6 +33,7 @@ import { factorizeRows } from '../factorize/program.ts';
 import { summarizeParts, computePartShares, listParts } from './parts.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 500, tolerance: 1e-5 };
 /**
@@ -229,6 +230,7 @@ export const nmf = defineModel({
     solver: loss === 'kullback-leibler' && 'with --loss kullback-leibler',
   }),
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
+  countPartitions: countRowPartitions,
   cutBy: chooseFactorPartitions,
   needs(sizeEstimate, { rank, loss, solver, start }) {
     const partitions = estimatePartitions(sizeEstimate);

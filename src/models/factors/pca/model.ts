@@ -42,6 +42,7 @@ import {
 import { createWhitenFacts, computeWhiteningFactors, type WhitenFacts } from './whiten.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
@@ -248,6 +249,7 @@ export const pca = defineModel({
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
   startsAnew: ({ components = 1 }) =>
     components < 1 ? 'the number of --components depends on the data' : undefined,
+  countPartitions: countRowPartitions,
   cutBy: chooseFactorPartitions,
   needs(sizeEstimate, { components: requested = defaultComponents }) {
     const components =

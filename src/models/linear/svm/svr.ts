@@ -28,6 +28,7 @@ import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
 import type { Loss } from '../solvers/problem.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 type Request = TrainRequest<Samples, OptionValues<typeof svrOptions>>;
 
@@ -105,6 +106,7 @@ export const svr = defineModel({
   tolerance: dualityGapTolerance(defaultTolerance),
   options: svrOptions,
   unused: () => lockStepOnly,
+  countPartitions: countRowPartitions,
   cutBy: (data, options, hosts) =>
     chooseLinearPartitions(data, { loss: describeLoss(options), alpha: 0 }, hosts),
   mustNotSpill({ weights, interval }) {

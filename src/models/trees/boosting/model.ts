@@ -30,6 +30,7 @@ import { chooseShape } from './shape.ts';
 import { createTrainer } from './trainer.ts';
 import { tunesRounds, tuneTrees } from './trials.ts';
 import { countOutputs, estimateRoundCost } from './worker-group.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 export const boosting = defineModel({
   name: 'boosting',
@@ -89,6 +90,7 @@ export const boosting = defineModel({
     if (validation !== undefined) return '--validation keeps rows';
     return task === 'ranking' ? '--task ranking keeps rows' : undefined;
   },
+  countPartitions: countRowPartitions,
   cutBy: (data, given, hosts) =>
     preferSingleHost(
       data,
