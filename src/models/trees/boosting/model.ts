@@ -104,8 +104,8 @@ export const boosting = defineModel({
       width: chooseGroupWidth(columns),
       sparse: isMostlyZeros(estimate.data),
     });
-    // Besides the bins: scores, gradients and a row order for each output, and a row list for each thread.
-    return binned + rows * (16 * outputs + 4 * estimate.threads);
+    // Besides the bins: scores, gradients and a row order for each output, and scratch memory for partitioning.
+    return binned + rows * (16 * outputs + 5);
   },
   state: validateStoredTrees,
   // The trees of the classes alternate, so their number is fixed.
