@@ -38,6 +38,7 @@ const nodeOnlyModules = [
   'src/engine/wasm/adopt.ts',
   'src/jobs/checkpoint',
   'src/jobs/cluster.ts',
+  'src/jobs/rebalance',
   'src/jobs/memory/library.ts',
   'src/jobs/user-program.ts',
   'src/jobs/validation.ts',

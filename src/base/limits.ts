@@ -245,6 +245,15 @@ export const limits = {
   waitsListed: 20,
   /** Interval at which a watched host reports its state. */
   statusMs: 250,
+  /** Interval at which up to 16 hosts compare their speeds, and the comparisons that they remember: a multiple of 4. */
+  speedSampleMs: 200,
+  speedSamplesMax: 4096,
+  /** A host must be slow for at least this long before work moves away from it. The time doubles with each move. */
+  slowHostMs: 1500,
+  /** Moves of partitions in one job. */
+  rebalancesMax: 8,
+  /** Sharded state that rank 0 collects for a move. */
+  movedStateBytes: 512 * MiB,
   /**
    * The first 1,000 lines of each kind and host are all logged. Later ones are throttled: the minimum interval is
    * 1/1000 of the elapsed time.

@@ -11,6 +11,8 @@ export type GatherOptions = {
   readonly from?: number;
   /** With `from`, makes it a message between two hosts. No other host takes part. */
   readonly to?: number;
+  /** The workers compute meanwhile, so the wait is no idle time. */
+  readonly isBackground?: boolean;
 };
 
 /** The bytes of an `allGather` that are sent to host `to`. */

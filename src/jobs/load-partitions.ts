@@ -1,4 +1,5 @@
 // The partitions by which hosts divide the rows when they first read them. partition-count.ts then checks this choice.
+import { sumBy } from '../base/lists.ts';
 import { defaultPartitionCount, type DataSize, type World } from '../base/world.ts';
 import type { LooseModel } from '../models/core/model.ts';
 import { countDataPartitions } from '../models/core/parallel/partition-count.ts';
@@ -27,7 +28,9 @@ export function canReloadJob({ job, world, hooks }: Load): Promise<boolean> {
 export function countInitialPartitions({ job, model, world }: Load): number {
   const isPerWorker =
     model.prefersPartitionPerWorker && job.consistency !== 'bsp' && !job.checkpoint;
-  const min = isPerWorker ? 1 : model.countPartitions?.({ entries: 0, columns: 0 }, job.options);
+  const min = isPerWorker
+    ? sumBy(world.shares ?? [1])
+    : model.countPartitions?.({ entries: 0, columns: 0 }, job.options);
   return job.partitions ?? defaultPartitionCount(world, min);
 }
 

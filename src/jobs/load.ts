@@ -25,6 +25,7 @@ import type { JobHooks, TrainDone, TrainJob } from './job.ts';
 import { createOwnFileTest } from './own-files.ts';
 import { resolveSplitFolder } from './split-folder.ts';
 import { readTrainingData, type TrainingData, type Trainable } from './training-data.ts';
+import type { Balancer } from './rebalance/balancer.ts';
 import type { WarmStartModel } from './saved-model.ts';
 import { removeSpill } from './spill.ts';
 import type { LoadedTraining } from './train-result.ts';
@@ -314,25 +315,29 @@ async function searchAndTrain(
   });
 }
 
-function withPartitions(prepared: PreparedJob, partitions: number | undefined): PreparedJob {
-  if (partitions === undefined) return prepared;
-  const world = { ...prepared.world, partitions };
-  return { ...prepared, world, resumed: prepared.resumed && { ...prepared.resumed, world } };
-}
+const withWorld = (prepared: PreparedJob, world: World): PreparedJob => ({
+  ...prepared,
+  world,
+  resumed: prepared.resumed && { ...prepared.resumed, world },
+});
 
-/** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
-export async function withLoadedTraining(
+const withPartitions = (prepared: PreparedJob, partitions: number | undefined): PreparedJob =>
+  partitions === undefined ? prepared : withWorld(prepared, { ...prepared.world, partitions });
+
+/** Reads the data, and runs `train` on all hosts or on rank 0 alone. */
+async function loadAndTrain(
   host: JobHost,
   loadRequest: LoadRequest,
+  { balancer, ...prepared }: PreparedJob & { readonly balancer?: Balancer },
   train: (loaded: LoadedTraining) => Promise<TrainDone>,
 ): Promise<TrainDone> {
-  const prepared = await prepareJob(host, loadRequest);
   const { job, resumed, world, model, from } = prepared;
-  if (job.search !== undefined) return searchAndTrain(host, loadRequest, prepared, train);
   const hooks = filterHooks(world, loadRequest.hooks);
   const mark = host.arena.mark();
   const partitionRule = await createPartitionRule({ job, model, world, hooks });
-  const loaded = await readTrainingData(host, model, { job, hooks, world, from, partitionRule });
+  const read = (own: JobHooks) =>
+    readTrainingData(host, model, { job, hooks: own, world, from, partitionRule });
+  const loaded = await (balancer?.load(hooks, read) ?? read(hooks));
   const { partitions, reloads } = await choosePartitionCount(
     { job, model, world, host, hooks },
     { loaded, resumed },
@@ -360,4 +365,31 @@ export async function withLoadedTraining(
     return reloadAndTrain(withPartitions(alone, count));
   };
   return runOnRankZero(host, { world, hooks: loadRequest.hooks }, trainSingleHost);
+}
+
+/** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
+export async function withLoadedTraining(
+  host: JobHost,
+  loadRequest: LoadRequest,
+  train: (loaded: LoadedTraining) => Promise<TrainDone>,
+): Promise<TrainDone> {
+  const prepared = await prepareJob(host, loadRequest);
+  const { job, world, model, from } = prepared;
+  if (job.search !== undefined) return searchAndTrain(host, loadRequest, prepared, train);
+  const { openBalancer } = world.size > 1 ? await import('./rebalance/balancer.ts') : {};
+  const balancer = await openBalancer?.({
+    job,
+    model,
+    world,
+    host,
+    from,
+    hooks: loadRequest.hooks,
+  });
+  if (balancer === undefined) return loadAndTrain(host, loadRequest, prepared, train);
+  return balancer.repeat((moved, hooks) => {
+    const attempt = { ...withWorld(prepared, moved), balancer };
+    return loadAndTrain(host, { ...loadRequest, hooks }, attempt, (loaded) =>
+      train(balancer.attach(loaded)),
+    );
+  });
 }

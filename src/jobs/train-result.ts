@@ -37,6 +37,12 @@ export type LoadedTraining = {
   readonly chosen?: Choice;
   readonly startMs: number;
   readonly loadedMs: number;
+  /** See `Session.runProgram`. */
+  readonly runProgram?: JobHost['run'];
+  /** True if the data was read again in the middle of the training. */
+  readonly isReloaded?: boolean;
+  /** True if the training was interrupted to move partitions, and will be opened again. */
+  isMoving?(): boolean;
 };
 
 /** A trained model, before anything is saved. */

@@ -46,7 +46,7 @@ export const controlLine = {
   shardClock: 5,
   /**
    * Exit code of the request to end the run early; cell 1: the clock after which a data-parallel run then ends;
-   * cell 2: 1 when the program has acted on it.
+   * cell 2: 1 when the program has acted on it. Cell 4: see runtime/pausing.ts.
    */
   ending: 7,
   /** In a checked run, a lock that lets one program function run at a time. */
@@ -69,7 +69,7 @@ export const controlLine = {
   clocks: 64,
   /** First of `actorsMax` lines: pushes finished but not yet folded (bsp's middle gate). */
   pushed: 144,
-  /** First of `actorsMax` lines: activity of an actor, how often it made progress, and its futex. */
+  /** First of `actorsMax` lines: activity of an actor, how often it made progress, and its futex. Cell 15: its computing time. */
   state: 224,
   /** First of `actorsMax` lines: number of granted row requests of worker a. Then `lockCells`. */
   granted: 304,

@@ -7,6 +7,7 @@
 //
 // With other hosts, lock-step logs are folded by the mailboxes of the rows' owners, in the same order; under
 // bounded staleness a fold also adds up the changes for the owners of other rows.
+import { openPausing } from './pausing.ts';
 import { upTo } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import { listSegments, openDeltaLog } from '../parameter-server/delta-log.ts';
@@ -19,6 +20,7 @@ import { adoptTables } from './created-tables.ts';
 import { createFoldContext, createSetup, type ProgramActorContext } from './context.ts';
 import type { Loop, Step } from './loop.ts';
 import {
+  describeSavedState,
   firstClock,
   createPassCheckpointer,
   needsPauseToSave,
@@ -116,6 +118,12 @@ function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
   const startMs = nowMs();
   const isCheckpointDue = () =>
     canCheckpoint && (control.stateAsked() || nowMs() - startMs >= (plan.keepEveryMs ?? Infinity));
+  const pausing = openPausing(actor.arena, plan.workers);
+  const canMove =
+    isLeader &&
+    plan.pauseBytesMax !== undefined &&
+    !plan.ownState &&
+    describeSavedState(actor) !== undefined;
   let isPausing = false;
   // No worker is more than `ahead` + 1 clocks ahead of another.
   const ahead = readPolicy(plan.tables, plan.policy).staleness;
@@ -123,11 +131,14 @@ function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
     clocks(clock: number): number {
       const isEndRequested = control.endAsked() !== 0;
       const shouldEnd = isEndRequested || isDone();
-      if (isLeader && control.lastClock() === 0 && (shouldEnd || isCheckpointDue())) {
+      // The request may be withdrawn until the pass is nearly over.
+      const shouldMove = canMove && (clock + ahead + 2) % passClocks === 0 && pausing.isAsked();
+      if (isLeader && control.lastClock() === 0 && (shouldEnd || shouldMove || isCheckpointDue())) {
         const last = Math.ceil((clock + ahead + 2) / passClocks) * passClocks;
         if (isEndRequested && last < totalClocks) control.endEarly();
         isPausing = !shouldEnd && last < totalClocks;
-        if (isPausing) control.stateTaken();
+        if (isPausing && shouldMove) pausing.markPaused();
+        else if (isPausing) control.stateTaken();
         control.setLastClock(Math.min(last, totalClocks));
       }
       return control.lastClock() || totalClocks;
@@ -177,7 +188,8 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
   const { replayLog } = actor;
   const checkpointer = createPassCheckpointer(actor);
   let clock = firstClock(actor);
-  let isReady = false;
+  const { addBusyMs } = openPausing(actor.arena, plan.workers);
+  let [isReady, busyMs] = [false, 0];
 
   function* steps(): Generator<Step, void> {
     yield* initializeTables(actor);
@@ -194,6 +206,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
         waitedMs += nowMs() - since;
       };
       if (!replayLog?.isReplaying && !isReady) yield* wait(() => gate.isOpen(clock));
+      addBusyMs(worker, busyMs);
       for (let partition = partitions.first; partition < partitions.last; partition++) {
         control.setActivity(worker, 'pushing');
         const work: PartitionWork = { partition, clock };
@@ -209,7 +222,8 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
         if (foldsEachPush) yield* endPush(work);
       }
       if (partitions.last > partitions.first) pusher.updateLedger();
-      gate.recordClockTimes(clock, { waitedMs, busyMs: nowMs() - startMs - waitedMs });
+      busyMs = nowMs() - startMs - waitedMs;
+      gate.recordClockTimes(clock, { waitedMs, busyMs });
       isReady = yield* endClock(clock);
       pusher.createdTables.check(clock);
     }

@@ -59,6 +59,8 @@ export type RunPlan = ScratchPlan & {
   readonly keepEveryMs?: number | undefined;
   /** Size in bytes above which each host saves its part of the sharded state to files. If absent, no host does. */
   readonly filedFrom?: number | undefined;
+  /** Set if the run may be paused (pausing.ts): the most bytes of sharded state that rank 0 collects for that. */
+  readonly pauseBytesMax?: number | undefined;
   /** A planted bug, for the tests of the auditor: reads start one clock too early. */
   readonly canary: 'early-read' | undefined;
   readonly tables: readonly TablePlan[];

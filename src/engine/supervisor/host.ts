@@ -48,6 +48,8 @@ import { startOrThrow } from './thread-fault.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { loadUserKernels } from './user-kernels.ts';
 
+export { copyLocalState } from '../runtime/checkpoint/between-passes.ts';
+export { openPausing } from '../runtime/pausing.ts';
 export type { Event } from '../runtime/messages.ts';
 export type { Policy } from '../parameter-server/freshness.ts';
 export type { CreateTaskRunner } from './task-pool.ts';

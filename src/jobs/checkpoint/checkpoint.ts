@@ -40,6 +40,8 @@ export type Checkpoint = {
   readonly checkpointer: Checkpointer;
   /** Requests a message to the user when the next state has been saved. */
   announce(): void;
+  /** Finishes the writes but keeps the folder's lock, for a job that opens its checkpoint again. */
+  suspend(): Promise<void>;
   /** `isComplete`: the training has finished, so its states can be removed. */
   end(isComplete: boolean): Promise<void>;
 };
@@ -348,6 +350,7 @@ const createFollowerCheckpoint = (
     saveSnapshot: () => undefined,
   }),
   announce: () => undefined,
+  suspend: () => Promise.resolve(),
   end: () => Promise.resolve(),
 });
 
@@ -430,6 +433,10 @@ export async function openCheckpoint(
     }),
     announce() {
       shouldAnnounce = true;
+    },
+    suspend() {
+      cancelWarning();
+      return writer.end(false);
     },
     async end(isComplete) {
       cancelWarning();

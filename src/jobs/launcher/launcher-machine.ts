@@ -247,6 +247,7 @@ export class LauncherMachine {
         host.loading = event.bytesDone < event.bytesTotal;
         break;
       case 'facts':
+      case 'rebalance':
       case 'schedule':
       case 'output':
         break;

@@ -49,16 +49,19 @@ export function countFreeBytes(
   return Math.min(addresses, allowed - (host.arena.mark() - host.arena.layout.arenaAt));
 }
 
-/**
- * Files of at least this size may not fit in memory, so their rows are counted before loading. The divisor is 8
- * because no training needs more than eight times the size of its text.
- */
+/** No training needs more than this multiple of the size of its text. */
+export const textExpansion = 8;
+
+/** Files of at least this size may not fit in memory, so their rows are counted before loading. */
 export const computePrescanThreshold = (
   host: Parameters<typeof computeMemoryBudget>[0],
   job: Pick<TrainJob, 'memory'>,
 ) =>
   job.memory === undefined
-    ? Math.min(limits.rowCountThresholdBytes, computeMemoryBudget(host, job).budgetBytes / 8)
+    ? Math.min(
+        limits.rowCountThresholdBytes,
+        computeMemoryBudget(host, job).budgetBytes / textExpansion,
+      )
     : 0;
 
 /** Bytes available for data on an empty host. */

@@ -125,6 +125,7 @@ async function chooseStorage(
   totalSizes: SizeEstimate,
 ): Promise<SpillLocation | undefined> {
   const { job, model, host, hooks, world } = training;
+  hooks.onSizes?.(totalSizes);
   const sizes = estimateLocalShare(training, totalSizes);
   const need = estimateMemory(model, job.options, sizes, computeParallelism(training));
   const { inMemory, onDisk } = need;

@@ -193,6 +193,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
 export const kmeans = defineModel({
   name: 'kmeans',
   summary: 'k-means clustering',
+  rebalancing: 'exact',
   formula: [
     'Σ_i w_i min_k ‖s (x_i − c_k)‖²',
     'c_k: centers; s = 1, or 1/std of numeric features with --standardize; w_i: sample weight',

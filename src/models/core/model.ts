@@ -139,6 +139,8 @@ export type Session = {
   readonly byWork?: boolean | undefined;
   /** Present if the job's state is saved during the training. */
   readonly keeping?: Checkpointer | undefined;
+  /** Replaces `host.run` in a training whose partitions may change hosts. */
+  readonly runProgram?: JobHost['run'] | undefined;
   /**
    * Called after training and before slow metrics are computed, so that a run that was asked to end can save the model
    * at once. Absent if the trained model is not the job's final model.
@@ -329,6 +331,11 @@ export type Model<Data extends Dataset> = {
   cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
   /** True if hosts should load one partition per worker, unless the run is bulk-synchronous or checkpointed. */
   readonly prefersPartitionPerWorker?: boolean;
+  /**
+   * Set if the model works with any `World.shares`, so that partitions can move away from a slow host. `rounded`: that
+   * changes its last digits, so the user must ask for it.
+   */
+  readonly rebalancing?: 'exact' | 'rounded';
   /** Caps the default staleness on several hosts, for a model whose clocks are long. */
   readonly defaultStalenessMax?: number;
   /** True if the solver needs shuffled rows, because it depends on their order (shuffling.ts). Options may be absent. */

@@ -1,4 +1,5 @@
 // A worker's loop in a scheduled program, as a generator: it waits for work, pushes, and reports.
+import { openPausing } from '../pausing.ts';
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import { ringAddress } from '../../memory/layout.ts';
@@ -51,7 +52,8 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
     drainBacklog();
   });
   const partition = toGlobalWorker(plan, worker);
-  let clocks = 0;
+  const { addBusyMs } = openPausing(actor.arena, plan.workers);
+  let [clocks, busyMs] = [0, 0];
 
   /** Sends a message, waiting until the ring has space for it. */
   const send = (message: WorkerMessage) =>
@@ -69,6 +71,7 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       control.setActivity(worker, 'pushing');
       const { clock, work, active } = assignment;
       control.noteClock(worker, clock);
+      addBusyMs(worker, busyMs);
       const slot = { clock, partition };
       const pieceTask = asPieceTask(work);
       if (pieceTask === undefined) pusher.prepare(work, slot);
@@ -96,6 +99,7 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       // Without a pipeline, the scheduler has no use for a report before it has all.
       if (control.countReport() || plan.pipeline > 0 || shared.length > 0) wakePeer();
       clocks = clock + 1;
+      busyMs = active === undefined ? pushMs : 0;
     }
   }
   return { steps: steps(), summary: (stopped) => ({ clocks, stopped, lags: [] }) };

@@ -54,7 +54,7 @@ export function listRoundBlocks(rows: Range, { grid, first, last }: Round): read
 
 type RingMember = Pick<
   PushContext<unknown, unknown>,
-  'worker' | 'hosts' | 'workers' | 'signal' | 'afterSignal' | 'flush'
+  'worker' | 'hosts' | 'signal' | 'afterSignal' | 'flush'
 >;
 
 /** A worker's push in a round. `process` computes a block, and queues its column part if that leaves the host. */

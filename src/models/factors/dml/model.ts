@@ -241,6 +241,7 @@ async function findBestBlend(
 export const dml = defineModel({
   name: 'dml',
   summary: 'distance metric learning',
+  rebalancing: 'exact',
   formula: [
     '(1/|S|) Σ_S ‖L s (x − y)‖² + λ (1/|D|) Σ_D max(0, c − ‖L s (x − y)‖²)',
     'S: similar pairs, D: dissimilar pairs; s = 1, or 1/std of numeric features with --standardize',

@@ -231,6 +231,7 @@ async function sumSquaredDeviations(
 export const pca = defineModel({
   name: 'pca',
   summary: 'principal component analysis',
+  rebalancing: 'exact',
   formula: [
     '(1/n) Σ_i w_i ‖y_i − V Vᵀ y_i‖²',
     'y = s (x − mean), VᵀV = 1; s = 1, or 1/std of numeric features with --standardize',

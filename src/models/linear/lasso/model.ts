@@ -390,6 +390,7 @@ const commonDefinition = {
   mustNotSpill,
   countPartitions: countRowPartitions,
   cutBy: choosePartitions,
+  rebalancing: 'rounded' as const,
   writes: estimateColumnFileBytes,
   formula: [
     '1/(2n) ‖y − Xβ − b‖² + λ (α ‖β‖₁ + (1 − α)/2 ‖β‖²)',

@@ -180,6 +180,7 @@ export const logistic = defineModel({
   purpose: 'column',
   everyday: ['standardize', 'classWeight', 'weights', 'lambda', 'l1Ratio'],
   input: 'samples',
+  rebalancing: 'exact',
   weighsWords: true,
   defaultPasses,
   tolerance: dualityGapTolerance(defaultTolerance),

@@ -220,6 +220,7 @@ export const mlr = defineModel({
   purpose: 'column',
   everyday: ['standardize', 'classWeight', 'weights', 'lambda'],
   input: 'samples',
+  rebalancing: 'exact',
   weighsWords: true,
   defaultPasses: `batch ${batchPasses}, sgd ${sgdPasses}`,
   tolerance: dualityGapTolerance(defaultTolerance),

@@ -139,6 +139,7 @@ export const svm = defineModel({
   purpose: 'column',
   everyday: ['kernel', 'standardize', 'classWeight', 'weights', 'lambda', 'calibrationFolds'],
   input: 'samples',
+  rebalancing: 'exact',
   defaultPasses,
   tolerance: {
     ...dualityGapTolerance(defaultTolerance),

@@ -96,6 +96,7 @@ export const svr = defineModel({
   ...linearRegressionBase,
   name: 'svr',
   summary: 'support vector regression',
+  rebalancing: 'exact',
   formula: [
     '(1/n) Σ_i c_i max(0, |y_i − z_i| − ε)² + λ/2 ‖w‖²',
     'z = w·x + b, b is not regularized; c_i: sample weight',

@@ -286,6 +286,7 @@ export const lda = defineModel({
   purpose: 'media',
   everyday: ['topics', 'passes', 'page'],
   input: 'corpus',
+  rebalancing: 'exact',
   cutBy: chooseCorpusPartitions,
   countPartitions: countGridPartitions,
   spreads: () => true,

@@ -305,6 +305,7 @@ export const medlda = defineModel({
   purpose: 'media',
   everyday: ['topics', 'passes', 'page'],
   input: 'corpus',
+  rebalancing: 'exact',
   labels: 'class',
   noProbabilities: 'its class scores are not probabilities',
   defaultPasses,

@@ -35,6 +35,7 @@ import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 export const boosting = defineModel({
   name: 'boosting',
   summary: 'gradient-boosted trees',
+  rebalancing: 'exact',
   purpose: 'column',
   formula: [
     '(1/W) Σ_i w_i loss(y_i, s(x_i))',
