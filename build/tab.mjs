@@ -27,6 +27,7 @@ const standIns = new Map(
 
 /** Dynamically imported modules that need Node, or shared memory as custom kernels do. */
 const nodeOnlyModules = [
+  'src/apps/api/matrix-spill.ts',
   'src/data/images',
   'src/data/loader-pool.ts',
   'src/data/convert/convert.ts',

@@ -10,6 +10,8 @@ export const limits = {
   /** Memory that a host process takes without data, and that each of its workers adds. */
   processBytes: 96 * MiB,
   threadBytes: 16 * MiB,
+  /** A job that fills the memory within this time starts over on fewer threads. Later, too much work would be repeated. */
+  fewerThreadsMs: 300_000,
   /** Files of at least this size may not fit into memory, so their rows are counted before loading. */
   rowCountThresholdBytes: 256 * MiB,
   /** Maximum size of one file of a saved model. A larger model is split into several. */

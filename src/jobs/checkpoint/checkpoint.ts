@@ -320,6 +320,10 @@ function createCheckpointer(
     get next() {
       return states.find(({ run }) => run === runs);
     },
+    mark() {
+      const marked = runs;
+      return () => void (runs = marked);
+    },
     peek(ahead) {
       const saved = states.find(({ run }) => run === runs + ahead);
       return (

@@ -40,12 +40,13 @@ export function computeMemoryBudget(
   return { allowed, addresses, budgetBytes: Math.min(addresses, allowed), most };
 }
 
-/** Bytes of the budget that are not allocated yet. */
+/** Bytes of the budget that are not allocated yet, once the data is loaded and the loaders have freed their scratch. */
 export function countFreeBytes(
   host: Parameters<typeof computeMemoryBudget>[0],
   job: Pick<TrainJob, 'memory'>,
 ): number {
-  const { addresses, allowed } = computeMemoryBudget(host, job);
+  const { arena, threads } = host;
+  const { addresses, allowed } = computeMemoryBudget({ arena, threads, loaders: 0 }, job);
   return Math.min(addresses, allowed - (host.arena.mark() - host.arena.layout.arenaAt));
 }
 

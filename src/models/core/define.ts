@@ -26,6 +26,7 @@ import { noMetrics, withSharedMetrics } from './shared-metrics.ts';
 import { withFeatureStats } from './feature-stats.ts';
 import { withSampleWeights, weightsOption, type SampleWeights } from './sample-weights.ts';
 import type { FitMetrics, FitResult, RunField } from './fit-result.ts';
+import { withFittingScorers, withFittingThreads } from './fit-threads.ts';
 import { withLabelScaling } from './label-scaling.ts';
 import type { DataSize } from '../../base/world.ts';
 import { withDataPartitions } from './parallel/partition-count.ts';
@@ -70,6 +71,8 @@ type ModelDefinition<
   readonly everyday: readonly (keyof NoInfer<O> | 'passes')[];
   /** `train` learns several targets together; otherwise each target gets a model of its own. */
   readonly multiTarget?: boolean;
+  /** `train` overwrites its data. Any other model restores its data however the training ends. */
+  readonly consumesData?: boolean;
   /**
    * Set by models with weights per column, where an all-zero column gets weight 0. Training then sees only the columns
    * that occur, and the statistics of all columns are saved with the model.
@@ -268,7 +271,7 @@ async function finishTraining<Data extends Dataset>(
 const wrapSamples = (model: Model<Samples>) =>
   withSharedMetrics(withLabelScaling(addShuffling(model)));
 
-export function defineModel<Kind extends Dataset['kind'], const O extends OptionTable>({
+function assembleDefinition<Kind extends Dataset['kind'], const O extends OptionTable>({
   options: table,
   train,
   state,
@@ -336,4 +339,19 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     ...(takesPairs && { takesPairs: (options) => takesPairs(resolveOptions(table, options)) }),
   };
   return input === 'samples' ? (wrapSamples(defined as never) as never) : defined;
+}
+
+export function defineModel<Kind extends Dataset['kind'], const O extends OptionTable>({
+  consumesData,
+  ...definition
+}: ModelDefinition<Kind, O, DataOf<Kind>>): Defined<DataOf<Kind>, O> {
+  const { needs, test } = definition;
+  return assembleDefinition<Kind, O>({
+    ...withFittingScorers(definition),
+    ...(test && { test: withFittingThreads(test) }),
+    train: withFittingThreads(definition.train, {
+      estimate: needs && ((threads, { data, options }) => needs({ data, threads }, options)),
+      consumesInput: consumesData,
+    }),
+  });
 }

@@ -111,6 +111,8 @@ export type Checkpointer = {
   readonly hasShortWindows?: boolean | undefined;
   /** True if the state is of a version whose trees had other bins, encodings and defaults. It keeps them. */
   readonly hasLegacyTrees?: boolean | undefined;
+  /** Returns a function that undoes all later calls of `begin`, for a training that starts over. */
+  mark?(): () => void;
   /** For migrations: the state of the next run (0) or a later one, whatever its program is. */
   peek?(ahead: number): SavedRun | undefined;
   /**

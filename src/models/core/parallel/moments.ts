@@ -15,6 +15,7 @@ import { tensorAddress } from '../warm-start-checks.ts';
 import type { Session, TrainedModel } from '../model.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../size-estimate.ts';
 import { viewBufferF64, runLocal } from '../run.ts';
+import { withFittingThreads } from '../fit-threads.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAddress } from './rows.ts';
 import { call } from './call.ts';
 import { sumOverHosts } from './host-sums.ts';
@@ -116,7 +117,7 @@ export async function computeMoments(session: Session, data: Samples): Promise<C
   const partitions = choosePartitions(data);
   // In a collective, so that a failure on one host is a failure on all.
   const run = await collective(world, 'moments', () =>
-    runLocal(session, columnMoments, { data, options: null, partitions }),
+    withFittingThreads(runLocal)(session, columnMoments, { data, options: null, partitions }),
   );
   const cells = viewBufferF64(session, run, 'moments').subarray(0, data.columns * momentCells);
   await sumOverHosts(session, data, cells);

@@ -269,6 +269,7 @@ export const mf = defineModel({
   mustNotSpill: () => undefined,
   cutBy: chooseMfPartitions,
   needs: estimateMfMemory,
+  consumesData: true,
   spreads: () => true,
   writes: estimateMfDiskBytes,
   train,
