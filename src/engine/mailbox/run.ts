@@ -161,6 +161,7 @@ export async function runMailbox(
     dispatcher.fail(toFault(thrown), cluster.run);
     throw thrown;
   } finally {
+    notifier.close();
     dispatcher.end();
   }
 }

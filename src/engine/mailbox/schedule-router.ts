@@ -89,6 +89,7 @@ export class ScheduleRouter {
   /** By worker: the ranks that have not yet confirmed that worker's shared bytes. */
   readonly #unflushed = new Map<number, Set<number>>();
   #hasUnannouncedReports = false;
+  #queuedAssignments = 0;
   #clock = 0;
   #ended = false;
   #pumping = false;
@@ -125,13 +126,12 @@ export class ScheduleRouter {
 
   /** The schedule has ended, and all messages are sent. */
   get finished(): boolean {
-    const delivered = this.#assigned.every((waiting) => waiting.length === 0);
-    return this.#ended && delivered && this.#ports.outbox.waitMs === undefined;
+    return this.#ended && this.#queuedAssignments === 0 && this.#ports.outbox.waitMs === undefined;
   }
 
   /** True while a message waits for space in a thread's ring. */
   get waitsForRing(): boolean {
-    return this.#reports.length > 0 || this.#assigned.some((waiting) => waiting.length > 0);
+    return this.#reports.length > 0 || this.#queuedAssignments > 0;
   }
 
   /** Describes what this host waits for, for a timeout message. */
@@ -182,7 +182,7 @@ export class ScheduleRouter {
     try {
       this.#tree.pump();
       for (const forwarder of this.#forwarders) forwarder.next();
-      for (let worker = 0; worker < this.#assigned.length; worker++)
+      for (let worker = 0; this.#queuedAssignments > 0 && worker < this.#assigned.length; worker++)
         this.#deliverAssignments(worker);
       this.#deliverReports();
     } finally {
@@ -225,11 +225,10 @@ export class ScheduleRouter {
         this.#ports.raiseSignal(message.worker - this.#ports.cluster.firstWorker);
         return this.#ports.wakeWorker(message.worker - this.#ports.cluster.firstWorker);
       case 'work':
-        this.#assign({ ...message, work: unpackValue(message.work, packet.payload) });
-        break;
+        return this.#assign(message, unpackValue(message.work, packet.payload));
       case 'report':
-        this.#report({ ...message, partial: unpackValue(message.partial, packet.payload) });
-        break;
+        this.#report(message.worker, message, unpackValue(message.partial, packet.payload));
+        return this.#deliverReports();
       case 'end':
         this.#end(message.totalClocks);
         break;
@@ -245,7 +244,7 @@ export class ScheduleRouter {
       if (order === undefined) yield;
       else if (order.kind === 'work') {
         yield* this.#waitForCapacity(this.#findRank(order.worker));
-        this.#assign(order);
+        this.#assign(order, order.work);
       } else if (order.kind === 'shared') {
         yield* this.#share(order.to, order.ranges);
       } else if (order.kind === 'passed') {
@@ -290,7 +289,7 @@ export class ScheduleRouter {
 
   #forwardReport(worker: number, { clock, partial, pushMs }: Report): void {
     if (this.#ports.cluster.rank === 0) {
-      this.#report({ worker, clock, partial, pushMs });
+      this.#report(worker, { clock, pushMs }, partial);
       return;
     }
     const { inHeader, payload } = packValue(partial);
@@ -365,9 +364,9 @@ export class ScheduleRouter {
     });
   }
 
-  #assign(order: WorkOrder & { readonly worker: number }): void {
+  #assign(order: Omit<WorkOrder, 'work'> & { readonly worker: number }, work: unknown): void {
     const { rank, firstWorker } = this.#ports.cluster;
-    const { worker, clock, work, active } = order;
+    const { worker, clock, active } = order;
     const common = { kind: 'work', clock, ...(active !== undefined && { active }) } as const;
     const to = this.#findRank(worker);
     this.#clock = clock;
@@ -377,15 +376,16 @@ export class ScheduleRouter {
     }
     if (to === rank) {
       this.#ports.expectReport();
-      this.#enqueueAssignment(worker - firstWorker, { ...common, work });
+      this.#enqueueAssignment(worker - firstWorker, { work, ...common });
       return;
     }
     const { inHeader, payload } = packValue(work);
-    this.#send(to, { ...common, worker, work: inHeader }, payload);
+    this.#send(to, { worker, work: inHeader, ...common }, payload);
   }
 
   #enqueueAssignment(worker: number, assignment: Assignment): void {
     this.#assigned[worker]?.push(assignment);
+    this.#queuedAssignments += 1;
     this.#deliverAssignments(worker);
   }
 
@@ -394,6 +394,7 @@ export class ScheduleRouter {
     const waiting = this.#assigned[worker]!;
     while (waiting.length > 0 && this.#ports.workers[worker]!.inbox.offer(waiting[0]!)) {
       waiting.shift();
+      this.#queuedAssignments -= 1;
       this.#ports.wakeWorker(worker);
     }
   }
@@ -404,10 +405,14 @@ export class ScheduleRouter {
     this.#ports.workers.forEach((_, worker) => this.#enqueueAssignment(worker, { kind: 'end' }));
   }
 
-  #report({ worker, clock, partial, pushMs }: WorkerReport): void {
-    const [, ...pending] = this.#inFlight.get(worker) ?? [];
-    if (pending.length > 0) this.#inFlight.set(worker, pending);
-    else this.#inFlight.delete(worker);
+  #report(
+    worker: number,
+    { clock, pushMs }: Pick<Report, 'clock' | 'pushMs'>,
+    partial: unknown,
+  ): void {
+    const pending = this.#inFlight.get(worker);
+    pending?.shift();
+    if (pending?.length === 0) this.#inFlight.delete(worker);
     this.#reports.push({ worker, clock, partial, pushMs });
   }
 
@@ -440,7 +445,7 @@ export class ScheduleRouter {
   }
 
   #send(to: number, body: RouterMessageBody, payload: Uint8Array = emptyPayload): void {
-    const header: RouterMessage = { ...body, run: this.#ports.cluster.run };
+    const header: RouterMessage = { run: this.#ports.cluster.run, ...body };
     this.#ports.outbox.send(to, { header, payload });
   }
 }
