@@ -286,9 +286,9 @@ export const limits = {
   restartsDefault: 3,
   /** Time that a host waits for all others to join. */
   joinTimeoutMs: 60_000,
-  /** Longest single futex wait of a thread that has work. */
+  /** Longest single futex wait for a condition that may change without a wake-up. */
   gateWaitMs: 20,
-  /** The same for a worker without work. Work and stop requests wake it at once. */
+  /** The same for a worker that waits for work or for its mailbox. Both wake it, as a stop request does. */
   idleWaitMs: 1_000,
   /** Steps shorter than `sharedStepNs` run on one worker. Longer steps get one worker per `workerStepNs` of work. */
   sharedStepNs: 3_000_000,

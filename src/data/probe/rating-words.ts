@@ -37,16 +37,17 @@ function listCaseVariants(word: string): readonly string[] {
 let opinions: ReadonlyMap<string, number> | undefined;
 
 /** Built on first use: every thread loads this module. */
-const getOpinions = () => (opinions ??= new Map([
-  ...[...booleanWords]
-    .filter(([text]) => classifyCell(text) !== 'number')
-    .map(([text, value]) => [text, 2 * value - 1] as const),
-  ...Object.entries(words).flatMap(([value, list]) =>
-    list
-      .split('|')
-      .flatMap((word) => listCaseVariants(word).map((text) => [text, Number(value)] as const)),
-  ),
-]));
+const getOpinions = () =>
+  (opinions ??= new Map([
+    ...[...booleanWords]
+      .filter(([text]) => classifyCell(text) !== 'number')
+      .map(([text, value]) => [text, 2 * value - 1] as const),
+    ...Object.entries(words).flatMap(([value, list]) =>
+      list
+        .split('|')
+        .flatMap((word) => listCaseVariants(word).map((text) => [text, Number(value)] as const)),
+    ),
+  ]));
 
 /** True if all cells are opinion words, with at least two different values: `like` and `dislike`. */
 export function areOpinions(cells: readonly string[]): boolean {

@@ -12,7 +12,13 @@ export function startThread(role: Role, options: WorkerOptions = {}): Thread {
   const { entry, ...entryOptions } = threadEntry(`./${role}-actor.cjs`);
   // The name of the thread's code cache. Passing it saves each thread from loading node:v8.
   const workerData = cachedDataVersionTag();
-  return new Thread(entry, { ...entryOptions, ...options, workerData, stdout: false, stderr: false });
+  return new Thread(entry, {
+    ...entryOptions,
+    ...options,
+    workerData,
+    stdout: false,
+    stderr: false,
+  });
 }
 
 /** Keeps a pre-started thread for the next worker that is spawned. It does not keep the process alive. */

@@ -7,7 +7,7 @@
 //        8   u32  bytes of the payload                         56  u32  0
 //       12   u32  0                                           60  u32  CRC-32 of bytes 0…59, header
 //       16   u64  incarnation of the sender
-//       64   header (MessagePack), zeros to a multiple of 8; then the payload, if any, and its
+//       64   header (MessagePack, or packed), zeros to a multiple of 8; then the payload, if any, and its
 //            tail: zeros and a u32 (CRC-32 of the payload, or 0), ending at a multiple of 8
 //
 // Little-endian; a u64 is at most 2^53 − 1. The payload's checksum comes last, so that a sender can compute it
@@ -17,6 +17,7 @@ import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { packMessage, unpackMessage } from './packed-messages.ts';
 import { createValueDecoder, createValueEncoder } from './values.ts';
 import { align } from '../memory/address.ts';
 
@@ -72,7 +73,7 @@ const countTailBytes = (payloadBytes: number): number =>
 
 /** Plain data as the header of a frame. @throws ERR_LIMIT when it is too long. */
 export function encodeHeader(header: unknown): Uint8Array {
-  const bytes = encoder.encode(header);
+  const bytes = packMessage(header) ?? encoder.encode(header);
   if (bytes.length <= limits.frameHeaderBytesMax) return bytes;
   const rule = `a header is at most ${limits.frameHeaderBytesMax} bytes`;
   throw new SystemError('ERR_LIMIT', `${rule}, got ${bytes.length}: put arrays into the payload`);
@@ -83,7 +84,7 @@ type Decoded = { readonly value: unknown } | { readonly problem: string };
 /** Decodes the data of a header. Byte strings in it are copies, not views of `bytes`. */
 export function decodeHeader(bytes: Uint8Array): Decoded {
   try {
-    return { value: decoder.decode(new Uint8Array(bytes)) };
+    return { value: unpackMessage(bytes) ?? decoder.decode(new Uint8Array(bytes)) };
   } catch (error) {
     return { problem: error instanceof Error ? error.message : String(error) };
   }
@@ -103,13 +104,16 @@ export function encodeTail(frame: Frame, crc: number): Buffer {
 
 /** The prefix that is being written. Its words are set directly: Buffer's methods cost far more. */
 const outgoing = new Uint8Array(PREFIX_BYTES);
-const outgoingViews = {
-  words: new Uint32Array(outgoing.buffer),
-  checked: outgoing.subarray(0, PREFIX_BYTES - 4),
-};
+const outgoingWords = new Uint32Array(outgoing.buffer);
 
-const computeHeadCrc = (checked: Uint8Array, header: Uint8Array): number =>
-  header.length > 0 ? crc32(header, crc32(checked)) : crc32(checked);
+const checked = new Uint8Array(PREFIX_BYTES + limits.frameHeaderBytesMax);
+
+/** Joins prefix and header first, which is cheaper than a second call into zlib. */
+function computeHeadCrc(prefix: Uint8Array, header: Uint8Array): number {
+  checked.set(prefix);
+  checked.set(header, PREFIX_BYTES - 4);
+  return crc32(checked.subarray(0, PREFIX_BYTES - 4 + header.length));
+}
 
 /** Copies `bytes` to `at`, followed by zeros up to `end`. */
 function writePadded(target: Uint8Array, bytes: Uint8Array, at: number, end: number): number {
@@ -121,7 +125,7 @@ function writePadded(target: Uint8Array, bytes: Uint8Array, at: number, end: num
 /** Writes prefix and header at `at`, with padding, and returns where the payload goes. */
 export function writeHead(target: Buffer, at: number, frame: Frame, checksum: boolean): number {
   const { header, payload } = frame;
-  const { words, checked } = outgoingViews;
+  const words = outgoingWords;
   const flags = checksum && payload.length > 0 ? WITH_CHECKSUM : 0;
   words[0] = MAGIC;
   words[1] = (kinds.indexOf(frame.kind) + 1) | (flags << 8) | (header.length << 16);
@@ -131,7 +135,7 @@ export function writeHead(target: Buffer, at: number, frame: Frame, checksum: bo
   writeUint64(words, 8, frame.seq);
   writeUint64(words, 10, frame.ack);
   writeUint64(words, 12, frame.credit);
-  words[15] = computeHeadCrc(checked, header);
+  words[15] = computeHeadCrc(outgoing, header);
   target.set(outgoing, at);
   return writePadded(target, header, at + PREFIX_BYTES, at + headBytes(frame));
 }
@@ -279,9 +283,7 @@ export class FrameParser {
   #checkHead(at: number, header: Uint8Array): string | undefined {
     const words = this.#words;
     const word = at / 4;
-    if (
-      computeHeadCrc(this.#bytes.subarray(at, at + PREFIX_BYTES - 4), header) !== words[word + 15]
-    )
+    if (computeHeadCrc(this.#bytes.subarray(at, at + PREFIX_BYTES), header) !== words[word + 15])
       return 'the checksum of the head does not match';
     const headerEnd = at + PREFIX_BYTES + header.length;
     if (!this.#isZero(headerEnd, padded(headerEnd))) return 'the padding is not zero';

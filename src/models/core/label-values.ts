@@ -33,7 +33,11 @@ function parseLabelNumber(label: string): number {
 }
 
 /** A small function of its own, which V8 optimizes early. */
-function addLabels(sums: Float64Array, labels: Int32Array, weights: Float64Array | undefined): void {
+function addLabels(
+  sums: Float64Array,
+  labels: Int32Array,
+  weights: Float64Array | undefined,
+): void {
   for (let row = 0; row < labels.length; row++) {
     const label = labels[row]!;
     if (label >= 0) sums[label]! += weights === undefined ? 1 : weights[row]!;

@@ -25,7 +25,7 @@ function createFakeWorker() {
       return new Promise((resolve) => answers.push(resolve));
     },
   };
-  const handle: TaskRunnerHandle = { call: (method) => method(actor) };
+  const handle: TaskRunnerHandle = { ...actor, call: (method) => method(actor) };
   return { handle, tasks, up, answer: (outcome: Outcome<unknown>) => answers.shift()?.(outcome) };
 }
 

@@ -1,5 +1,6 @@
 // Queues the collective operations of a push, and carries them out in the worker's loop when the push has returned.
 import { SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
 import { checkAllToAll, checkGather, checkReduction } from '../../collectives/check.ts';
 import { allGather, allToAll } from '../../collectives/gather.ts';
 import type { Group, Transfer } from '../../collectives/group.ts';
@@ -161,7 +162,7 @@ export function createCollectiveQueue(actor: ActorContext, bounds: BoundsChecker
     yield send({ kind: 'exchange', clock, signature, sends, receives, replyAt: 4 * reply });
     control.wakeMailbox();
     const isReady = () => Atomics.load(arena.u32, reply) === 1;
-    yield { kind: 'wait', activity: 'waitingForWork', isReady };
+    yield { kind: 'wait', activity: 'waitingForWork', isReady, pollMs: limits.idleWaitMs };
     control.setActivity(member, 'folding');
     return incoming.map((_, i) => arena.u32[reply + 1 + i]!);
   }
