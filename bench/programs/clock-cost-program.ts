@@ -39,7 +39,7 @@ function* runCases(options: Options, workers: number): Series {
   return costs;
 }
 
-export const program = defineProgram<Options, number, number, undefined, Series>({
+export const program = defineProgram<Options, number, number, Series, void>({
   name: 'barriers',
   tables: () => [],
   buffers: ({ options }) => [{ name: 'sum', bytes: countBytes(options) }],
