@@ -47,7 +47,7 @@ const consistencyOptions = override ?? `${fmOptions} --partitions 2 --batch-size
 const runPeer =
   (command: readonly string[], passes: number): Program['run'] =>
   async ({ train, test }) => {
-    warmFiles([train, test]);
+    await warmFiles([train, test]);
     const startMs = performance.now();
     const output = await runPinned(0, [...command, train, test, `${passes}`]);
     const wall = (performance.now() - startMs) / 1000;
