@@ -13,7 +13,7 @@
 // cache (peers/result-cache.ts). PERPETUUM_BENCH_REPEATS: runs of each command, default 3. With PERPETUUM_BENCH_RESUME=1
 // cached runs count towards that number.
 import { sumBy } from '../src/base/lists.ts';
-import type { SimulateDone, SimulatedPolicy, TrainDone } from '../src/jobs/job.ts';
+import type { SimulateDone, TrainDone } from '../src/jobs/job.ts';
 import { digits, parameter, reportFailure, smoke, table } from './bench.ts';
 import { built } from './large/hosts.ts';
 import { loadOrMeasure } from './peers/result-cache.ts';
@@ -40,17 +40,12 @@ import { measureStalls } from './scale-out/stalls.ts';
 const threadCounts = smoke ? [4] : [16, 64];
 const simulatedHosts = parameter('hosts', 4, 64);
 
-async function simulate(core: number, options: readonly string[], args: readonly string[]) {
-  const command = ['simulate', ...options, '--json', '--', 'train', ...args];
-  process.stderr.write(`${command.join(' ')} …\n`);
-  await warmFiles(args);
-  return runPinned(core, [process.execPath, built('cli.js'), ...command]);
-}
-
 async function countSimulatedBytes(core: number, args: readonly string[]) {
-  const output = await simulate(core, ['--hosts', `${simulatedHosts}`, '--only', 'bsp'], args);
-  const line = output.split('\n').find((text) => text.includes('"event":"policy"'))!;
-  return (JSON.parse(line) as SimulatedPolicy).bytesByHost;
+  process.stderr.write(`${args.join(' ')} on ${simulatedHosts} simulated hosts …\n`);
+  const program = [built('count-traffic.js'), `${simulatedHosts}`, ...args];
+  return JSON.parse(
+    await runPinned(core, [process.execPath, '--max-semi-space-size=64', ...program]),
+  ) as number[];
 }
 
 function defineMeasurements(job: ScaleOutJob, args: readonly string[]) {
@@ -263,8 +258,12 @@ async function printPeers(peers: readonly string[], { args }: Measured): Promise
   );
 }
 
-const predictTimes = async (core: number, args: readonly string[]) =>
-  parseDone<SimulateDone>(await simulate(core, ['--predict'], args)).prediction!.times;
+async function predictTimes(core: number, args: readonly string[]) {
+  await warmFiles(args);
+  const command = ['simulate', '--predict', '--json', '--', 'train', ...args];
+  const output = await runPinned(core, [process.execPath, built('cli.js'), ...command]);
+  return parseDone<SimulateDone>(output).prediction!.times;
+}
 
 /**
  * Two simulations run at once, one on each of two cores, as two hosts do. The machine's speed drifts, so they are compared

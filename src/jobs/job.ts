@@ -388,8 +388,6 @@ export type SimulatedPolicy = Policy &
     readonly stalenessHistogram: readonly number[];
     /** Mean number of bytes that a host has sent. */
     readonly bytesSentPerHost: number;
-    /** By rank: bytes sent plus bytes received in the whole job, including loading and evaluation. */
-    readonly bytesByHost: readonly number[];
     /**
      * The objective of the global model over the whole training, computed from the owners' rows. Empty if the program
      * has no objective.

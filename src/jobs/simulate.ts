@@ -28,12 +28,11 @@ const targetShare = 1.001;
 /** Reports of one pass, which is complete when all partitions have reported. */
 type Pass = { seconds: number; loss: number; rows: number };
 
-type JoinedRuns = Omit<VirtualRun, 'busiest' | 'bytesByHost' | 'schedulerMs'>;
+type JoinedRuns = Omit<VirtualRun, 'busiest' | 'schedulerMs'>;
 
 type Simulated = {
   readonly done: TrainDone;
   readonly run: JoinedRuns;
-  readonly bytesByHost: readonly number[];
   readonly passes: Pass[];
   readonly objectives: readonly ObjectivePoint[];
   /** True if the programs have a schedule. The result is then the same under every policy. */
@@ -110,7 +109,6 @@ async function simulatePolicy(
   const passes: Pass[] = [];
   const objectives: ObjectivePoint[] = [];
   const runs: VirtualRun[] = [];
-  const bytesByHost = cluster.threads.map(() => 0);
   let scheduled = true;
   const { signal } = hooks;
   const onEvent = (clock: number, nowMs: number) =>
@@ -125,7 +123,6 @@ async function simulatePolicy(
     module,
     memories,
     check: true,
-    onMessage: (from, to, bytes) => [from, to].forEach((rank) => (bytesByHost[rank]! += bytes)),
     async runAll(hostRuns) {
       const earlierMs = runs.reduce((sum, { seconds }) => sum + 1000 * seconds, 0);
       const observes = hostRuns.every(({ hooks: { objective } }) => objective !== undefined);
@@ -142,7 +139,6 @@ async function simulatePolicy(
         hostRuns,
       );
       runs.push(virtual);
-      virtual.bytesByHost.forEach((bytes, rank) => (bytesByHost[rank]! += bytes));
       for (const point of await evaluateObservations(hostRuns, results, { observations, signal })) {
         objectives.push({ ...point, seconds: earlierMs / 1000 + point.seconds });
       }
@@ -166,7 +162,7 @@ async function simulatePolicy(
     const rule = `simulate needs a model that trains on all hosts, and ${train.model} does not`;
     throw new SystemError('ERR_CONFIG', `${rule}\ntrain mlr or mf`);
   }
-  return { done, run: joinRuns(runs), bytesByHost, passes, objectives, scheduled };
+  return { done, run: joinRuns(runs), passes, objectives, scheduled };
 }
 
 const computeMeanLag = (histogram: readonly number[]) => {
@@ -177,7 +173,7 @@ const computeMeanLag = (histogram: readonly number[]) => {
 
 function createPolicyRow(
   policy: Policy,
-  { done, run, bytesByHost, passes, objectives }: Simulated,
+  { done, run, passes, objectives }: Simulated,
 ): SimulatedPolicy {
   const { seconds, clocks, waited, lags, bytesSent, traceHash } = run;
   return {
@@ -191,7 +187,6 @@ function createPolicyRow(
     objectives,
     waited,
     bytesSentPerHost: bytesSent,
-    bytesByHost,
     passes: passes.map((pass) => ({ seconds: pass.seconds, loss: pass.loss / pass.rows })),
     modelHash: done.modelHash,
     traceHash,

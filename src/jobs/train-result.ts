@@ -141,7 +141,8 @@ export async function finishTraining(
 ): Promise<TrainDone> {
   const { job, allHooks, host, world, startMs, loadedMs } = loaded;
   const { session, saver, outcome, end, unseen, trainedMs, lagMs } = fitResult;
-  const summary = await summarizeResult(loaded, fitResult);
+  // Every host has the centers, and their description is longer than they are. So it is not broadcast.
+  const { clusters, ...summary } = await summarizeResult(loaded, fitResult);
   const save = () => saver.finish({ ...outcome, ...end, unseen });
   // If the model's rows are sharded across the hosts, every host takes part in saving it.
   const saved = isShardedModel(outcome.trained) ? await save() : undefined;
@@ -176,5 +177,5 @@ export async function finishTraining(
   } else if (threaded) {
     session.warn('not recorded: a run that was stopped early cannot be replayed');
   }
-  return done;
+  return { ...done, ...(clusters && { clusters }) };
 }

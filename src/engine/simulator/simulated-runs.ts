@@ -6,7 +6,7 @@ import type { Event } from '../runtime/messages.ts';
 import { adoptTables } from '../runtime/created-tables.ts';
 import type { SendOptions } from '../runtime/plan.ts';
 import type { AnyProgram } from '../program/program.ts';
-import type { LinkStatistics } from '../transport/network.ts';
+import type { LinkStatistics, Network, NetworkListener } from '../transport/network.ts';
 import { drawTransientStragglers, type FaultPlan, type Slowdown } from './faults.ts';
 import type { TransientStraggler } from './options.ts';
 import { SimulatedHost } from './simulated-host.ts';
@@ -36,8 +36,6 @@ export type VirtualRun = {
   readonly waited: number;
   /** Mean number of bytes that a host has sent. */
   readonly bytesSent: number;
-  /** Bytes that each host has sent plus those that it has received. */
-  readonly bytesByHost: readonly number[];
   /** The most that a host has sent or received. */
   readonly busiest: { readonly bytes: number; readonly packets: number };
   /** Real time of the scheduler, which `seconds` does not include. */
@@ -55,6 +53,8 @@ export type SimulatedRunOptions = Cluster & {
   readonly measures?: boolean;
   /** True if the model is copied during the run. */
   readonly observes?: boolean;
+  /** Replaces the simulated network, with its sessions, faults and statistics. */
+  readonly connect?: (hosts: readonly NetworkListener[], time: VirtualTime) => readonly Network[];
   /** Receives reports of workers, with their virtual time. */
   onEvent(event: Event, nowMs: number): void;
 };
@@ -178,7 +178,8 @@ export async function simulateRun(
   const pushesMs: number[] = [];
   const state: RunState = { time, slowdowns, pushesMs };
   const hosts = runs.map((run) => createHost(options, run, state));
-  const endpoints = hosts.map((host, rank) => network.open(rank, host));
+  const endpoints =
+    options.connect?.(hosts, time) ?? hosts.map((host, rank) => network.open(rank, host));
   hosts.forEach((host, rank) => {
     const endpoint = endpoints[rank];
     if (endpoint !== undefined) host.start(endpoint);
@@ -216,12 +217,10 @@ function summarizeTraffic(network: VirtualNetwork, size: number) {
   const hosts = Array.from({ length: size }, (_, rank) => network.host(rank)?.statistics() ?? []);
   const sumByHost = (field: keyof LinkStatistics) =>
     hosts.map((links) => links.reduce((sum, link) => sum + link[field], 0));
-  const [sent, received] = [sumByHost('bytesSent'), sumByHost('bytesReceived')];
   return {
-    bytesByHost: sent.map((bytes, rank) => bytes + received[rank]!),
-    bytesSent: sent.reduce((sum, bytes) => sum + bytes, 0) / size,
+    bytesSent: sumByHost('bytesSent').reduce((sum, bytes) => sum + bytes, 0) / size,
     busiest: {
-      bytes: Math.max(...sent, ...received),
+      bytes: Math.max(...sumByHost('bytesSent'), ...sumByHost('bytesReceived')),
       packets: Math.max(...sumByHost('packetsSent'), ...sumByHost('packetsReceived')),
     },
   };
