@@ -4,6 +4,7 @@
 //   host 0    work ── value ──▶ │ work ── value ──▶ │ … done ──▶ │
 //   host 1    work ── value ──▶ │ work ── fault ──▶ │            both throw host 1's fault
 import { fromFault, toFault, type Fault } from './errors.ts';
+import { splitRange } from './ranges.ts';
 import type { GatherOptions, World } from './world.ts';
 
 export type Communicator = {
@@ -85,6 +86,23 @@ export async function scatter(
   const { bytes, ends } = packMessages(messages, from);
   await world.allGather(name, bytes, { from, ends });
   return messages[from]!;
+}
+
+/** Replaces `bits` by their OR over all hosts. Each host merges one shard, so its traffic does not grow with the hosts. */
+export async function allReduceBits(
+  { rank, size, threads }: World,
+  comm: Communicator,
+  bits: Uint8Array,
+): Promise<void> {
+  const shards = threads.map((_, host) => {
+    const { first, last } = splitRange(bits.length, size, host);
+    return bits.subarray(first, last);
+  });
+  const own = shards[rank]!;
+  for (const other of await comm.allToAll(shards)) {
+    if (other !== own) for (let i = 0; i < own.length; i++) own[i]! |= other[i]!;
+  }
+  (await comm.gather(own)).forEach((shard, host) => shards[host]!.set(shard));
 }
 
 /** Tags and concatenates the messages that host `rank` has for the others. */

@@ -29,7 +29,8 @@ import {
 } from './files.ts';
 import { claimStates, createPartsFolder, withPartsDestination, withStates } from './storage.ts';
 import {
-  verifyStateFiles,
+  withSharedVerification,
+  type verifyStateFiles,
   readStateFiles,
   writeStateFiles,
   type StateFile,
@@ -118,7 +119,7 @@ const locateParts = (directory: string, folder: string) =>
   isS3(directory) ? `${directory.replace(/\/+$/, '')}/${basename(folder)}` : folder;
 
 /** On rank 0: locks the folder, and reads its usable states. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
-async function openStates(job: CheckpointedJob, hooks: JobHooks) {
+async function openStates(job: CheckpointedJob, hooks: JobHooks, verify: typeof verifyStateFiles) {
   const { directory, fresh } = job.checkpoint;
   const launchId = job.launch?.id;
   const read = async (folder: string) => {
@@ -127,7 +128,7 @@ async function openStates(job: CheckpointedJob, hooks: JobHooks) {
     const states = await readStates(folder, {
       onSkip: (text) => hooks.onEvent({ kind: 'warning', text }),
       check: async ({ files, folder: parts }) =>
-        files && verifyStateFiles({ folder: locateParts(directory, parts), files }),
+        files && verify({ folder: locateParts(directory, parts), files }),
       // Not for a bucket: its local folder is temporary, so a copy of the model would be lost.
       replace: async (state) =>
         !isS3(directory) && (await copyStoppedModel(job, { directory: folder, state })),
@@ -152,7 +153,9 @@ export function loadResumeInfo(
   const { checkpoint, partitions } = job;
   const { directory } = checkpoint;
   return collective(world, 'checkpoint', async (comm) => {
-    const opened = world.rank === 0 ? await openStates(job, hooks) : undefined;
+    const opened = await withSharedVerification(world, comm, (verify) =>
+      openStates(job, hooks, verify),
+    );
     const localStates = opened?.states ?? [];
     const model = join(resolve(directory), modelCopyName);
     const [from = null] = await comm.allGather(existsSync(model) ? model : null);
