@@ -15,6 +15,9 @@ type TreePorts = {
   send(to: number, body: RouterMessageBody, payload?: Uint8Array): void;
 };
 
+/** The fixed cost of sending a message, as bytes: 8 µs at 1 Gbit/s. */
+const messageCostBytes = 1024;
+
 export class BroadcastTree {
   readonly #ports: TreePorts;
   /** `acknowledged`: the number of packets that the child's subtree has. */
@@ -45,7 +48,7 @@ export class BroadcastTree {
 
   /** Whether rank 0 sends these bytes along the tree. A short message does if it could overtake an earlier one. */
   carries(bytes: number): boolean {
-    const savedBytes = bytes * (this.#ports.size - 1 - this.copies);
+    const savedBytes = (bytes + messageCostBytes) * (this.#ports.size - 1 - this.copies);
     return savedBytes >= limits.broadcastSavedBytesMin || this.waitsFor !== undefined;
   }
 
