@@ -46,7 +46,7 @@ import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
 import { lockStepUnusedOptions } from '../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../core/sample-weights.ts';
-import { countRowPartitions } from '../core/parallel/partition-count.ts';
+import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 300, tolerance: 1e-5 };
 /** Word counts with at least `minTextColumns` columns get `textRestarts` runs by default. */
@@ -232,7 +232,7 @@ export const kmeans = defineModel({
       density: 1,
       places: [0, 0, 0],
     };
-    const partitions = defaultPartitionCount({ threads: [estimate.threads] });
+    const partitions = estimateRowPartitions(estimate);
     return (
       momentBytes(estimate) + estimateBufferBytes(kmeansProgram, estimate, { options, partitions })
     );

@@ -11,6 +11,7 @@ import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { LooseModel, Session } from '../model.ts';
 import type { ModelOptions } from '../options.ts';
 import { countEntries } from '../run.ts';
+import type { SizeEstimate } from '../size-estimate.ts';
 
 /** The largest power of 2 up to `count`, but at least `min`. */
 export const roundPartitions = (count: number, min: number): number =>
@@ -46,6 +47,13 @@ export const measureData = (data: Dataset): DataSize => ({
   columns:
     data.kind === 'samples' ? data.columns : data.kind === 'corpus' ? data.words : data.items,
 });
+
+/** `countRowPartitions` for a memory estimate, which has the rows of one host. */
+export const estimateRowPartitions = ({ data, hosts = 1 }: SizeEstimate): number =>
+  Math.max(
+    hosts,
+    countRowPartitions({ entries: hosts * countEntries(data), columns: data.columns }),
+  );
 
 type Training = {
   readonly model: Pick<LooseModel, 'countPartitions'>;

@@ -5,7 +5,6 @@
 // The dictionary D begins with rows of the data, or in a warm start with the model's dictionary. It is updated after
 // every pass, or after batches (Mairal et al. 2010). New rows get their codes by the same lasso, by orthogonal
 // matching pursuit or by a threshold.
-import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
@@ -30,7 +29,7 @@ import { factorizeRows } from '../factorize/program.ts';
 import { computeMeanAndStdDev, warnIfScalesDiffer } from '../../core/parallel/moments.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
-import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import { countRowPartitions, estimateRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 50, tolerance: 1e-3 };
 
@@ -164,7 +163,7 @@ export const sparseCoding = defineModel({
   countPartitions: countRowPartitions,
   cutBy: chooseRowPartitions,
   needs(sizeEstimate, { atoms: rank }) {
-    const partitions = defaultPartitionCount({ threads: [sizeEstimate.threads] });
+    const partitions = estimateRowPartitions(sizeEstimate);
     const options = { rank, atoms: true, coder: 'lasso', first: 0 };
     return estimateBufferBytes(factorizeRows, sizeEstimate, { options, partitions });
   },
