@@ -192,6 +192,16 @@ export class Balancer {
     }
   }
 
+  /** The state of a paused run. It no longer fits if a signal has cut short one of the repeated runs before it. */
+  async #findState(key: string): Promise<Snapshot | undefined> {
+    if (!this.#states.has(key)) return undefined;
+    const [wasCut] = await this.#monitor.allGather(
+      this.#world,
+      this.#context.host.endedBy !== undefined,
+    );
+    return wasCut ? undefined : this.#states.get(key);
+  }
+
   /** Makes the runs of a training movable. */
   attach(loaded: LoadedTraining): LoadedTraining {
     const { host } = this.#context;
@@ -224,11 +234,11 @@ export class Balancer {
         costMs = performance.now() - this.#attemptStartMs;
       }
       const key = `${program.name} ${counts.get(program.name)}`;
-      const resume = (isNew ? this.#states.get(key) : undefined) ?? request.resume;
+      const resume = isNew ? await this.#findState(key) : undefined;
       const { result, pause } = await watchRun(
         { ...context, costMs },
         program,
-        { ...request, resume },
+        resume ? { ...request, resume, goesOn: true } : request,
         hooks,
       );
       wasStale = !result.plan.scheduled && !result.plan.lockStep;

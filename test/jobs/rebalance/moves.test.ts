@@ -30,12 +30,15 @@ function moveTwice({ shares: before, moves }: Situation): Move | undefined {
   return shares && { before, shares, speeds: [1, 1] };
 }
 
-function train(line: string, policy = moveTwice) {
+function train(line: string, policy = moveTwice, onMove?: (host: Host) => void) {
   return withCluster([1, 2], async (hosts) => {
     const events: JobEvent[] = [];
     const jobs = hosts.map(async (host) => {
       const hooks: JobHooks = {
-        onEvent: (event) => void events.push(event),
+        onEvent(event) {
+          events.push(event);
+          if (event.kind === 'rebalance') onMove?.(host);
+        },
         signal: new AbortController().signal,
         // The next test uses the same threads.
         makeHost: () => Object.assign(host, { close: () => Promise.resolve() }),
@@ -153,6 +156,17 @@ test('a host that loads slowly loses rows before the training begins', async () 
   };
   for (const shares of await withCluster([1, 2], (hosts) => Promise.all(hosts.map(load))))
     assert.equal(shares, [14, 2]);
+});
+
+// Last, because the hosts remember the request.
+test('a request to stop during a move ends the resumed run with a model', async () => {
+  const { moves, passes, stoppedEarly } = await train(
+    `nmf ${wide} --rank 2 --passes 60 --tolerance 0 ${exact} --rebalance`,
+    moveTwice,
+    (host) => host.endEarly('SIGTERM'),
+  );
+  assert.equal([moves.length, stoppedEarly], [1, 'SIGTERM']);
+  assert.ok(passes <= moves[0]!.pass + 1, `${passes} passes`);
 });
 
 test.run();
