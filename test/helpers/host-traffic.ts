@@ -13,9 +13,8 @@ import {
   simulateRun,
   type SimulatedRunOptions,
 } from '../../src/engine/simulator/simulated-runs.ts';
-import { frameBytes } from '../../src/engine/transport/frame.ts';
+import { decodeHeader, encodeHeader, frameBytes } from '../../src/engine/transport/frame.ts';
 import { releasePayload } from '../../src/engine/transport/payloads.ts';
-import { createValueDecoder, createValueEncoder } from '../../src/engine/transport/values.ts';
 import { createInlineLoader } from '../../src/jobs/inline-host.ts';
 import type { TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
@@ -23,7 +22,6 @@ import { trainJob } from '../../src/jobs/train.ts';
 type OnMessage = (from: number, to: number, bytes: number) => void;
 
 function connectDirectly(onMessage: OnMessage): NonNullable<SimulatedRunOptions['connect']> {
-  const [encoder, decoder] = [createValueEncoder(), createValueDecoder()];
   return (listeners, time) => {
     const queue: (() => void)[] = [];
     const deliverAll = () => queue.splice(0).forEach((deliver) => deliver());
@@ -33,11 +31,11 @@ function connectDirectly(onMessage: OnMessage): NonNullable<SimulatedRunOptions[
       canSend: () => true,
       statistics: () => [],
       send(to, { header, payload }) {
-        const encoded = encoder.encode(header);
+        const encoded = encodeHeader(header);
         onMessage(rank, to, frameBytes(encoded.length, payload.length));
         if (queue.length === 0) time.scheduleAfter(0, 'packets', deliverAll);
         queue.push(() => {
-          listeners[to]!.packet(rank, { header: decoder.decode(encoded), payload });
+          listeners[to]!.packet(rank, { header: decodeHeader(encoded), payload });
           releasePayload(payload);
         });
       },
