@@ -66,7 +66,8 @@ function countWakeUps(program: AnyProgram): number[] {
     runnable.push(actor);
   });
   while (runnable.length > 0) {
-    current = runnable.splice(Math.floor(prng.uniform() * runnable.length), 1)[0]!;
+    // Favors the actor that ran or was woken last, so that arrivals lie far apart.
+    current = runnable.splice(-1 - Math.floor(prng.uniform() ** 8 * runnable.length), 1)[0]!;
     try {
       control.waitUntil(current.thread, current.isReady);
       const { done, value } = current.steps.next();
