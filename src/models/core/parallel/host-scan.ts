@@ -11,6 +11,11 @@ const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
 /** A message as numbers. The copy is aligned. */
 const toNumbers = (bytes: Uint8Array) => new Float64Array(new Uint8Array(bytes).buffer);
 
+function sliceShard({ size }: World, sums: Float64Array, rank: number): Uint8Array {
+  const { first, last } = splitRange(sums.length, size, rank);
+  return toBytes(sums.subarray(first, last));
+}
+
 /**
  * An exclusive scan: each host in turn adds its rows to the sums of the lower ranks. `before`: the sums that this host
  * began with. `total`: the sums after the last host.
@@ -30,13 +35,42 @@ export async function scanHosts(
       return world.threads.map((_, to) => {
         if (from + 1 < world.size) return to === from + 1 ? toBytes(sums) : new Uint8Array(0);
         // The last host sends each host one shard of the total, not all of it.
-        const { first, last } = splitRange(length, world.size, to);
-        return toBytes(sums.subarray(first, last));
+        return sliceShard(world, sums, to);
       });
     });
     received = toNumbers(message);
   }
   return { before, total: await concatHosts(world, received) };
+}
+
+/** The largest magnitude among some integers, at least 1; Infinity if one of the values is no integer. */
+export function boundIntegers(values: ArrayLike<number> = []): number {
+  let bound = 1;
+  for (let i = 0; i < values.length; i++) {
+    if (!Number.isInteger(values[i])) return Infinity;
+    bound = Math.max(bound, Math.abs(values[i]!));
+  }
+  return bound;
+}
+
+/**
+ * The total of `scanHosts`. Sums of integers are exact in any order, so all hosts add them at the same time.
+ * `integerBound`: a bound on Σ |term| of each of this host's sums; not finite unless all terms are integers.
+ */
+export async function sumHostRows(
+  world: World,
+  { length, integerBound }: Readonly<Record<'length' | 'integerBound', number>>,
+  addRows: (sums: Float64Array) => void,
+): Promise<Float64Array> {
+  const shard = await collective(world, 'row sums', async (comm) => {
+    const areExact = await comm.allGather(integerBound * world.size <= Number.MAX_SAFE_INTEGER);
+    if (!areExact.every(Boolean)) return undefined;
+    const sums = new Float64Array(length);
+    addRows(sums);
+    const terms = await comm.allToAll(world.threads.map((_, to) => sliceShard(world, sums, to)));
+    return terms.map(toNumbers).reduce((total, term) => total.map((sum, i) => sum + term[i]!));
+  });
+  return shard ? concatHosts(world, shard) : (await scanHosts(world, length, addRows)).total;
 }
 
 /** Concatenates the arrays of all hosts, by rank. */
