@@ -2,7 +2,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { listPeers, type Group } from './group.ts';
 import type { AllToAll, Gather } from './operations.ts';
-import { exchangeKnownSizes } from './zero-skipping.ts';
+import { exchangeKnownSizes, sparseCodec } from './compression.ts';
 
 export function* allGather<Wait>(
   group: Group<Wait>,
@@ -18,7 +18,7 @@ export function* allGather<Wait>(
     const peers = listPeers(group);
     const sends = peers.map((host) => locate(host, group.rank));
     const receives = peers.map((host) => locate(host, host));
-    return exchangeKnownSizes(group, { sends, receives }, sparse);
+    return exchangeKnownSizes(group, { sends, receives }, sparse ? sparseCodec : undefined);
   });
 }
 

@@ -15,7 +15,7 @@ import { listPeers, type Group, type Lists, type Transfer } from './group.ts';
 import { elementBytes, evenShards } from './operations.ts';
 import type { PartialSum, Reduction, Shards } from './operations.ts';
 import { listRoots, mergeTerms, selectAddKernel } from './reduction-tree.ts';
-import { exchangeKnownSizes } from './zero-skipping.ts';
+import { exchangeKnownSizes, integerCodec, sparseCodec, type Codec } from './compression.ts';
 
 /** A reduction with its defaults filled in. */
 export type ResolvedReduction = Reduction & { readonly leaves: number };
@@ -33,6 +33,11 @@ const oneStepBytes = 128 * 1024;
 
 /** The leader adds vectors of up to this size alone. That is faster than a second barrier, and than planning on each worker. */
 export const leaderSumBytes = 32 * 1024;
+
+function selectCodec({ type, sparse }: Reduction): Codec | undefined {
+  if (sparse === true) return sparseCodec;
+  return type === 'i32' || type === 'i64' ? integerCodec : undefined;
+}
 
 /** Adds vectors within the elements of `slice`. */
 function createAdder({ kernels }: Group<unknown>, { type }: Reduction, { first, last }: Range) {
@@ -116,7 +121,7 @@ function* exchangeNodes<Wait>(
   const { first, last } = findShard(group.rank);
   const bytes = (last - first) * size;
   const receives = senders.map((host, i) => ({ host, at: staging + i * stride, bytes }));
-  yield* exchangeKnownSizes(group, { sends, receives }, reduction.sparse);
+  yield* exchangeKnownSizes(group, { sends, receives }, selectCodec(reduction));
   return [staging];
 }
 

@@ -169,6 +169,8 @@ export const kernelArguments = {
   i64_add: ['n', 'x', 'y'],
   words_pack: ['n', 'words', 'out'],
   words_unpack: ['n', 'packed', 'words'],
+  integers_pack: ['n', 'words', 'out'],
+  integers_unpack: ['n', 'packed', 'words'],
   rows_nonzeros: ['count', 'columns', 'rowBytes', 'rows', 'base', 'out'],
   rows_pack: ['take', 'count', 'columns', 'rowBytes', 'rows', 'base', 'out'],
   rows_add: ['isFloat', 'count', 'columns', 'rowBytes', 'valueBytes', 'picks', 'rows', 'values', 'base'],
