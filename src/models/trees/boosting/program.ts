@@ -38,7 +38,7 @@ import type { GrowPhase, Phase, RoundParams } from './phases.ts';
 import { describeScores, registerScores } from './scores.ts';
 import { computeHoldoutMetric, evaluateHeldRows, holdoutBuffer, stopsByMetric } from './stop-by.ts';
 import type { HeldRows, HoldoutReply, HoldoutWork } from './stop-by.ts';
-import { rowRange, runWorkerPhase, startWorker, sumCells } from './worker.ts';
+import { runWorkerPhase, startWorker, sumCells } from './worker.ts';
 
 type Work =
   | PartitionTask<Phase | GrowPhase | { readonly kind: 'register' }>
