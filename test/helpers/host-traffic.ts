@@ -35,7 +35,9 @@ function connectDirectly(onMessage: OnMessage): NonNullable<SimulatedRunOptions[
         onMessage(rank, to, frameBytes(encoded.length, payload.length));
         if (queue.length === 0) time.scheduleAfter(0, 'packets', deliverAll);
         queue.push(() => {
-          listeners[to]!.packet(rank, { header: decodeHeader(encoded), payload });
+          const decoded = decodeHeader(encoded);
+          if ('problem' in decoded) throw new Error(decoded.problem);
+          listeners[to]!.packet(rank, { header: decoded.value, payload });
           releasePayload(payload);
         });
       },
