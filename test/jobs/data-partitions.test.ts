@@ -25,6 +25,8 @@ import {
   trainOnSite,
 } from '../helpers/resumed.ts';
 import { smallData } from '../helpers/small-data.ts';
+import { planLayout } from '../../src/engine/memory/layout.ts';
+import { computeTrainingBudget } from '../../src/jobs/memory/budget.ts';
 
 const { classes, numbers, ratings, texts, wide, sparse } = smallData('data-partitions');
 
@@ -137,6 +139,15 @@ test('partitions: each has its own random numbers, up to the limit', async () =>
     await train(`${line} ${limits.partitionsMax + 1}`, [1]).catch(String),
     /at most 16384/,
   );
+});
+
+test('many loaders leave the solver as much memory as one does, if the rows fit beside them', () => {
+  const arena = { layout: planLayout(18, limits.memoryBytes), mark: () => 0 } as never;
+  const budget = (loaders: number, count: number) =>
+    computeTrainingBudget({ arena, loaders, threads: 16 }, {}, { kind: 'ratings', count } as never)
+      .addresses;
+  assert.is(budget(12, 1e8), budget(1, 1e8));
+  assert.ok(budget(12, 3.1e8) < budget(1, 3.1e8));
 });
 
 longTest('partitions: 2,048 simulated workers train the model of two', async () => {

@@ -40,6 +40,17 @@ export function computeMemoryBudget(
   return { allowed, addresses, budgetBytes: Math.min(addresses, allowed), most };
 }
 
+/** The budget of rows and solver. Only the rows must fit beside all loaders, whose memory the solver takes over. */
+export function computeTrainingBudget(
+  host: Parameters<typeof computeMemoryBudget>[0],
+  job: Pick<TrainJob, 'memory'>,
+  sizes: SizeEstimate,
+) {
+  const [loading, { numbers, others }] = [computeMemoryBudget(host, job), estimateRowBytes(sizes)];
+  if (numbers + others > loading.addresses) return loading;
+  return computeMemoryBudget({ arena: host.arena, threads: host.threads, loaders: 1 }, job);
+}
+
 /** Bytes of the budget that are not allocated yet, once the data is loaded and the loaders have freed their scratch. */
 export function countFreeBytes(
   host: Parameters<typeof computeMemoryBudget>[0],

@@ -24,6 +24,7 @@ import {
   estimatedShare,
   computePrescanThreshold,
   computeMemoryBudget,
+  computeTrainingBudget,
   uselessOptionError,
 } from './budget.ts';
 import {
@@ -148,7 +149,7 @@ async function chooseStorage(
   const { job, model, host, hooks, world } = training;
   hooks.onSizes?.(totalSizes);
   const sizes = estimateLocalShare(training, totalSizes);
-  const available = computeMemoryBudget(host, job);
+  const available = computeTrainingBudget(host, job, sizes);
   const capacity =
     world.size > 1 ? Math.min(available.addresses, job.memory ?? Infinity) : available.budgetBytes;
   const need = estimateForFittingThreads(training, sizes, capacity);
