@@ -227,6 +227,8 @@ export function createTrainState(ctx: Context<NetOptions>) {
     },
     /** With local steps: true once this thread has copied its rows of the tables to the replica. */
     hasReplica: false,
+    /** Clocks of a pass, once a push has counted them. */
+    passClocks: undefined as number | undefined,
     /** The stages of the current clock. */
     stages: [] as readonly Stage[],
     /** By worker group: the last pass for which this thread has shuffled the rows. */

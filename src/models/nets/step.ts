@@ -1,7 +1,7 @@
 // The second phase of a step: each member of a worker group updates its rows of all weights, by the gradients of the whole batch.
 import { splitRange } from '../../base/ranges.ts';
 import { memberWeightRows } from './worker-group.ts';
-import { layerOps, type WeightRange } from './kinds.ts';
+import { layerOps, type LayerArgs, type WeightRange } from './kinds.ts';
 import { sumNormGradients, addRunningMoments } from './batch-norm.ts';
 import { createOptimizerStep, type RowSelection } from './optimizer.ts';
 import { createLayerArgs } from './pass.ts';
@@ -107,11 +107,11 @@ function createGradientWriter(worker: WorkerContext, batch: Batch, weights: Weig
   const { kind } = net.layers[l]!;
   // Dense layers take the whole batch at once; convolutions take a few images at a time.
   const chunkRows = kind === 'dense' ? batch.count : rowsPerChunk(net, batch.count);
-  const parts = Array.from({ length: Math.ceil(batch.count / chunkRows) }, (_, i) => {
-    const start = i * chunkRows;
+  const parts: LayerArgs[] = [];
+  for (let start = 0; start < batch.count; start += chunkRows) {
     const part = createBatchPart(worker, start, Math.min(chunkRows, batch.count - start));
-    return createLayerArgs(tools, net, weights, part, l);
-  });
+    parts.push(createLayerArgs(tools, net, weights, part, l));
+  }
   return (range: WeightRange, to: number) =>
     parts.forEach((args, i) => {
       layerOps[kind].gradient(args, range, to, i > 0);
