@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
 import { broadcast } from '../../../src/base/collective.ts';
+import type { World } from '../../../src/base/world.ts';
 import { createWorlds } from '../../helpers/linked-worlds.ts';
 
 const fault = (rank: number) => ({ code: 'ERR_PEER_LOST' as const, message: `rank ${rank} left` });
