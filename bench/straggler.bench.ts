@@ -53,7 +53,7 @@ async function train(args: readonly string[], hosts: number, slowRank?: number) 
 
 type Turn = Readonly<Record<'one' | 'equal' | 'slow', Awaited<ReturnType<typeof train>>>>;
 
-const cacheKey = (model: string) => `straggler ${model}${smoke ? ' smoke' : ''}`;
+const cacheKey = (model: string) => `straggler ${model}`;
 
 function formatFigures(turns: readonly Turn[]): readonly string[] {
   const median = (setup: keyof Turn) =>
