@@ -71,9 +71,9 @@ export const findPlan = ({ plans }: PatternState, group = allPartitions): Sparse
 /** The host's slots in one vector: their address, the f64 in each, and 1 if they are rounded to f32. */
 type Slots = Readonly<Record<'at' | 'width' | 'isF32', number>>;
 
-/** Sends and receives ranges of slots, by host. f32 arrive in the second half of their range, and are widened in place. */ type Boxes =
-  Readonly<Record<'from' | 'to', readonly Range[]>>;
+type Boxes = Readonly<Record<'from' | 'to', readonly Range[]>>;
 
+/** Sends and receives ranges of slots, by host. f32 arrive in the second half of their range, and are widened in place. */
 function* exchangeAsLeader<Wait>(
   workers: SparseGroup<Wait>,
   { at, width, isF32 }: Slots,
