@@ -64,6 +64,7 @@ const fileModules = [
   'src/data/load/mtx-samples.ts',
   'src/data/convert/document.ts',
   'src/data/convert/pipe.ts',
+  'src/jobs/search/checkpoint.ts',
   'src/engine/memory/public-kernels.ts',
   'src/models/store/on-disk-rows.ts',
   'src/models/store/saved.ts',

@@ -183,7 +183,7 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
     );
     return [
       read,
-      world.rank === 0 ? await openSearchCheckpoint(context, read) : undefined,
+      world.rank === 0 && context.resumed ? await openSearchCheckpoint(context, read) : undefined,
     ] as const;
   });
   let isComplete = false;
