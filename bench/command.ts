@@ -34,7 +34,7 @@ export function run(command: string, args: readonly string[], env: NodeJS.Proces
 
 /** Processor seconds of a shell's children, if `output` ends with that of `times`: `0m0.080s 0m0.020s`. */
 export function parseChildSeconds(output: string): number {
-  const children = output.trimEnd().split('\n').at(-1)!;
+  const children = output.trimEnd().split('\n').pop()!;
   const times = [...children.matchAll(/(\d+)m([\d.]+)s/g)];
   return times.reduce((sum, [, m, s]) => sum + Number(m) * 60 + Number(s), 0);
 }

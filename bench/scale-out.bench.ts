@@ -1,9 +1,9 @@
 // Do more hosts and threads train faster? Whole commands, pinned to cores; Linux only. Times are medians.
 //
-//   hosts-1       one host of one thread, the baseline of all speed-ups; two jobs run at a time, on a core each
+//   hosts-1       one host of one thread, on an idle machine: the baseline of the hosts' speed-ups
 //   hosts-2       wall time on two hosts
 //   link          the same over a 1 Gbit/s link with TLS between network namespaces (needs root)
-//   control       one host on an idle machine: shows how much the baseline loses to the job on the other core
+//   control       the same beside a job on the other core: shows what that core is worth, and is the baseline of the threads
 //   eight         eight hosts share the cores; the processor time of the busiest is a bound for separate machines
 //   threads-16    and threads-64: a bound from the critical path (scale-out/critical-path.ts); JOB may be LightGBM
 //   simulated     bytes of each of 64 simulated hosts, which are the same in every run
@@ -55,10 +55,10 @@ function defineMeasurements(job: ScaleOutJob, args: readonly string[]) {
   return {
     job,
     args,
-    one: createSeries(`hosts-1 ${name}`, onThreads(1)),
+    one: createSeries(`hosts-1 ${name}`, () => trainPinned(1, args)),
     two: createSeries(`hosts-2 ${name}`, () => trainPinned(2, args)),
     linked: createSeries(`link ${name}`, () => trainOverLink(args)),
-    control: createSeries(`control ${name}`, () => trainPinned(1, args)),
+    control: createSeries(`control ${name}`, onThreads(1)),
     eight: createSeries(`eight ${name}`, () => trainPinned(8, args)),
     threaded: threadCounts.map((count) =>
       createSeries(`threads-${count} ${name}`, onThreads(count)),
@@ -82,7 +82,7 @@ function listLargeJobs(): readonly Measured[] {
 
 type Threaded = {
   readonly job: Pick<ScaleOutJob, 'name'>;
-  readonly one: Series<PathTimes>;
+  readonly control: Series<PathTimes>;
   readonly threaded: readonly Series<PathTimes>[];
 };
 
@@ -99,7 +99,7 @@ function definePeerThreads(name: string, { args }: Measured): Threaded {
         }),
       ),
     );
-  return { job: { name }, one: define(1), threaded: threadCounts.map(define) };
+  return { job: { name }, control: define(1), threaded: threadCounts.map(define) };
 }
 
 const ratio = (a: number, b: number) => (Number.isFinite(a / b) ? (a / b).toFixed(2) : '-');
@@ -129,8 +129,7 @@ function printSpeedUps(results: readonly Measured[]): void {
       'at 1 Gbit/s',
       'speed-up',
       'MB sent by rank 0',
-      'control: 1 host, idle machine',
-      'control ÷ 2 hosts',
+      'control',
       'runs',
     ],
     results.map(({ job, one, two, linked, control }) => [
@@ -140,8 +139,7 @@ function printSpeedUps(results: readonly Measured[]): void {
         .map(medianWall)
         .flatMap((wall) => [digits(wall), ratio(medianWall(one), wall)]),
       digits(two.median(({ done }) => done.bytesSent / 1e6)),
-      digits(medianWall(control)),
-      ratio(medianWall(control), medianWall(two)),
+      ratio(2 * medianWall(one), medianWall(control)),
       formatRunCounts([one, two, linked, control]),
     ]),
   );
@@ -191,7 +189,7 @@ function printThreadBounds(results: readonly Threaded[]): void {
       ...threadCounts.flatMap((count) => [`bound, ${count} threads`, 'work ×']),
       'runs',
     ],
-    results.map(({ job, one, threaded }) => {
+    results.map(({ job, control: one, threaded }) => {
       const [path, work] = [one.median((run) => run.path), one.median((run) => run.work)];
       const bounds = threaded.flatMap(({ median }) => [
         ratio(
@@ -235,10 +233,10 @@ async function printPeers(peers: readonly string[], { args }: Measured): Promise
     ['Perpetuum', ...peers].map((name) =>
       createSeries(`peers ${name} ${workers}`, (core) => train(name, workers, core)),
     );
-  const [paired, exclusive] = [define(1), define(2)];
-  await measureInTurns({ paired, exclusive });
-  const rows = paired.flatMap((one, i) => {
-    const [two, run] = [exclusive[i]!, one.runs[0]];
+  const [ones, twos] = [define(1), define(2)];
+  await measureInTurns({ exclusive: [...ones, ...twos] });
+  const rows = ones.flatMap((one, i) => {
+    const [two, run] = [twos[i]!, one.runs[0]];
     if (run === undefined) return [];
     const walls = [medianWall(one), medianWall(two)] as const;
     return [
@@ -341,7 +339,7 @@ async function printStalls(): Promise<void> {
 
 if (process.platform === 'linux') {
   console.log(
-    'Times are medians. Large jobs on one core run two at a time, except for the control.\n',
+    'Times are medians. The control and the threads run two jobs at a time, on a core each.\n',
   );
   const [results, peers, hasLink] = [listLargeJobs(), listBoostingPeers(), canShapeLink()];
   const boosting = results.find(({ job }) => job.name === 'boosting')!;
@@ -349,10 +347,13 @@ if (process.platform === 'linux') {
   if (peers.includes('LightGBM'))
     withPeer.splice(results.indexOf(boosting) + 1, 0, definePeerThreads('LightGBM', boosting));
   await measureInTurns({
-    paired: [...withPeer.flatMap(({ threaded }) => threaded), ...withPeer.map(({ one }) => one)],
-    exclusive: results.flatMap(({ two, control, linked, eight }) => [
+    paired: [
+      ...withPeer.flatMap(({ threaded }) => threaded),
+      ...withPeer.map(({ control }) => control),
+    ],
+    exclusive: results.flatMap(({ one, two, linked, eight }) => [
+      one,
       two,
-      control,
       ...(hasLink ? [linked] : []),
       eight,
     ]),

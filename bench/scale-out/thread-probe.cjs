@@ -5,7 +5,8 @@ const os = require('node:os');
 const threads = require('node:worker_threads');
 
 // Workers may have no environment.
-const { cores, log } = threads.getEnvironmentData('probe') ?? JSON.parse(process.env.PERPETUUM_BENCH_PROBE);
+const { cores, log } =
+  threads.getEnvironmentData('probe') ?? JSON.parse(process.env.PERPETUUM_BENCH_PROBE);
 threads.setEnvironmentData('probe', { cores, log });
 
 // Workers see one core, so they never spin.

@@ -107,7 +107,7 @@ test('moves die out if the hosts take turns at being slow', () => {
   const moves = simulate((rank, seconds) => (Math.floor(seconds / 10) % 2 === rank ? 2 : 1), {
     remainingMs: 60_000,
   });
-  assert.ok(moves.length <= 4 && moves.at(-1)!.seconds < 60, JSON.stringify(moves));
+  assert.ok(moves.length <= 4 && moves.every(({ seconds }) => seconds < 60), JSON.stringify(moves));
 });
 
 test('shares respect memory and threads', () => {
