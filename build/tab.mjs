@@ -53,7 +53,7 @@ const nodeOnlyModules = [
 const isNodeOnly = (path) =>
   nodeOnlyModules.some((item) => path === item || path.startsWith(item + sep));
 
-/** Statically imported modules that read or write files. */
+/** Statically imported modules that read or write files, or talk to other hosts. */
 const fileModules = [
   'src/base/files/failure.ts',
   'src/base/files/atomic-file.ts',
@@ -65,6 +65,9 @@ const fileModules = [
   'src/data/convert/document.ts',
   'src/data/convert/pipe.ts',
   'src/jobs/search/checkpoint.ts',
+  'src/engine/collectives/compression.ts',
+  'src/engine/parameter-server/wire/deltas.ts',
+  'src/engine/parameter-server/wire/slots.ts',
   'src/engine/memory/public-kernels.ts',
   'src/models/store/on-disk-rows.ts',
   'src/models/store/saved.ts',

@@ -385,6 +385,11 @@ export class Host {
     return this.#earlyEnd.reason;
   }
 
+  /** True once an early end was requested here, or has happened. */
+  get isEnding(): boolean {
+    return this.#earlyEnd.isRequested || this.endedBy !== undefined;
+  }
+
   get #handles(): readonly Handle[] {
     const others = [this.#scheduler, this.#membership?.mailbox];
     return [...this.#workers, ...others.filter((handle) => handle !== undefined)];

@@ -48,7 +48,10 @@ export function computeTrainingBudget(
 ) {
   const [loading, { numbers, others }] = [computeMemoryBudget(host, job), estimateRowBytes(sizes)];
   if (numbers + others > loading.addresses) return loading;
-  return computeMemoryBudget({ arena: host.arena, threads: host.threads, loaders: 1 }, job);
+  return computeMemoryBudget(
+    { arena: host.arena, threads: host.threads, loaders: Math.min(1, host.loaders) },
+    job,
+  );
 }
 
 /** Bytes of the budget that are not allocated yet, once the data is loaded and the loaders have freed their scratch. */

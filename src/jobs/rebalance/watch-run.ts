@@ -69,7 +69,7 @@ export async function watchRun(
       remainingMs: world.rank === 0 ? estimateFromPasses(meter, performance.now() - startMs) : 0,
       costMs,
     }),
-    onProposal: (isWorthwhile) => pausing.ask(isWorthwhile && host.endedBy === undefined),
+    onProposal: (isWorthwhile) => pausing.ask(isWorthwhile && !host.isEnding),
   });
   // The run reports a lost host, and a finished run outlives it.
   const proposed = watched.catch(() => undefined);

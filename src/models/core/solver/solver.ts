@@ -35,12 +35,7 @@ import {
   type PartialSum,
   type Reduction,
 } from '../../../engine/collectives/operations.ts';
-
-/** The elements of a buffer to send: a range, or the length of a prefix. */
-type Extent = Range | number;
-
-/** An input of this size takes a clock of its own. Clocks select the driver's random numbers, so checkpoints depend on it. */
-const largeInputBytes = 2 ** 20;
+import { sendInput, usesScatter, type Extent, type ScatteredInput } from './broadcast.ts';
 
 export type TaskCall = Range & { readonly task: string; readonly argument: unknown };
 /** Steps of a driver that end with a T. */
@@ -166,6 +161,12 @@ export class Solver<
   readonly #definition: Definition<Options, Shape, Shared, Local, PerRow>;
   readonly #tasks = new Map<string, (ctx: never, call: TaskCall) => unknown>();
   readonly #summed = new Set<string>();
+  readonly #gatherInputs: (ctx: never, inputs: readonly ScatteredInput[]) => Steps<unknown> =
+    this.workerTask('(gather)', {}, (ctx, _, inputs: readonly ScatteredInput[]) => {
+      for (const { name, offset, shards } of inputs) {
+        ctx.allGather({ at: (ctx.buffers as Arrays<Layout>)[name]!.byteOffset + offset, shards });
+      }
+    });
 
   constructor(definition: Definition<Options, Shape, Shared, Local, PerRow>) {
     this.#definition = definition;
@@ -226,7 +227,7 @@ export class Solver<
     reads: readonly string[],
     extents: Readonly<Record<string, Extent | undefined>> = {},
   ): Steps<void> {
-    let isLarge = false;
+    const scattered: ScatteredInput[] = [];
     for (const name of reads) {
       const array = (ctx.buffers as Arrays<Layout>)[name]!;
       if (this.#definition.constants?.includes(name)) {
@@ -234,13 +235,13 @@ export class Solver<
         getSentConstants(ctx).add(name);
         continue;
       }
-      const extent = extents[name] ?? array.length;
-      const { first, last } = typeof extent === 'number' ? { first: 0, last: extent } : extent;
-      const bytes = (last - first) * array.BYTES_PER_ELEMENT;
-      ctx.share(name, first * array.BYTES_PER_ELEMENT, bytes);
-      isLarge ||= bytes >= largeInputBytes;
+      const input = sendInput(ctx, { name, array, extent: extents[name] });
+      if (input) scattered.push(input);
     }
-    if (isLarge) yield [];
+    if (scattered.length === 0) return;
+    // Clocks select the driver's random numbers, so a large input takes a clock on any number of hosts.
+    if (usesScatter(ctx)) yield* this.#gatherInputs(ctx as never, scattered);
+    else yield [];
   }
 
   /** A task that gets all partitions of a worker at once, and may call collectives. Its call returns all replies. */
