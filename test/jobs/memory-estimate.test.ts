@@ -147,8 +147,7 @@ test('memory need: each host needs less where more share the weights of wide row
 });
 
 test('memory need: a network on several hosts has a replica, its anchor and a velocity', () => {
-  // A small fixed batch keeps the activations and their gradients out of the difference.
-  const options = withDefaults(specsFor('dnn'), { layers: '2000,2000', batchSize: 32 });
+  const options = withDefaults(specsFor('dnn'), { layers: '2000,2000' });
   const [one = 0, two = 0] = [1, 2].map(
     (hosts) =>
       estimateMemory(resolved('dnn'), options, estimateSamples(rows), { threads, hosts }).inMemory,
