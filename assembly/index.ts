@@ -120,7 +120,7 @@ export * from './trees/gradients';
 export { boost_fill, boost_merge, boost_pack } from './trees/histograms';
 export { boost_part, boost_rows } from './trees/partition';
 export { boost_find } from './trees/find';
-export { boost_begin, boost_grow } from './trees/grow-local';
+export { grower_begin, grower_run } from './trees/grower/run';
 export { sparse_bins, sparse_column, sparse_fill, sparse_open, sparse_rest, sparse_turn } from './trees/sparse';
 export { rank_pairs, rank_score } from './trees/rank';
 export * from './models/fm';

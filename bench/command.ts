@@ -32,6 +32,13 @@ export function run(command: string, args: readonly string[], env: NodeJS.Proces
   return { wall, output: `${done.stdout}${done.stderr}`, failed: done.status !== 0 };
 }
 
+/** Processor seconds of a shell's children, if `output` ends with that of `times`: `0m0.080s 0m0.020s`. */
+export function parseChildSeconds(output: string): number {
+  const children = output.trimEnd().split('\n').pop()!;
+  const times = [...children.matchAll(/(\d+)m([\d.]+)s/g)];
+  return times.reduce((sum, [, m, s]) => sum + Number(m) * 60 + Number(s), 0);
+}
+
 /** The fastest of several runs of Perpetuum: the done line, and the wall time of the whole process. */
 export function runPerpetuum(args: readonly string[]): Done & { wall: number } {
   const runs = Array.from({ length: repeats }, () => {

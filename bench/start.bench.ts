@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { digits, parameter, table } from './bench.ts';
+import { parseChildSeconds } from './command.ts';
 
 const perpetuum = fileURLToPath(new URL('../perpetuum.mjs', import.meta.url));
 const rounds = parameter('rounds', 1, 6);
@@ -39,10 +40,7 @@ function processorTime(args: readonly string[]): number {
   const options = { encoding: 'utf8' as const, env };
   const done = spawnSync('sh', ['-c', script, 'sh', process.execPath, ...args], options);
   if (done.status !== 0) throw new Error(`${args.join(' ')}: exit ${done.status}`);
-  // The second line is of the shell's children: `0m0.080s 0m0.020s`.
-  const [, children = ''] = done.stdout.split('\n');
-  const times = [...children.matchAll(/(\d+)m([\d.]+)s/g)];
-  return times.reduce((sum, [, m, s]) => sum + Number(m) * 60 + Number(s), 0) / batchSize;
+  return parseChildSeconds(done.stdout) / batchSize;
 }
 
 try {

@@ -40,7 +40,7 @@ async function receive(ports: Record<Series, number>): Promise<void> {
     const port = ports[name];
     const socket =
       name === 'tls'
-        ? openLink({ host: '127.0.0.1', port, key }, () => undefined).socket
+        ? openLink({ host: '127.0.0.1', port, key }, () => undefined as never).socket
         : connect({ host: '127.0.0.1', port });
     socket.setNoDelay(true);
     let due = 0;

@@ -27,6 +27,7 @@ const standIns = new Map(
 
 /** Dynamically imported modules that need Node, or shared memory as custom kernels do. */
 const nodeOnlyModules = [
+  'src/apps/api/matrix-spill.ts',
   'src/data/images',
   'src/data/loader-pool.ts',
   'src/data/convert/convert.ts',
@@ -38,11 +39,11 @@ const nodeOnlyModules = [
   'src/engine/wasm/adopt.ts',
   'src/jobs/checkpoint',
   'src/jobs/cluster.ts',
+  'src/jobs/rebalance',
   'src/jobs/memory/library.ts',
   'src/jobs/user-program.ts',
   'src/jobs/validation.ts',
   'src/models/core/evaluate-hosts.ts',
-  'src/models/core/stream-rows.ts',
   'src/models/linear/solvers/migrate.ts',
   'src/models/store/host-group.ts',
   'src/models/store/parts.ts',
@@ -52,7 +53,7 @@ const nodeOnlyModules = [
 const isNodeOnly = (path) =>
   nodeOnlyModules.some((item) => path === item || path.startsWith(item + sep));
 
-/** Statically imported modules that read or write files. */
+/** Statically imported modules that read or write files, or talk to other hosts. */
 const fileModules = [
   'src/base/files/failure.ts',
   'src/base/files/atomic-file.ts',
@@ -63,6 +64,10 @@ const fileModules = [
   'src/data/load/mtx-samples.ts',
   'src/data/convert/document.ts',
   'src/data/convert/pipe.ts',
+  'src/jobs/search/checkpoint.ts',
+  'src/engine/collectives/compression.ts',
+  'src/engine/parameter-server/wire/deltas.ts',
+  'src/engine/parameter-server/wire/slots.ts',
   'src/engine/memory/public-kernels.ts',
   'src/models/store/on-disk-rows.ts',
   'src/models/store/saved.ts',

@@ -142,6 +142,8 @@ const pureFiles = [
   'src/engine/scheduler/',
   'src/engine/supervisor/watchdog.ts',
   'src/base/prng.ts',
+  'src/jobs/rebalance/policy.ts',
+  'src/jobs/rebalance/progress.ts',
   'src/jobs/launcher/monitor-machine.ts',
   'src/apps/cli/render.ts',
   'src/jobs/launcher/launcher-machine.ts',

@@ -56,7 +56,7 @@ function recordSplit(job: usize, column: i32, bin: i32, missingLeft: i32, isSet:
 }
 
 /** Value of "missing goes left" if the node has no missing values to decide it. */
-const UNKNOWN: i32 = 2;
+export const UNKNOWN: i32 = 2;
 
 /** Safety factor for f32 rounding: there are about ten errors of 6e-8 each, and no cancellation. */
 const ROUNDING_MARGIN: f64 = 1 - 1e-5;

@@ -47,7 +47,7 @@ const consistencyOptions = override ?? `${fmOptions} --partitions 2 --batch-size
 const runPeer =
   (command: readonly string[], passes: number): Program['run'] =>
   async ({ train, test }) => {
-    warmFiles([train, test]);
+    await warmFiles([train, test]);
     const startMs = performance.now();
     const output = await runPinned(0, [...command, train, test, `${passes}`]);
     const wall = (performance.now() - startMs) / 1000;
@@ -120,6 +120,7 @@ export function listConsistencyPrograms(): readonly Program[] {
         trainer,
       ),
     }));
-    return [bsp!, { ...essp!, baseline: bsp!.name }];
+    const defaults = { name: `${fault}, default essp`, run: runModel('fm', fmOptions, trainer) };
+    return [bsp!, ...[essp!, defaults].map((program) => ({ ...program, baseline: bsp!.name }))];
   });
 }

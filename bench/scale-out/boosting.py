@@ -1,12 +1,14 @@
 # One worker of distributed boosting: python boosting.py lightgbm|xgboost FILE.csv TREES RANK PORT[,PORT]
 # It reads its own file, and prints the version and the log loss on its rows. With one port it trains alone.
 import json
+import os
 import sys
 
 import polars
 
 program, path, trees, rank, ports = sys.argv[1:6]
 trees, rank, ports = int(trees), int(rank), [int(port) for port in ports.split(',')]
+threads = int(os.environ['OMP_NUM_THREADS'])
 table = polars.read_csv(path).cast(polars.Float32)
 x, y = table.drop('label').to_numpy(), table['label'].to_numpy()
 
@@ -14,7 +16,7 @@ x, y = table.drop('label').to_numpy(), table['label'].to_numpy()
 def train_lightgbm():
     import lightgbm
 
-    options = dict(objective='binary', max_depth=6, num_leaves=64, learning_rate=0.1, num_threads=1, verbose=-1)
+    options = dict(objective='binary', max_depth=6, num_leaves=64, learning_rate=0.1, num_threads=threads, verbose=-1)
     if len(ports) > 1:
         machines = ','.join(f'127.0.0.1:{port}' for port in ports)
         options.update(
@@ -30,8 +32,8 @@ def train_xgboost():
     from xgboost.tracker import RabitTracker
 
     def train():
-        options = dict(objective='binary:logistic', max_depth=6, learning_rate=0.1, nthread=1)
-        rows = xgboost.QuantileDMatrix(x, y, nthread=1)
+        options = dict(objective='binary:logistic', max_depth=6, learning_rate=0.1, nthread=threads)
+        rows = xgboost.QuantileDMatrix(x, y, nthread=threads)
         model = xgboost.train(options, rows, trees)
         return xgboost.__version__, model.eval(rows).split(':')[1]
 

@@ -2,17 +2,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import {
-  closeSync,
-  mkdtempSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  readSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { createServer, type AddressInfo } from 'node:net';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,6 +20,7 @@ import { startSlowProxy } from '../../test/helpers/slow-proxy.ts';
 import { smoke } from '../bench.ts';
 import { built } from '../large/hosts.ts';
 import type { Usage } from '../programs/usage.ts';
+import type { Probe } from './critical-path.ts';
 
 export type HostsRun = {
   readonly wall: number;
@@ -45,6 +37,8 @@ export type HostsOptions = {
   readonly firstCore?: number;
   /** Threads, and cores, of each host; default 1. */
   readonly threads?: number;
+  /** Measures the critical path of a single host, whose threads then share one core. */
+  readonly probe?: Probe;
   /** One-way delay of the links to rank 0 on the loopback interface, added by a proxy in this process. */
   readonly delayMs?: number;
   /** Whether the command saves the model; default true. */
@@ -62,13 +56,13 @@ export async function findFreePort(): Promise<number> {
 }
 
 /** Reads the files among `words`, so that every run finds them in the page cache. */
-export function warmFiles(words: readonly string[]): void {
+export async function warmFiles(words: readonly string[]): Promise<void> {
   const buffer = Buffer.allocUnsafe(2 ** 22);
   for (const path of words) {
     if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) continue;
-    const descriptor = openSync(path, 'r');
-    while (readSync(descriptor, buffer) > 0);
-    closeSync(descriptor);
+    const file = await open(path);
+    while ((await file.read(buffer)).bytesRead > 0);
+    await file.close();
   }
 }
 
@@ -112,9 +106,19 @@ const launcherVariables = (rank: number, hosts: number, port: number) => ({
 export async function trainPinned(
   hosts: number,
   args: readonly string[],
-  { network, firstCore = 0, threads = 1, delayMs = 0, save = true, onSpawn }: HostsOptions = {},
+  {
+    network,
+    firstCore = 0,
+    threads = 1,
+    delayMs = 0,
+    save = true,
+    probe,
+    onSpawn = probe?.onSpawn,
+  }: HostsOptions = {},
 ): Promise<HostsRun> {
-  process.stderr.write(`${args.join(' ')} on ${hosts}${network ? ', over the link' : ''} …\n`);
+  process.stderr.write(
+    `${args.join(' ')} on ${hosts} × ${threads}${network ? ', over the link' : ''} …\n`,
+  );
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-scale-out-'));
   const usage = Array.from({ length: hosts }, () => mkdtempSync(join(folder, 'usage-')));
   const secret = join(folder, 'secret');
@@ -124,13 +128,14 @@ export async function trainPinned(
   const proxy = delayMs > 0 ? await startSlowProxy(port, link) : undefined;
   const node = [
     process.execPath,
+    ...(probe?.nodeOptions ?? []),
     '--import',
     pathToFileURL(built('usage.js')).href,
     built('cli.js'),
   ];
   const out = save ? ['--out', join(folder, 'model')] : [];
   const train = ['train', ...args, '--threads', `${threads}`, ...out, '--json', '--quiet'];
-  warmFiles(args);
+  await warmFiles(args);
   const startMs = performance.now();
   try {
     const outputs = await Promise.all(
@@ -146,13 +151,13 @@ export async function trainPinned(
         return runPinned(
           firstCore + rank * threads,
           command,
-          { ...env, PERPETUUM_BENCH_USAGE },
-          { cores: threads, onSpawn },
+          { ...env, ...probe?.env, PERPETUUM_BENCH_USAGE },
+          { cores: probe ? 1 : threads, onSpawn },
         );
       }),
     );
     const wall = (performance.now() - startMs) / 1000;
-    process.stderr.write(`  ${wall.toFixed(1)} s\n`);
+    process.stderr.write(`  ${args[0]}: ${wall.toFixed(1)} s\n`);
     const sum = (name: keyof Usage) => usage.map((path) => sumUsage(path, name));
     return { wall, cpu: sum('seconds'), bytes: sum('bytes'), done: parseDone(outputs[0]!) };
   } finally {

@@ -4,10 +4,14 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { isInstalled } from '../peers/programs.ts';
 import { python, pythonHint } from '../peers/python.ts';
-import { findFreePort, parseDone, runPinned, warmFiles } from './hosts.ts';
+import { findFreePort, parseDone, runPinned, warmFiles, type HostsOptions } from './hosts.ts';
 
 const script = fileURLToPath(new URL('../../bench/scale-out/boosting.py', import.meta.url));
-const env = { OMP_NUM_THREADS: '1', POLARS_MAX_THREADS: '1' };
+
+type PeerOptions = Pick<HostsOptions, 'firstCore' | 'threads' | 'onSpawn'> & {
+  readonly trees: number;
+  readonly workers: 1 | 2;
+};
 
 export const listBoostingPeers = (): readonly string[] =>
   ['LightGBM', 'XGBoost'].filter((peer) =>
@@ -27,19 +31,27 @@ function splitInHalves(path: string): readonly string[] {
 export async function trainPeer(
   peer: string,
   path: string,
-  { trees, workers }: { trees: number; workers: 1 | 2 },
+  { trees, workers, firstCore = 0, threads = 1, onSpawn }: PeerOptions,
 ) {
-  process.stderr.write(`${peer} on ${workers} …\n`);
+  // The threads of a worker share its core, so they must not spin.
+  const env = {
+    OMP_NUM_THREADS: `${threads}`,
+    POLARS_MAX_THREADS: `${threads}`,
+    OMP_WAIT_POLICY: 'passive',
+    OPENBLAS_NUM_THREADS: '1',
+  };
+  process.stderr.write(`${peer} on ${workers} × ${threads} …\n`);
   const files = workers === 1 ? [path] : splitInHalves(path);
   const ports = (await Promise.all(files.map(findFreePort))).join();
-  warmFiles(files);
+  await warmFiles(files);
   const startMs = performance.now();
   const [output] = await Promise.all(
     files.map((file, rank) =>
       runPinned(
-        rank,
+        firstCore + rank,
         [python, script, peer.toLowerCase(), file, `${trees}`, `${rank}`, ports],
         env,
+        { onSpawn },
       ),
     ),
   );

@@ -42,7 +42,8 @@ const loadedByNode = /^node:(fs|path|url|events|buffer)$/;
 /** `require` for the bundled code. It loads most Node modules lazily: few runs need them, and some are slow to load. */
 const createLazyRequire = (require: NodeJS.Require) => (name: string) => {
   if (!name.startsWith('node:') || loadedByNode.test(name)) return require(name) as object;
-  const module = () => require(name) as typeof import('node:assert');
+  let loaded: typeof import('node:assert') | undefined;
+  const module = () => (loaded ??= require(name) as typeof import('node:assert'));
   // `node:assert` is a function itself.
   return new Proxy(() => undefined, {
     get: (_, key) => Reflect.get(module(), key) as unknown,

@@ -4,7 +4,8 @@
 //   host 0    work ── value ──▶ │ work ── value ──▶ │ … done ──▶ │
 //   host 1    work ── value ──▶ │ work ── fault ──▶ │            both throw host 1's fault
 import { fromFault, toFault, type Fault } from './errors.ts';
-import type { World } from './world.ts';
+import { splitRange } from './ranges.ts';
+import type { GatherOptions, World } from './world.ts';
 
 export type Communicator = {
   /**
@@ -14,11 +15,17 @@ export type Communicator = {
   gather(bytes: Uint8Array, only?: number): Promise<readonly Uint8Array[]>;
   /** Plain data of all hosts, by rank; it is sent as JSON. */
   allGather<T>(value: T): Promise<readonly T[]>;
+  /** Sends each host its own message, in one round. Both lists are by rank. */
+  allToAll(messages: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
 };
 
 const gatherSingle = <T>(value: T): Promise<readonly T[]> => Promise.resolve([value]);
 
-export const singleHostComm: Communicator = { gather: gatherSingle, allGather: gatherSingle };
+export const singleHostComm: Communicator = {
+  gather: gatherSingle,
+  allGather: gatherSingle,
+  allToAll: (messages) => Promise.resolve(messages),
+};
 
 /** Tags a message as a value or a fault. The tag is the last byte, so that the payload stays aligned. */
 const tags = { value: 0, fault: 1 } as const;
@@ -48,13 +55,67 @@ export async function broadcast<T>(world: World, compute: () => Promise<T>): Pro
     return JSON.parse(decoder.decode(unwrapMessage(message))) as T;
   }
   const value = await compute().catch(async (error: unknown) => {
-    await send(appendTag(tags.fault, encoder.encode(JSON.stringify(toFault(error)))));
+    await send(appendTag(tags.fault, encodeFault(error)));
     throw error;
   });
   // Return the result even if the broadcast fails, for example because a lost host has stopped the run.
   const sent = send(appendTag(tags.value, encoder.encode(JSON.stringify(value))));
   await sent.catch(() => undefined);
   return value;
+}
+
+/**
+ * Host `from` computes a message for each host, by rank. No other host sends. Returns the message for this host.
+ * @throws the fault of host `from`, on all hosts
+ */
+export async function scatter(
+  world: World,
+  from: number,
+  compute: () => readonly Uint8Array[],
+): Promise<Uint8Array> {
+  const name = `scatter ${nextCallId(world)}`;
+  if (world.rank !== from) {
+    return unwrapMessage((await world.allGather(name, new Uint8Array(0), { from }))[from]!);
+  }
+  const messages = await Promise.resolve()
+    .then(compute)
+    .catch(async (error: unknown) => {
+      await world.allGather(name, appendTag(tags.fault, encodeFault(error)), { from });
+      throw error;
+    });
+  const { bytes, ends } = packMessages(messages, from);
+  await world.allGather(name, bytes, { from, ends });
+  return messages[from]!;
+}
+
+/** Replaces `bits` by their OR over all hosts. Each host merges one shard, so its traffic does not grow with the hosts. */
+export async function allReduceBits(
+  { rank, size, threads }: World,
+  comm: Communicator,
+  bits: Uint8Array,
+): Promise<void> {
+  const shards = threads.map((_, host) => {
+    const { first, last } = splitRange(bits.length, size, host);
+    return bits.subarray(first, last);
+  });
+  const own = shards[rank]!;
+  for (const other of await comm.allToAll(shards)) {
+    if (other !== own) for (let i = 0; i < own.length; i++) own[i]! |= other[i]!;
+  }
+  (await comm.gather(own)).forEach((shard, host) => shards[host]!.set(shard));
+}
+
+/** Tags and concatenates the messages that host `rank` has for the others. */
+function packMessages(messages: readonly Uint8Array[], rank: number) {
+  let end = 0;
+  const ends = messages.map(({ length }, to) => (end += to === rank ? 0 : length + 1));
+  const bytes = new Uint8Array(end);
+  messages.forEach((message, to) => {
+    if (to === rank) return;
+    bytes.set(message, ends[to - 1]);
+    bytes[ends[to]! - 1] = tags.value;
+  });
+  return { bytes, ends };
 }
 
 function appendTag(tag: number, bytes: Uint8Array): Uint8Array {
@@ -64,6 +125,7 @@ function appendTag(tag: number, bytes: Uint8Array): Uint8Array {
   return message;
 }
 
+const encodeFault = (error: unknown) => encoder.encode(JSON.stringify(toFault(error)));
 const decodeFault = (bytes: Uint8Array) => fromFault(JSON.parse(decoder.decode(bytes)) as Fault);
 
 /** The bytes of a message. @throws the fault that it holds */
@@ -90,33 +152,42 @@ export async function collective<T>(
   const callId = nextCallId(world);
   let round = 0;
   let hasFailed = false;
-  const runRound = async (tag: number, bytes: Uint8Array, only?: number) => {
+  const runRound = async (
+    bytes: Uint8Array,
+    readOwn: () => Uint8Array,
+    options?: GatherOptions,
+  ) => {
     try {
-      const others = appendTag(tag, new Uint8Array(0));
-      const all = await world.allGather(`${name} ${callId}.${round++}`, appendTag(tag, bytes), {
-        ...(only !== undefined && { only, others }),
-      });
-      return all.map((message, rank) => {
-        if (rank !== world.rank) return unwrapMessage(message);
-        if (tag === tags.fault) throw decodeFault(bytes);
-        return bytes;
-      });
+      const all = await world.allGather(`${name} ${callId}.${round++}`, bytes, options);
+      return all.map((message, rank) => (rank === world.rank ? readOwn() : unwrapMessage(message)));
     } catch (error) {
       hasFailed = true;
       throw error;
     }
   };
-  const gather = (bytes: Uint8Array, only?: number) => runRound(tags.value, bytes, only);
+  const allToAll = (messages: readonly Uint8Array[]) => {
+    const { bytes, ends } = packMessages(messages, world.rank);
+    return runRound(bytes, () => messages[world.rank]!, { ends });
+  };
+  const gather = (bytes: Uint8Array, only?: number) =>
+    only === undefined
+      ? runRound(appendTag(tags.value, bytes), () => bytes)
+      : allToAll(
+          world.threads.map((_, to) =>
+            to === only || to === world.rank ? bytes : new Uint8Array(0),
+          ),
+        );
   const allGather = async <V>(value: V) => {
     const all = await gather(encoder.encode(JSON.stringify(value)));
     return all.map((bytes) => JSON.parse(decoder.decode(bytes)) as V);
   };
   try {
-    const result = await body({ gather, allGather });
+    const result = await body({ gather, allGather, allToAll });
     await gather(new Uint8Array(0));
     return result;
   } catch (error) {
-    if (!hasFailed) await runRound(tags.fault, encoder.encode(JSON.stringify(toFault(error))));
+    const fault = appendTag(tags.fault, encodeFault(error));
+    if (!hasFailed) await runRound(fault.slice(), () => unwrapMessage(fault));
     throw error;
   }
 }

@@ -44,6 +44,8 @@ type ErrorDetails = {
   readonly hosts?: number | undefined;
   /** If a host ran out of memory: the bytes that would be in use had the allocation succeeded. */
   readonly wantedBytes?: number | undefined;
+  /** If a host ran out of memory: the threads per host to try next. */
+  readonly threads?: number | undefined;
 };
 
 /** The class of all errors of the library. Match on `code`, not on the message. */
@@ -54,6 +56,8 @@ export class SystemError extends Error {
   readonly hosts: number | undefined;
   /** After running out of memory: the number of bytes that were needed. */
   readonly wantedBytes: number | undefined;
+  /** After running out of memory: a lower number of threads that may fit. */
+  readonly threads: number | undefined;
 
   constructor(code: ErrorCode, message: string, options?: ErrorOptions & ErrorDetails) {
     super(message, options);
@@ -61,6 +65,7 @@ export class SystemError extends Error {
     this.code = code;
     this.hosts = options?.hosts;
     this.wantedBytes = options?.wantedBytes;
+    this.threads = options?.threads;
   }
 }
 
@@ -135,10 +140,11 @@ export function withLocation(message: string, location: string): string {
 export function toFault(thrown: unknown, fallback: ErrorCode = 'ERR_INTERNAL'): Fault {
   if (!(thrown instanceof Error)) return { code: fallback, message: describeThrown(thrown) };
   const code = 'code' in thrown && isErrorCode(thrown.code) ? thrown.code : fallback;
-  const { hosts, wantedBytes }: ErrorDetails = thrown instanceof SystemError ? thrown : {};
+  const { hosts, wantedBytes, threads }: ErrorDetails = thrown instanceof SystemError ? thrown : {};
   const details = {
     ...(hosts !== undefined && { hosts }),
     ...(wantedBytes !== undefined && { wantedBytes }),
+    ...(threads !== undefined && { threads }),
   };
   const fault = { code, message: thrown.message, ...details };
   return thrown.stack === undefined ? fault : { ...fault, stack: thrown.stack };

@@ -10,6 +10,8 @@ export const limits = {
   /** Memory that a host process takes without data, and that each of its workers adds. */
   processBytes: 96 * MiB,
   threadBytes: 16 * MiB,
+  /** A job that fills the memory within this time starts over on fewer threads. Later, too much work would be repeated. */
+  fewerThreadsMs: 300_000,
   /** Files of at least this size may not fit into memory, so their rows are counted before loading. */
   rowCountThresholdBytes: 256 * MiB,
   /** Maximum size of one file of a saved model. A larger model is split into several. */
@@ -20,8 +22,8 @@ export const limits = {
   residentBytes: 64 * MiB,
   /** While a host updates its own model rows, it holds about this many bytes of other hosts' rows at a time. */
   remoteRowCacheBytes: 64 * MiB,
-  /** Partitions of a data-parallel run. */
-  partitionsMax: 1000,
+  /** Partitions of a run: one for each worker of the largest cluster. */
+  partitionsMax: 16_384,
   /** Threads that read files: more would leave less than 3.5 GiB for the data. */
   loadersMax: 12,
   /** Threads that format output: one writer cannot keep more of them busy. */
@@ -132,11 +134,12 @@ export const limits = {
   wireBytesMax: 4 * MiB,
   /** Batch size for saving a model: this many bytes of rows are gathered from all hosts at a time. */
   saveBatchBytes: 4 * MiB,
-  /** Rows are shuffled across hosts in rounds of about this many bytes, over all hosts together. */
+  /** A host sends and receives about this many bytes in one round of a shuffle. */
   shuffleRoundBytes: 8 * MiB,
-  /** Size of a message with predictions for rank 0, and of all that a host computes before its turn to send. */
-  streamedBytes: 1 * MiB,
-  streamedAheadBytes: 64 * MiB,
+  /** A broadcast takes a tree if that saves rank 0 this many bytes: half a millisecond at 1 Gbit/s, or about ten hops. */
+  broadcastSavedBytesMin: 64 * 1024,
+  /** Unacknowledged packets in that tree: enough for every level of `hostsMax` hosts to be busy. */
+  broadcastPacketsMax: 16,
   /** Maximum columns of a table with a reducer. A reducer needs whole rows, so a row must fit into one payload. */
   reducedColumnsMax: 65_536,
   /** Candidates of a hyperparameter search. */
@@ -244,6 +247,15 @@ export const limits = {
   waitsListed: 20,
   /** Interval at which a watched host reports its state. */
   statusMs: 250,
+  /** Interval at which up to 16 hosts compare their speeds, and the comparisons that they remember: a multiple of 4. */
+  speedSampleMs: 200,
+  speedSamplesMax: 4096,
+  /** A host must be slow for at least this long before work moves away from it. The time doubles with each move. */
+  slowHostMs: 1500,
+  /** Moves of partitions in one job. */
+  rebalancesMax: 8,
+  /** Sharded state that rank 0 collects for a move. */
+  movedStateBytes: 512 * MiB,
   /**
    * The first 1,000 lines of each kind and host are all logged. Later ones are throttled: the minimum interval is
    * 1/1000 of the elapsed time.
@@ -274,8 +286,10 @@ export const limits = {
   restartsDefault: 3,
   /** Time that a host waits for all others to join. */
   joinTimeoutMs: 60_000,
-  /** Longest single futex wait: the delay until a stop request is noticed. */
+  /** Longest single futex wait for a condition that may change without a wake-up. */
   gateWaitMs: 20,
+  /** The same for a worker that waits for work or for its mailbox. Both wake it, as a stop request does. */
+  idleWaitMs: 1_000,
   /** Steps shorter than `sharedStepNs` run on one worker. Longer steps get one worker per `workerStepNs` of work. */
   sharedStepNs: 3_000_000,
   workerStepNs: 400_000,

@@ -7,8 +7,10 @@ export type Range = { readonly first: number; readonly last: number };
 
 /** Part `part` of `parts` of the range 0 … count. */
 export function splitRange(count: number, parts: number, part: number): Range {
-  const boundary = (p: number) => Math.floor((count * p) / parts);
-  return { first: boundary(part), last: boundary(part + 1) };
+  return {
+    first: Math.floor((count * part) / parts),
+    last: Math.floor((count * (part + 1)) / parts),
+  };
 }
 
 /** The part that contains `item`: the inverse of splitRange. */

@@ -36,6 +36,13 @@ export function defaultThreads(files: readonly string[] = []): number {
   });
 }
 
+/** The largest number of threads, at most `threads`, that `fits`; 0 if none does. */
+export function countFittingThreads(threads: number, fits: (threads: number) => boolean): number {
+  let count = threads;
+  while (count > 0 && !fits(count)) count -= 1;
+  return count;
+}
+
 /** Number of workers, at most `threads`, that have enough to do in a step. `stepNs`: time of the step on one thread. */
 const countBusyWorkers = (stepNs: number, threads: number): number =>
   Math.max(1, Math.min(threads, Math.floor(stepNs / limits.workerStepNs)));

@@ -1,18 +1,23 @@
 // The hosts that take part in a job, as one of them sees it. All run the same job, and exchange the values that
 // they have to agree on.
+import { hostPartitions, numberWorkers } from './assignment.ts';
 import { SystemError } from './errors.ts';
-import { splitRange, type Range } from './ranges.ts';
+import type { Range } from './ranges.ts';
 
-/**
- * Restricts an `allGather` to one receiver or one sender.
- * `only`: rank of the only host that needs the bytes. All other hosts are sent the bytes in `others` instead.
- * `from`: rank of the only host whose bytes are needed. The loss of any other host is then ignored.
- */
 export type GatherOptions = {
-  readonly only?: number;
-  readonly others?: Uint8Array;
+  /** Makes it an all-to-all: host r is sent only the bytes from `ends[r − 1]` to `ends[r]`. */
+  readonly ends?: readonly number[];
+  /** Rank of the only host that sends. The loss of any other host is then ignored. */
   readonly from?: number;
+  /** With `from`, makes it a message between two hosts. No other host takes part. */
+  readonly to?: number;
+  /** The workers compute meanwhile, so the wait is no idle time. */
+  readonly isBackground?: boolean;
 };
+
+/** The bytes of an `allGather` that are sent to host `to`. */
+export const selectMessage = (bytes: Uint8Array, to: number, { ends }: GatherOptions = {}) =>
+  ends === undefined ? bytes : bytes.subarray(ends[to - 1] ?? 0, ends[to]);
 
 export type World = {
   readonly rank: number;
@@ -21,8 +26,10 @@ export type World = {
   readonly threads: readonly number[];
   /** True if some hosts compete for the cores of one machine. */
   readonly sharesCores?: boolean;
-  /** Number of partitions, if a resumed state or the model's `cutBy` has set it. */
+  /** Number of partitions, if a checkpoint or the size of the data has fixed it. */
   readonly partitions?: number;
+  /** Partitions by rank, if work has been moved between the hosts: see assignment.ts. */
+  readonly shares?: readonly number[] | undefined;
   /**
    * Gathers the bytes of the other hosts, indexed by rank. Every host calls it with the same `name`. The buffer of
    * `bytes` may be detached, and this host's own entry may be empty.
@@ -51,9 +58,12 @@ export function singleHostWorld(threads: number): World {
   };
 }
 
-const minPartitions = 16;
+export const minPartitions = 16;
 
-/** Default number of partitions; every worker has at least one. `min`: smallest number that the model allows. */
+/** The sizes that the number of partitions follows. `entries`: the values that a pass reads. */
+export type DataSize = Readonly<Record<'entries' | 'columns', number>>;
+
+/** The number of partitions: the fixed one, or else one for each worker and at least `min`. */
 export function defaultPartitionCount(
   { threads, partitions }: Pick<World, 'threads' | 'partitions'>,
   min = minPartitions,
@@ -67,14 +77,9 @@ function countWorkers(threads: readonly number[]): number {
 
 /** The partitions [first, last), out of `partitions`, that belong to the workers of host `rank`. */
 export function hostPartitionRange(
-  { threads }: Pick<World, 'threads'>,
+  { threads, shares }: Pick<World, 'threads' | 'shares'>,
   partitions: number,
   rank: number,
 ): Range {
-  const workerRange = (worker: number) => splitRange(partitions, countWorkers(threads), worker);
-  const next = countWorkers(threads.slice(0, rank + 1));
-  return {
-    first: workerRange(countWorkers(threads.slice(0, rank))).first,
-    last: workerRange(next - 1).last,
-  };
+  return hostPartitions(numberWorkers(threads, shares), partitions, rank);
 }

@@ -14,7 +14,7 @@ export type DataFile = {
 };
 
 /** The regular files of a path, in an order that does not depend on the system. */
-async function* walkFiles(path: string): AsyncGenerator<{ path: string; bytes: number }> {
+export async function* walkFiles(path: string): AsyncGenerator<{ path: string; bytes: number }> {
   const stats = await stat(path);
   if (stats.isFile()) yield { path, bytes: stats.size };
   if (!stats.isDirectory()) return;

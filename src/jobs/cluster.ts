@@ -29,6 +29,7 @@ function listSharedSettings(job: TrainJob): Readonly<Record<string, unknown>> {
     seed,
     audit,
     search: job.search,
+    rebalance: job.rebalance,
     ...sending,
     ...input,
     ...options,

@@ -13,6 +13,7 @@ import { toOptionSpecs, type ModelOptions } from '../models/core/options.ts';
 import { createCheckpointHooks } from '../models/core/checkpoint-hooks.ts';
 import { isShardedModel } from '../models/store/windows.ts';
 import { getDeclaration } from '../models/custom/declared.ts';
+import { withFittingScorers, withFittingThreads } from '../models/core/fit-threads.ts';
 import { addShuffling } from '../models/core/shuffling.ts';
 import { isShortForm, defaultProgramName } from '../models/custom/define.ts';
 import { readOptions, toOptionTable } from '../models/custom/options.ts';
@@ -208,7 +209,8 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     const rule = `probabilities: true needs labels: 'class', got '${labels}'`;
     throw new SystemError('ERR_PROGRAM', `${rule}\nremove probabilities`);
   }
-  return addShuffling({
+  const fit = withFittingThreads(train);
+  const model: Model<Dataset> = addShuffling({
     name: resolveName(custom),
     summary: `a custom algorithm, for ${input === 'corpus' ? 'documents' : input}`,
     input,
@@ -228,10 +230,11 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     noPredictions: (facts) => findNoPredictReason(custom, facts),
     train(session, request) {
       warnings.forEach(session.warn);
-      return train(session, custom, request);
+      return fit(session, custom, request);
     },
     evaluate: (session, trained, data) => evaluateProgram(session, custom, { trained, data }),
     predict: (session, trained, data, { probabilities }) =>
       predictWithProgram(session, custom, { trained, data, probabilities }),
   });
+  return withFittingScorers(model);
 }

@@ -79,12 +79,13 @@ export async function countLeakedRows(
   test: Samples,
 ): Promise<number | undefined> {
   if (train.labels === 'none' || train.storage !== test.storage) return undefined;
-  const { copies, byChance } = countOverlap(
-    await hashRows(session, test),
-    await hashRows(session, train),
-  );
-  const excess = { ...copies, same: copies.same - byChance };
-  return areSignificant(excess, test.rows) ? copies.same : undefined;
+  const { host, world } = session;
+  const hashed = [hashRows(host.arena, test), hashRows(host.arena, train)] as const;
+  const sharded = world.size > 1 ? await import('../models/core/evaluate-hosts.ts') : undefined;
+  const { same, other, duplicated } =
+    (await sharded?.countShardedOverlap(world, ...hashed)) ?? countOverlap(...hashed);
+  const byChance = (duplicated / Math.max(1, train.rows)) * test.rows;
+  return areSignificant({ same: same - byChance, other }, test.rows) ? same : undefined;
 }
 
 type Trial = {

@@ -75,6 +75,7 @@ export async function withLoaders<T>(
 export type ReadContext = Pick<
   SamplesOptions,
   | 'partitions'
+  | 'partitionRule'
   | 'whole'
   | 'spillPolicy'
   | 'ids'

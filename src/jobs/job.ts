@@ -1,5 +1,7 @@
 // Jobs, their events and their results, as plain data. The monitor sends one Job to a host process over IPC. It
 // receives JobEvents, then one JobDone or one fault.
+import type { chooseMove } from './rebalance/policy.ts';
+import type { SizeEstimate } from '../data/load/spill-policy.ts';
 import type { Cluster, Factor, TopicsQuery, TopicsListing } from '../models/core/listings.ts';
 import type { Explanation, ExplainRequest } from '../models/explain/explanation.ts';
 import type { EarlyEnd } from '../base/signals.ts';
@@ -73,6 +75,8 @@ export type TrainJob = {
   readonly tolerance: number | undefined;
   readonly seed: number;
   readonly audit: boolean;
+  /** Whether partitions move away from slow hosts. Default: if that keeps the model's bits. */
+  readonly rebalance?: boolean | undefined;
   /** Names of the options that the user set. A warning names any that have no effect. */
   readonly typed?: readonly string[] | undefined;
   /** Kernels are checked for accesses out of bounds. */
@@ -277,6 +281,19 @@ export type JobEvent =
       readonly hosts: number;
       readonly text: string;
     }
+  /** Rows move between the hosts, because their speeds differ. Lists are indexed by rank. */
+  | {
+      readonly kind: 'rebalance';
+      /** Finished passes; 0 while the data is loading. */
+      readonly pass: number;
+      /** The speed of a thread of each host, relative to the fastest. */
+      readonly speeds: readonly number[];
+      /** Each host's fraction of the rows before the move. */
+      readonly before: readonly number[];
+      /** Each host's fraction of the rows from now on. */
+      readonly shares: readonly number[];
+      readonly text: string;
+    }
   /** The run was asked to stop early, and its model is saved in `out`. The scores follow. */
   | { readonly kind: 'saved'; readonly out: string }
   /** Rank 0 has the complete result. From here on it saves the model even if other hosts are lost. */
@@ -452,6 +469,10 @@ export type JobHooks = {
   onTrained?(trained: Trained): Promise<void>;
   /** Saves the checkpoints of the job's runs, and returns the one to resume from. */
   readonly checkpointer?: Checkpointer | undefined;
+  /** Called with the estimated sizes of large training data, before it is parsed. */
+  onSizes?(sizes: SizeEstimate): void;
+  /** Replaces the policy that moves partitions, and the interval at which it is asked. */
+  readonly rebalancing?: { readonly policy: typeof chooseMove; readonly intervalMs: number };
   /** The job's remote files: see job-files.ts. */
   readonly remote?: RemoteFiles | undefined;
   /** Creates the job's host. Default: a host with threads. */

@@ -25,6 +25,7 @@ import type { JobHooks, TrainDone, TrainJob } from './job.ts';
 import { createOwnFileTest } from './own-files.ts';
 import { resolveSplitFolder } from './split-folder.ts';
 import { readTrainingData, type TrainingData, type Trainable } from './training-data.ts';
+import type { Balancer } from './rebalance/balancer.ts';
 import type { WarmStartModel } from './saved-model.ts';
 import { removeSpill } from './spill.ts';
 import type { LoadedTraining } from './train-result.ts';
@@ -33,6 +34,8 @@ import {
   checkHoldoutAllowed,
   formatUnusedTimeWarning,
 } from './holdout-evaluation.ts';
+import { countDataPartitions, measureData } from '../models/core/parallel/partition-count.ts';
+import { createPartitionRule } from './load-partitions.ts';
 
 async function resolveModel(name: string): Promise<Trainable | Chooser> {
   if (name === 'auto') return (await import('../models/auto/model.ts')).auto;
@@ -297,7 +300,12 @@ async function searchAndTrain(
     hooks,
     async load(job) {
       const read = await readTrainingData(host, model, { job, hooks, world });
-      return finishLoading(host, { ...loadRequest, hooks }, { ...prepared, job, world }, read);
+      return finishLoading(
+        host,
+        { ...loadRequest, hooks },
+        { ...prepared, job, world, resumed: undefined },
+        read,
+      );
     },
     createRequest: (loaded) => {
       const { data, validation } = loaded;
@@ -307,24 +315,35 @@ async function searchAndTrain(
   });
 }
 
-/** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
-export async function withLoadedTraining(
+const withWorld = (prepared: PreparedJob, world: World): PreparedJob => ({
+  ...prepared,
+  world,
+  resumed: prepared.resumed && { ...prepared.resumed, world },
+});
+
+const withPartitions = (prepared: PreparedJob, partitions: number | undefined): PreparedJob =>
+  partitions === undefined ? prepared : withWorld(prepared, { ...prepared.world, partitions });
+
+/** Reads the data, and runs `train` on all hosts or on rank 0 alone. */
+async function loadAndTrain(
   host: JobHost,
   loadRequest: LoadRequest,
+  { balancer, ...prepared }: PreparedJob & { readonly balancer?: Balancer },
   train: (loaded: LoadedTraining) => Promise<TrainDone>,
 ): Promise<TrainDone> {
-  const prepared = await prepareJob(host, loadRequest);
   const { job, resumed, world, model, from } = prepared;
-  if (job.search !== undefined) return searchAndTrain(host, loadRequest, prepared, train);
   const hooks = filterHooks(world, loadRequest.hooks);
   const mark = host.arena.mark();
-  const loaded = await readTrainingData(host, model, { job, hooks, world, from });
-  const partitions = await choosePartitionCount(
+  const partitionRule = await createPartitionRule({ job, model, world, hooks });
+  const read = (own: JobHooks) =>
+    readTrainingData(host, model, { job, hooks: own, world, from, partitionRule });
+  const loaded = await (balancer?.load(hooks, read) ?? read(hooks));
+  const { partitions, reloads } = await choosePartitionCount(
     { job, model, world, host, hooks },
     { loaded, resumed },
   );
-  if (partitions === undefined)
-    return train(await finishLoading(host, loadRequest, prepared, loaded));
+  const partitioned = withPartitions(prepared, partitions);
+  if (!reloads) return train(await finishLoading(host, loadRequest, partitioned, loaded));
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
   for (const data of [loaded.data, loaded.test]) await removeSpill(data, warn);
   host.arena.release(mark);
@@ -338,16 +357,39 @@ export async function withLoadedTraining(
     });
     return train(await finishLoading(host, loadRequest, updated, rows));
   };
-  if (partitions > 1) {
-    const repartitioned = { ...world, partitions };
-    return reloadAndTrain({
-      ...prepared,
-      world: repartitioned,
-      resumed: resumed && { ...resumed, world: repartitioned },
-    });
-  }
+  if (partitions !== 1) return reloadAndTrain(partitioned);
   const { runOnRankZero } = await import('./rank-zero.ts');
-  const trainSingleHost = async () =>
-    reloadAndTrain(await switchToSingleHost(host, loadRequest, prepared));
+  const trainSingleHost = async () => {
+    const alone = await switchToSingleHost(host, loadRequest, prepared);
+    const count = countDataPartitions({ ...alone, options: job.options }, measureData(loaded.data));
+    return reloadAndTrain(withPartitions(alone, count));
+  };
   return runOnRankZero(host, { world, hooks: loadRequest.hooks }, trainSingleHost);
+}
+
+/** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
+export async function withLoadedTraining(
+  host: JobHost,
+  loadRequest: LoadRequest,
+  train: (loaded: LoadedTraining) => Promise<TrainDone>,
+): Promise<TrainDone> {
+  const prepared = await prepareJob(host, loadRequest);
+  const { job, world, model, from } = prepared;
+  if (job.search !== undefined) return searchAndTrain(host, loadRequest, prepared, train);
+  const { openBalancer } = world.size > 1 ? await import('./rebalance/balancer.ts') : {};
+  const balancer = await openBalancer?.({
+    job,
+    model,
+    world,
+    host,
+    from,
+    hooks: loadRequest.hooks,
+  });
+  if (balancer === undefined) return loadAndTrain(host, loadRequest, prepared, train);
+  return balancer.repeat((moved, hooks) => {
+    const attempt = { ...withWorld(prepared, moved), balancer };
+    return loadAndTrain(host, { ...loadRequest, hooks }, attempt, (loaded) =>
+      train(balancer.attach(loaded)),
+    );
+  });
 }

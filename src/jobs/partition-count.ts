@@ -1,14 +1,16 @@
-// Decides whether a multi-host job reads its data again, with the number of partitions that the model prefers. That
-// number depends on the data size, which is known only after the first read. With one partition, rank 0 trains alone.
+// Fixes the number of partitions of a job. It depends on the size of the data, which is known only after the first read.
+// Several hosts read the data again if they hold other rows than their partitions have. With one partition, rank 0 trains alone.
+import { splitRange } from '../base/ranges.ts';
+import { hostPartitionRange, type World } from '../base/world.ts';
 import { collective } from '../base/collective.ts';
 import type { Corpus, Samples } from '../engine/dataset/dataset.ts';
 import type { TrainJob } from './job.ts';
 import type { ResumeInfo } from './checkpoint/checkpoint.ts';
-import { listValidationFiles } from './job-files.ts';
 import { estimateMemory, type Training as SizedTraining } from './memory/estimate.ts';
 import { computeMemoryBudget, estimateRowBytes } from './memory/budget.ts';
-import { canReadAgain } from './read-again.ts';
+import { canReloadJob, countInitialPartitions } from './load-partitions.ts';
 import type { TrainingData } from './training-data.ts';
+import { countDataPartitions, measureData } from '../models/core/parallel/partition-count.ts';
 
 type Training = SizedTraining & { readonly job: TrainJob };
 
@@ -45,13 +47,11 @@ function matchesCheckpoint({ states: [state] }: ResumeInfo, count: number): bool
   return state === undefined || (count === 1 ? state.kept.hosts : state.kept.partitions) === count;
 }
 
-/** The number of partitions to read the data again with; undefined to keep it as read. All hosts must call this. */
-export async function choosePartitionCount(
-  training: Training,
-  { loaded, resumed }: { readonly loaded: TrainingData; readonly resumed: ResumeInfo | undefined },
-): Promise<number | undefined> {
-  const { job, model, world, hooks } = training;
-  if (world.size === 1 || job.partitions !== undefined) return undefined;
+type Loaded = { readonly loaded: TrainingData; readonly resumed: ResumeInfo | undefined };
+
+/** The model's number of partitions for several hosts, if it has one. */
+async function chooseForHosts(training: Training, { loaded, resumed }: Loaded) {
+  const { job, model, world } = training;
   const askModel = (hosts: number) => {
     const count = model.cutBy?.(loaded.data as never, job.options, hosts);
     const isUsable =
@@ -64,9 +64,44 @@ export async function choosePartitionCount(
     count = askModel(1);
     if (count === 1) return undefined;
   }
-  if (count === undefined) return undefined;
-  const differs = count === 1 || count !== world.partitions;
-  const files = { given: job.input.opening?.given, remote: hooks.remote, allowsFolders: true };
-  const paths = [...job.data, ...job.test, ...listValidationFiles(job.options)];
-  return differs && (await canReadAgain(paths, files, world)) ? count : undefined;
+  return count;
+}
+
+/** True if every host holds the rows of its share of `count` partitions. */
+async function holdsPartitions(
+  world: World,
+  { data, test, validation }: TrainingData,
+  count: number,
+) {
+  const { first } = hostPartitionRange(world, count, world.rank);
+  const holds = [data, test, validation].every((set) => {
+    if (set === undefined || set.kind === 'ratings') return true;
+    const rows = set.kind === 'corpus' ? set.documents : set.rows;
+    return set.first === splitRange(rows, count, first).first;
+  });
+  return (await collective(world, 'shares', (comm) => comm.allGather(holds))).every(Boolean);
+}
+
+/** The number of partitions, unless the user or the workers set it, and whether to read again. All hosts must call this. */
+export async function choosePartitionCount(
+  training: Training,
+  state: Loaded,
+): Promise<{ readonly partitions?: number | undefined; readonly reloads?: true }> {
+  const { job, model, world } = training;
+  if (job.partitions !== undefined) return {};
+  const bySize = countDataPartitions(
+    { model, options: job.options, world },
+    measureData(state.loaded.data),
+  );
+  if (world.size === 1 || model.whole) return { partitions: bySize };
+  const preferred = await chooseForHosts(training, state);
+  const partitions = preferred ?? bySize;
+  if (partitions === undefined) return {};
+  if (
+    preferred !== 1 &&
+    (partitions === world.partitions || (await holdsPartitions(world, state.loaded, partitions)))
+  )
+    return { partitions };
+  if (await canReloadJob(training)) return { partitions, reloads: true };
+  return { partitions: bySize && countInitialPartitions(training) };
 }

@@ -37,6 +37,12 @@ export type LoadedTraining = {
   readonly chosen?: Choice;
   readonly startMs: number;
   readonly loadedMs: number;
+  /** See `Session.runProgram`. */
+  readonly runProgram?: JobHost['run'];
+  /** True if the data was read again in the middle of the training. */
+  readonly isReloaded?: boolean;
+  /** True if the training was interrupted to move partitions, and will be opened again. */
+  isMoving?(): boolean;
 };
 
 /** A trained model, before anything is saved. */
@@ -135,7 +141,8 @@ export async function finishTraining(
 ): Promise<TrainDone> {
   const { job, allHooks, host, world, startMs, loadedMs } = loaded;
   const { session, saver, outcome, end, unseen, trainedMs, lagMs } = fitResult;
-  const summary = await summarizeResult(loaded, fitResult);
+  // Every host has the centers, and their description is longer than they are. So it is not broadcast.
+  const { clusters, ...summary } = await summarizeResult(loaded, fitResult);
   const save = () => saver.finish({ ...outcome, ...end, unseen });
   // If the model's rows are sharded across the hosts, every host takes part in saving it.
   const saved = isShardedModel(outcome.trained) ? await save() : undefined;
@@ -170,5 +177,5 @@ export async function finishTraining(
   } else if (threaded) {
     session.warn('not recorded: a run that was stopped early cannot be replayed');
   }
-  return done;
+  return { ...done, ...(clusters && { clusters }) };
 }

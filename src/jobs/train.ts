@@ -47,14 +47,13 @@ function describeEnd(outcome: TrainOutcome, host: JobHost, reported: number) {
 
 /** Opens the checkpoint, which saves the states of the job. @throws ERR_CONFIG */
 async function maybeOpenCheckpoint(
-  { job, resumed, allHooks, model, host: { arena } }: LoadedTraining,
+  { job, resumed, allHooks, host: { arena } }: LoadedTraining,
   kernels: string,
 ): Promise<Checkpoint | undefined> {
   const { checkpoint } = job;
   if (checkpoint === undefined || resumed === undefined) return undefined;
   const { openCheckpoint } = await import('./checkpoint/checkpoint.ts');
-  const { partitions } = model;
-  const context = { kernels, hooks: allHooks, partitions, arena };
+  const context = { kernels, hooks: allHooks, arena };
   return openCheckpoint({ ...job, checkpoint }, resumed, context);
 }
 
@@ -131,8 +130,9 @@ async function fitAndEvaluate(
   const lag = monitorEventLoopDelay({ resolution: lagTickMs });
   lag.enable();
   const fitStartMs = performance.now();
+  const fitSession = { ...session, arrived, runProgram: loaded.runProgram };
   const rawOutcome = await trainFinite(model.options, job.options, () =>
-    model.train({ ...session, arrived }, evaluatesHere ? { ...request, test: undefined } : request),
+    model.train(fitSession, evaluatesHere ? { ...request, test: undefined } : request),
   )
     .catch(async (thrown: unknown) => {
       await endReport?.(false);
@@ -184,7 +184,7 @@ async function trainOnHost(
   const folders: LoadRequest['folders'] = [];
   const trainOn = async (loaded: LoadedTraining) => {
     const { host } = loaded;
-    host.takeIdleTime?.(); // Waits so far count as loading.
+    if (!loaded.isReloaded) host.takeIdleTime?.(); // Waits so far count as loading.
     const kernels = chooseVariant({ reproducible, check });
     const checkpoint = await maybeOpenCheckpoint(loaded, kernels);
     if (checkpoint !== undefined) {
@@ -194,7 +194,8 @@ async function trainOnHost(
       });
     }
     const fitResult = await fitAndEvaluate(loaded, job, checkpoint?.checkpointer).catch(
-      (thrown: unknown) => {
+      async (thrown: unknown) => {
+        if (loaded.isMoving?.()) await checkpoint?.suspend();
         // Advice on memory is based on all hosts of the job, even if rank 0 has trained alone.
         throw explainMemoryFailure(
           thrown,

@@ -1,5 +1,5 @@
 // Reads the data of a training in the form that its model needs.
-import { defaultPartitionCount, type World } from '../base/world.ts';
+import type { World } from '../base/world.ts';
 import { hasWrapperColumn } from '../data/cells/extended-json.ts';
 import { hasItemColumn } from '../data/cells/integer-tags.ts';
 import { createFileOnlySamples, type Dataset, type Samples } from '../engine/dataset/dataset.ts';
@@ -21,6 +21,7 @@ import { createSpillPolicy, createTestSpillPolicy } from './memory/training.ts';
 import { listValidationFiles } from './job-files.ts';
 import { explainOrigin } from '../models/core/origin.ts';
 import { addTimes } from './row-times.ts';
+import { countInitialPartitions } from './load-partitions.ts';
 
 export type Trainable = LooseModel &
   Pick<Model<Samples>, 'evaluate' | 'predict'> & {
@@ -71,7 +72,7 @@ function selectPairOptions(model: LooseModel, options: TrainJob['options']): Par
   };
 }
 
-type ReadRequest = {
+type ReadRequest = Pick<ReadContext, 'partitionRule'> & {
   readonly job: TrainJob;
   readonly hooks: JobHooks;
   readonly world: World;
@@ -95,14 +96,8 @@ export async function readTrainingData(
     host,
     hooks,
     world,
-    partitions:
-      job.partitions ??
-      defaultPartitionCount(
-        world,
-        model.prefersPartitionPerWorker && job.consistency !== 'bsp' && !job.checkpoint
-          ? 1
-          : model.partitions,
-      ),
+    partitions: countInitialPartitions({ job, model, world, hooks }),
+    partitionRule: request.partitionRule,
     input: keepNamedColumns(job.input, job),
     ...(isSplitByGroup && { group: apart.group, groupRole: 'split' as const }),
     ...tableOptions,

@@ -122,9 +122,9 @@ test('ratings: a host parses its share, and sends few ratings of a file that is 
   const paths = [put(getTestHost(), lines.join(''))];
   const hosts = await onAll(fakeWorlds(3, { threads: [1, 2, 1] }), async (fake) => {
     let sent = 0;
-    const allGather: typeof fake.allGather = (name, bytes) => {
+    const allGather: typeof fake.allGather = (name, bytes, options) => {
       sent += bytes.length;
-      return fake.allGather(name, bytes);
+      return fake.allGather(name, bytes, options);
     };
     const host = { ...withChunks(getTestHost(fake.rank), 45_000), world: { ...fake, allGather } };
     const { data, seen } = await loadPlainRatings(host, paths, { repeated: 'latest' });

@@ -1,6 +1,9 @@
 // The shuffle across hosts: every row arrives whole at the position that the permutation gives it.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { collective } from '../../src/base/collective.ts';
+import { sumBy } from '../../src/base/lists.ts';
+import { moveRows, type RowArray } from '../../src/data/shuffle/exchange.ts';
 import { limits } from '../../src/base/limits.ts';
 import type { Range } from '../../src/base/ranges.ts';
 import { denseBlock, sampleDefaults, type Samples } from '../../src/engine/dataset/dataset.ts';
@@ -127,9 +130,9 @@ test('shuffle: messages stay within the limit of a round', async () => {
   Object.assign(limits, { shuffleRoundBytes: 1024 });
   let longest = 0;
   const hosts = fakeWorlds(2).map((plain) => {
-    const allGather: typeof plain.allGather = (name, bytes) => {
+    const allGather: typeof plain.allGather = (name, bytes, options) => {
       longest = Math.max(longest, bytes.length);
-      return plain.allGather(name, bytes);
+      return plain.allGather(name, bytes, options);
     };
     const [arena, first] = [createArena(plain.rank), 500 * plain.rank];
     const data = placeSamples(arena, { rows: 1000, storage: 'f32' }, { first, last: first + 500 });
@@ -138,6 +141,40 @@ test('shuffle: messages stay within the limit of a round', async () => {
   });
   await Promise.all(hosts).finally(() => Object.assign(limits, { shuffleRoundBytes }));
   assert.ok(longest > 0 && longest <= 1024, `${longest} bytes`);
+});
+
+test('shuffle: a round has one message for each pair of hosts, and a budget for each host', async () => {
+  const [hosts, hostRows, rowBytes, budget] = [32, 1000, 8, 1600];
+  const { shuffleRoundBytes } = limits;
+  Object.assign(limits, { shuffleRoundBytes: budget });
+  let messages = 0;
+  const worlds = fakeWorlds(hosts, { onMessage: () => messages++ });
+  const permutation = createRowPermutation(hosts * hostRows, seed);
+  const rowEnds = worlds.map(({ rank }) => (rank + 1) * hostRows);
+  const moved = worlds.map(async (world) => {
+    const { rank } = world;
+    const rows = Float64Array.from({ length: hostRows }, (_, row) => rank * hostRows + row);
+    const expected = rows.map(permutation.findSource);
+    const arena = { u8: new Uint8Array(rows.buffer) } as Arena;
+    const view: RowArray = ({ first, last }) => [
+      { place: (first % hostRows) * rowBytes, bytes: (last - first) * rowBytes },
+    ];
+    await collective(world, 'shuffle', (plain) => {
+      const allToAll: typeof plain.allToAll = (sent) => {
+        assert.ok(sumBy(sent, ({ length }) => length) <= budget + rowBytes);
+        return plain.allToAll(sent);
+      };
+      const host = { arena, comm: { ...plain, allToAll }, rank, spill: undefined };
+      return moveRows({ ...host, rowEnds, permutation, rowBytes }, [
+        { source: view, destination: view },
+      ]);
+    });
+    assert.equal(rows, expected);
+  });
+  await Promise.all(moved).finally(() => Object.assign(limits, { shuffleRoundBytes }));
+  // Rounds are at least half full.
+  const rounds = messages / (hosts * (hosts - 1));
+  assert.ok(rounds <= (2 * hostRows * rowBytes) / budget, `${rounds} rounds`);
 });
 
 test('shuffle: each part has rows from all over the file, each row once', () => {

@@ -241,6 +241,7 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   'src/engine/transport/network.ts': ['src/jobs/job.ts'],
   'src/jobs/preview.ts': ['src/apps/cli/results/preview.ts'],
   'src/jobs/data-summary.ts': ['src/apps/cli/results/training.ts'],
+  'src/jobs/memory/budget.ts': ['src/apps/api/fit-rows.ts'],
   'src/jobs/memory/preload-tables.ts': ['src/apps/api/run.ts'],
   'src/jobs/leakage.ts': ['src/apps/api/fit-rows.ts'],
   'src/jobs/positive-class.ts': ['src/apps/api/fit-rows.ts'],

@@ -36,6 +36,7 @@ export class Lab {
   readonly variant: KernelVariant;
   readonly kernels: Kernels;
   readonly #memory = createMemory(FIRST + BYTES);
+  readonly buffer = this.#memory.buffer;
   readonly #bytes = Buffer.from(this.#memory.buffer, FIRST, BYTES);
   readonly #shadow = Buffer.from(guards);
   #outputs: { at: number; bytes: number }[] = [];

@@ -132,7 +132,7 @@ function shardLine(output: ShardOutput): string {
     case 'push': {
       const { to, clock, includes, answers, rows, final } = output;
       const tables = rows
-        .map(({ table, rows: set }) => ` table ${table}: ${set.toString()}`)
+        .map(({ table, rows: list }) => ` table ${table}: {${list.join(' ')}}`)
         .join('');
       const answered = answers.length > 0 ? ` answers=${list(answers)}` : '';
       const last = final ? ' final' : '';
@@ -153,7 +153,7 @@ function shardInput(words: Words): ShardInput {
     case 'drop':
       return { kind: words.verb, from, table, rows: words.rows() };
     case 'ask': {
-      const rows = words.has('all') ? 'all' : words.rows();
+      const rows = words.has('all') ? 'all' : Int32Array.from(words.numbers('rows'));
       const [id, minClock] = [words.number('id'), words.number('required')];
       return { kind: 'ask', from, table, rows, id, minClock };
     }

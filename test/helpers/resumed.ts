@@ -18,7 +18,11 @@ import { trainable } from './registry.ts';
 type Makes = Parameters<typeof trainJob>[1]['makeHost'];
 
 /** Where a training runs: a host with that many threads, or several simulated ones. */
-export type TrainingSite = { readonly threads: readonly number[]; readonly makeHost?: Makes };
+export type TrainingSite = {
+  readonly threads: readonly number[];
+  readonly shares?: readonly number[];
+  readonly makeHost?: Makes;
+};
 
 /** A state, and of which run of its job it is. */
 export type TakenCheckpoint = {
@@ -71,7 +75,7 @@ export function parseTrainJob(line: string): TrainJob {
 /** Trains on a host, or on several simulated ones. */
 export async function trainOnSite(
   job: TrainJob,
-  { threads, makeHost = createInlineHost }: TrainingSite,
+  { threads, shares, makeHost = createInlineHost }: TrainingSite,
   hooksOf: (rank: number) => Partial<JobHooks>,
 ): Promise<TrainDone> {
   const { signal } = new AbortController();
@@ -86,6 +90,7 @@ export async function trainOnSite(
         makeHost: host === undefined ? makeHost : () => host,
         ...hooksOf(rank),
       },
+      host && shares && { ...host.world, shares },
     ),
   );
   const [done] = await awaitAllHosts(jobs);

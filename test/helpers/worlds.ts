@@ -1,12 +1,13 @@
 // Several hosts inside one process: each runs the same code with its own world, and gathered values are passed
 // directly.
 import { closeSync, openSync, readSync } from 'node:fs';
-import type { World } from '../../src/base/world.ts';
+import { selectMessage, type World } from '../../src/base/world.ts';
 
 type Meeting = {
   readonly name: string;
-  readonly bytes: Uint8Array[];
-  readonly resolve: ((all: readonly Uint8Array[]) => void)[];
+  /** By sender, then by receiver. */
+  readonly bytes: Uint8Array[][];
+  readonly resolve: (() => void)[];
 };
 
 export type WorldsOptions = {
@@ -14,6 +15,7 @@ export type WorldsOptions = {
   readonly threads?: readonly number[];
   /** Path on rank 0 of a file that other hosts borrow. */
   readonly remote?: (path: string) => string;
+  readonly onMessage?: (from: number, to: number, bytes: number) => void;
   /** Told of every read of a remote file. */
   readonly onRead?: (path: string, from: number, bytes: number) => void;
 };
@@ -29,7 +31,7 @@ export function fakeWorlds(size: number, options: WorldsOptions = {}): World[] {
       rank,
       size,
       threads,
-      allGather(name, bytes) {
+      allGather(name, bytes, gatherOptions) {
         const call = calls++;
         const meeting = meetings.get(call) ?? { name, bytes: [], resolve: [] };
         meetings.set(call, meeting);
@@ -37,12 +39,17 @@ export function fakeWorlds(size: number, options: WorldsOptions = {}): World[] {
         if (meeting.name !== name) {
           throw new Error(`host ${rank} gathers "${name}" where others gather "${meeting.name}"`);
         }
-        all[rank] = bytes.slice();
+        all[rank] = threads.map((_, to) => selectMessage(bytes, to, gatherOptions).slice());
+        if ((gatherOptions?.from ?? rank) === rank) {
+          all[rank].forEach(
+            ({ length }, to) => to !== rank && options.onMessage?.(rank, to, length),
+          );
+        }
         return new Promise((done) => {
-          resolve.push(done);
+          resolve.push(() => done(all.map((messages) => messages[rank]!)));
           if (resolve.length < size) return;
           meetings.delete(call);
-          for (const each of resolve) each(all.map((copy) => copy.slice()));
+          for (const each of resolve) each();
         });
       },
       // oxlint-disable-next-line typescript/require-await -- throws as a promise does

@@ -1,14 +1,62 @@
 // A state of --checkpoint serves the training that it was saved for: the same options, and files of the same content.
+import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { diffIdentities, computeIdentity } from '../../src/jobs/checkpoint/identity.ts';
+import type { RemoteFiles } from '../../src/base/files/address.ts';
+import { singleHostWorld } from '../../src/base/world.ts';
+import { diffIdentities, prepareIdentity } from '../../src/jobs/checkpoint/identity.ts';
 import { withFolder } from '../helpers/command.ts';
 import { parseTrainJob } from '../helpers/resumed.ts';
+import { fakeWorlds } from '../helpers/worlds.ts';
 
-const identify = (line: string) =>
-  computeIdentity(parseTrainJob(line), 'plain', { signal: new AbortController().signal });
+const { signal } = new AbortController();
+const prepare = (line: string, world = singleHostWorld(1), remote: RemoteFiles = new Map()) =>
+  prepareIdentity(parseTrainJob(line), { world, kernels: 'plain' }, { signal, remote });
+const identify = async (line: string) => (await prepare(line))();
+
+const MiB = 2 ** 20;
+
+test('identity: each host hashes its share, and any hosts get the same hash', () =>
+  withFolder(async (folder) => {
+    const [path, bytes] = [join(folder, 'data.csv'), Buffer.alloc(8 * MiB, '1,23\n')];
+    writeFileSync(path, bytes);
+    const read: number[][] = [];
+    const identifyOn = async (threads: readonly number[], lacking = -1) => {
+      const hosts = fakeWorlds(threads.length, { threads }).map((world) => {
+        const fetchRange = (...range: number[]) =>
+          Promise.resolve(void (read[world.rank] = range.map((at) => at / MiB)));
+        const place = world.rank === lacking ? join(folder, 'absent') : path;
+        const file = { place, bytes: bytes.length, fetchRange, file: undefined as never };
+        return prepare(`kmeans ${path}`, world, new Map([[path, file]]));
+      });
+      return (await Promise.all(hosts))[0]!();
+    };
+    const single = await identify(`kmeans ${path}`);
+    assert.equal(await identifyOn([1, 2, 1]), single);
+    assert.is(read.join(' '), '0,2 2,6 6,8');
+    assert.equal(await identifyOn(new Array<number>(11).fill(1), 4), single);
+    assert.equal(await identifyOn([1, 1], 1), single);
+    const rotated = Buffer.concat([bytes.subarray(MiB), bytes.subarray(0, MiB)]);
+    for (const changed of [rotated, Buffer.from(bytes).fill('7', bytes.length - 1)]) {
+      writeFileSync(path, changed);
+      assert.equal(diffIdentities(single, await identifyOn([1, 1, 1])), ['the data has changed']);
+    }
+  }));
+
+test('identity: a state with the SHA-256 of whole files is still checked against the data', () =>
+  withFolder(async (folder) => {
+    const path = join(folder, 'data.csv');
+    writeFileSync(path, '1,2\n');
+    const data = [{ bytes: 4, sha256: createHash('sha256').update('1,2\n').digest('hex') }];
+    const saved = { ...(await identify(`kmeans ${path}`)), data };
+    const compare = async () =>
+      diffIdentities(saved, await (await prepare(`kmeans ${path}`))(saved));
+    assert.equal(await compare(), []);
+    writeFileSync(path, '1,3\n');
+    assert.equal(await compare(), ['the data has changed']);
+  }));
 
 test('identity: files that options name count by their content, wherever they lie', () =>
   withFolder(async (folder) => {

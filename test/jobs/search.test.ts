@@ -1,5 +1,5 @@
 // `train --search` and `train({ search })`: the winner, and that threads and hosts do not change it.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { formatSearch } from '../../src/apps/cli/results/search.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { close, train, type JobEvent, type SystemError } from '../../src/index.ts';
+import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-search-'));
@@ -85,6 +86,31 @@ test('search: the same results on one thread, on two, and on two hosts', async (
   }
 });
 
+test('search: an interrupted search resumes from its checkpoint, which no other search may use', async () => {
+  const state = join(folder, 'state');
+  const line = `${boosting} --search depth=1,2,3,4 --search-folds 2`;
+  let runs = 0;
+  const runUntil = (command: string, runsMax = Infinity) => {
+    runs = 0;
+    const makeHost: typeof createInlineHost = (options) => {
+      const host = createInlineHost(options);
+      const fail = () => Promise.reject(new Error('interrupted'));
+      return { ...host, run: (...args) => (++runs > runsMax ? fail() : host.run(...args)) };
+    };
+    return trainOnSite(parseTrainJob(command), { threads: [1], makeHost }, () => ({}));
+  };
+  const expected = await runUntil(line);
+  const allRuns = runs;
+  const saved = `${line} --checkpoint ${state}`;
+  assert.match(await runUntil(saved, 0.75 * allRuns).then(String, String), /interrupted/);
+  const other = await runUntil(saved.replace('3,4', '3,5')).then(String, String);
+  assert.match(other, /from a different training run: --depth was/);
+  const { search, modelHash } = await runUntil(saved);
+  assert.equal([search, modelHash], [expected.search, expected.modelHash]);
+  assert.ok(runs < allRuns / 2, `${runs} of ${allRuns} runs`);
+  assert.not.ok(existsSync(state));
+});
+
 test('search: a candidate that diverges does not end the search', async () => {
   const { search } = await train({
     model: 'dnn',
@@ -121,8 +147,7 @@ test('search: wrong spaces and combinations are refused', async () => {
     '--search-trials 3': /--search-trials needs --search/,
     '--search depth=1,2 --search-by rmse': /--search-by must be one of accuracy/,
     '--search loss=squared,huber': /read it differently/,
-    [`--search depth=1,2 --checkpoint ${join(folder, 'state')}`]:
-      /cannot be combined with --checkpoint/,
+    [`--search depth=1,2 --record ${join(folder, 'record')}`]: /cannot be combined with --record/,
   };
   for (const [options, message] of Object.entries(cases)) {
     const refuse = async () => run(`${boosting} ${options}`);

@@ -22,7 +22,7 @@ import {
   withStates,
 } from '../../src/jobs/checkpoint/storage.ts';
 import {
-  verifyStateFiles,
+  withSharedVerification,
   readStateFiles,
   writeStateFiles,
 } from '../../src/jobs/checkpoint/state-files.ts';
@@ -108,12 +108,21 @@ async function saveFrom(
   );
 }
 
-const readFolderStates = (directory: string, said: string[] = []) =>
-  readStates(directory, {
-    onSkip: (text) => void said.push(text),
-    check: async ({ files = [], folder }) => verifyStateFiles({ folder, files }),
-    replace: () => Promise.resolve(false),
-  });
+/** Reads the states as three hosts, which verify the part files together. */
+async function readFolderStates(directory: string, said: string[] = []) {
+  const hosts = fakeWorlds(3).map((world) =>
+    collective(world, 'states', (comm) =>
+      withSharedVerification(world, comm, (verify) =>
+        readStates(directory, {
+          onSkip: (text) => void said.push(text),
+          check: async ({ files = [], folder }) => verify({ folder, files }),
+          replace: () => Promise.resolve(false),
+        }),
+      ),
+    ),
+  );
+  return (await Promise.all(hosts))[0]!;
+}
 
 /** Reads all parts as hosts that have other rows of them. */
 async function checkValues({ folder, files = [], kept }: SavedState, worlds: readonly World[]) {

@@ -3,7 +3,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { limits } from '../../src/base/limits.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { withFolder } from '../helpers/command.ts';
 import { trainWithCheckpoints } from '../helpers/large-states.ts';
@@ -12,9 +11,6 @@ import { runLine } from '../helpers/run-line.ts';
 import { smallData } from '../helpers/small-data.ts';
 
 const { texts, broad } = smallData('test-report');
-
-// Each host sends several messages, and computes most of them only when it is its turn.
-Object.assign(limits, { streamedBytes: 100, streamedAheadBytes: 150 });
 
 function writeTables(folder: string): void {
   const prng = createPrng(5);

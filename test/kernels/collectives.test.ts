@@ -43,4 +43,22 @@ onEveryBuild('words_pack keeps the nonzero words, and words_unpack restores them
   }
 });
 
+onEveryBuild('integers_pack narrows whole blocks, and integers_unpack restores them', (lab) => {
+  // prettier-ignore
+  const widths = [[127, 1], [-128, 1], [128, 2], [-32_768, 2], [32_768, 3], [-(2 ** 23) - 1, 4], [-(2 ** 31), 4]] as const;
+  for (const n of lengths) {
+    for (const [largest, width] of widths) {
+      lab.reset();
+      const words = Int32Array.from({ length: n }, (_, i) => (i % 16 === n % 16 ? largest : i - 9));
+      const blocks = Math.ceil(n / 16);
+      const [packed, restored] = [lab.output(4 * n + blocks), lab.output(4 * n)];
+      const bytes = lab.kernels.integers_pack(n, lab.input(words, 4), packed);
+      assert.is(bytes, blocks + width * n + (4 - width) * (n % 16));
+      lab.kernels.integers_unpack(n, packed, restored);
+      lab.check(`${n} words up to ${largest}`);
+      same(lab.i32(restored, n), words, `${n} words up to ${largest}`);
+    }
+  }
+});
+
 test.run();

@@ -6,14 +6,15 @@ import { countOverlap } from '../../src/models/core/duplicate-rows.ts';
 const createRows = (keys: readonly number[], labels = keys.map(() => 0)) => ({
   keys: Float64Array.from(keys),
   labels,
+  rows: keys.length,
 });
 
 test('a row is compared with the first training row of its key, also when keys share a slot', () => {
   const [a, b, c, absent] = [15, 31, 47, 63];
   const train = createRows([a, b, a, c, a, 0], [1, 0, 0, 1, 0, 1]);
   const overlap = countOverlap(createRows([a, b, c, absent], [1, 1, 1, 1]), train);
-  assert.equal(overlap, { copies: { same: 2, other: 1 }, byChance: 2 });
-  assert.is(countOverlap(createRows([a]), createRows([])).copies.same, 0);
+  assert.equal(overlap, { same: 2, other: 1, duplicated: 3 });
+  assert.is(countOverlap(createRows([a]), createRows([])).same, 0);
 });
 
 test.run();

@@ -83,6 +83,15 @@ test('fm: under bsp, threads, hosts and sharding change neither the model nor it
   }
 });
 
+test('fm: a sharded table has as many mini-batches per clock as its cache holds', async () => {
+  const options = '--passes 1 --batch-size 40 --audit --cache-rows';
+  const [small, large] = [
+    await train(`${options} 50`, [1, 1]),
+    await train(`${options} 60`, [1, 1]),
+  ];
+  assert.equal([small.clocks, large.clocks], [200, 67]);
+});
+
 test('fm: large data is shuffled only if it is sorted, here by a feature', async () => {
   const random = upTo(2 ** 16).map(drawClick);
   const sorted = random.toSorted((a, b) => a.indices[0]! - b.indices[0]!);

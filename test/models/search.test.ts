@@ -1,9 +1,8 @@
 // The search loop and its spaces, with trials that are plain functions.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { singleHostWorld } from '../../src/base/world.ts';
 import { listSearchCandidates, resolveSpace, type Space } from '../../src/models/search/space.ts';
-import { tune, type Tuning } from '../../src/models/search/tune.ts';
+import { tune, type SearchState, type Tuning } from '../../src/models/search/tune.ts';
 
 const draw = (space: Space, trials: number, seed = 1) =>
   listSearchCandidates(
@@ -41,7 +40,7 @@ test('search space: no candidate is drawn twice; invalid ranges are refused', ()
 });
 
 const sizes = [5, 1, 8, 3, 7, 2, 6, 4];
-const tuning = { space: { size: sizes }, byOption: 'by', folds: 4, world: singleHostWorld(1) };
+const tuning = { space: { size: sizes }, byOption: 'by', folds: 4 };
 const search = (changes: Partial<Tuning<number>> & Pick<Tuning<number>, 'runTrial'>) =>
   tune(sizes, { ...tuning, method: 'grid', lanes: 1, ...changes });
 
@@ -91,6 +90,27 @@ test('search: after the budget no trial starts, and an unfinished candidate cann
   };
   const found = await search({ budgetSeconds: 6, runTrial }).finally(() => (performance.now = now));
   assert.equal([found.params, ...found.results.map(({ folds }) => folds.length)], [5, 4, 2]);
+});
+
+test('search: it resumes after any trial without repeating one, and keeps the time spent', async () => {
+  for (const method of ['grid', 'halving'] as const) {
+    const states: SearchState[] = [];
+    let trials = 0;
+    const runTrial = (size: number, fold: number) => {
+      trials += 1;
+      return Promise.resolve(size === 2 ? 'diverged' : { rmse: size + fold });
+    };
+    const onState = (state: SearchState) => void states.push(structuredClone(state));
+    const expected = await search({ method, runTrial, onState });
+    for (const [index, resume] of states.entries()) {
+      trials = 0;
+      assert.equal(await search({ method, runTrial, resume }), expected);
+      assert.is(trials, states.length - index - 1);
+    }
+    const resume = { ...states[7]!, elapsedMs: 60_000 };
+    assert.is((await search({ method, runTrial, resume, budgetSeconds: 60 })).params, 1);
+    assert.is(trials, 0);
+  }
 });
 
 test.run();

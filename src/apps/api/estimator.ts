@@ -41,7 +41,7 @@ export type FitOptions = {
   readonly warmStart?: FittedModel;
   /** Overrides the inferred column types, and selects the feature columns. */
   readonly table?: TableOptions;
-  /** Memory limit in bytes for a table and the training on it. Rows that do not fit are read from disk. Default: 80% of the machine's. */
+  /** Memory limit in bytes for the data and the training on it. Rows that do not fit are read from disk. Default: 80% of the machine's. */
   readonly memory?: number;
   /**
    * Copies input arrays before a call returns, so that you can reuse them at once. With `false`, `fit` and the model's

@@ -1,5 +1,6 @@
 // Fits models to rows: the common part of all classes.
 import { resolveDataDefaults, shouldStandardize } from '../../jobs/data-defaults.ts';
+import { countFreeBytes } from '../../jobs/memory/budget.ts';
 import { findLeakageWarnings } from '../../jobs/leakage.ts';
 import { importSpillRules, withRowReader } from '../../jobs/input.ts';
 import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
@@ -130,7 +131,10 @@ async function fitModel(
   const hasThreshold = (spec.threshold ?? spec.costs) !== undefined;
   const findThreshold = hasThreshold && prepareThreshold(rowSession, { model, request }, spec);
   const recorded = recordHistory(rowSession);
-  const outcome = await model.train(recorded.session, request);
+  const outcome = await model.train(
+    { ...recorded.session, countFreeBytes: () => countFreeBytes(host, fit) },
+    request,
+  );
   const scored = { ...outcome, metrics: { ...outcome.metrics, ...metrics } };
   const fitted = extractFitted(session, scored, { fit, options, read });
   const { history } = recorded;

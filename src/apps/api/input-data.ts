@@ -3,21 +3,29 @@
 //   a table, in any form ─▶ typed batches, begun at once ─┐ table-input.ts
 //   rows of numbers ──────────────────────────────────────┤ matrix-input.ts
 //                                              job start  └─▶ Samples in the arena
+import { limits } from '../../base/limits.ts';
 import { importSpillRules } from '../../jobs/input.ts';
 import type { Session } from '../../models/core/model.ts';
 import { runOnSharedHost } from './estimator.ts';
 import type { InputData, InputOptions, LoadedInput, Reload } from './input-types.ts';
-import { loadMatrix, prepareMatrix, watchInput, type MatrixInput } from './matrix-input.ts';
+import {
+  isSmall,
+  loadMatrix,
+  prepareMatrix,
+  watchInput,
+  type MatrixInput,
+} from './matrix-input.ts';
 import { stageMatrix } from './matrix-copy.ts';
 import {
   copyMatrix,
   countMatrixRows,
+  countStoredNumbers,
   type FlatMatrix,
   type SparseMatrix,
   type Numbers,
 } from './matrix.ts';
 import { isMatrix } from './rows.ts';
-import { checkRowLimit, collectInput, loadCollected, type Call } from './table-input.ts';
+import { checkRowLimit, collectInput, hasDisk, loadCollected, type Call } from './table-input.ts';
 import type { CollectedTable } from './tables/collect.ts';
 import { finishMatrix } from './apply-row-values.ts';
 import { canCaptureInHost, captureInput } from './capture-input.ts';
@@ -41,6 +49,15 @@ export async function loadInput(
   return loadCollected(session, table, inputOptions).finally(() => table.close());
 }
 
+/** Runs `body`, and then removes the spill file of the loaded rows, if they have one. */
+async function withLoaded<T>(session: Session, { data }: LoadedInput, body: () => Promise<T>) {
+  if (data.spill === undefined) return body();
+  return (await importSpillRules()).withSpillCleanup(data, session.warn, body);
+}
+
+/** A matrix of up to this share of the memory is captured in the host. A larger one is likely to spill. */
+const stagedShare = 0.75;
+
 function withMatrixOnHost<T>(
   { job, options }: Call,
   input: InputData,
@@ -48,26 +65,34 @@ function withMatrixOnHost<T>(
   body: Body<T>,
 ) {
   const X = input.X as Numbers;
+  const capacity = Math.min(options.memory ?? Infinity, limits.memoryBytes);
   // A job that starts at once captures this matrix in its host.
-  let isUncaptured = canCaptureInHost(X, options);
+  let isUncaptured =
+    canCaptureInHost(X, options) && 4 * countStoredNumbers(X) <= stagedShare * capacity;
   let matrix: MatrixInput | undefined = prepareMatrix(
     isUncaptured ? { ...captureInput({ ...input, X: [] }), X } : captureInput(input, options),
     inputOptions,
   );
   if (job === 'fit') checkRowLimit(countMatrixRows(matrix.X));
+  const { createSpillPolicy: _policy, ...inMemory } = inputOptions;
+  // Rows of weight 0 are dropped in memory.
+  const isWeighted = (input.values?.weights ?? inputOptions.rowColumns?.['weights']) !== undefined;
+  const maySpill = hasDisk() && !isWeighted && (options.memory !== undefined || !isSmall(matrix));
   const checkUnchanged = options.copy === false ? watchInput(matrix) : undefined;
   const result = runOnSharedHost(job, options, undefined, async ({ arena }, session) => {
     if (isUncaptured)
       matrix = { ...matrix!, ...stageMatrix(arena, matrix!.X as FlatMatrix | SparseMatrix) };
     isUncaptured = false;
-    const loaded = await loadMatrix(session, matrix!, inputOptions);
+    const loaded = await loadMatrix(session, matrix!, maySpill ? inputOptions : inMemory);
     // Training may take hours, and needs the memory of the copy.
     matrix = undefined;
-    checkUnchanged?.();
-    return body(
-      session,
-      await finishMatrix(session, loaded, { ...inputOptions, values: input.values }),
-    );
+    return withLoaded(session, loaded, async () => {
+      checkUnchanged?.();
+      return body(
+        session,
+        await finishMatrix(session, loaded, { ...inputOptions, values: input.values }),
+      );
+    });
   });
   if (isUncaptured) matrix = { ...matrix, X: copyMatrix(matrix.X) };
   isUncaptured = false;
@@ -90,9 +115,7 @@ function withTableOnHost<T>(
     const reload: Reload = (changes) =>
       loadCollected(session, collected, { ...inMemory, ...changes });
     reload.release = () => collected.close();
-    if (loaded.data.spill === undefined) return body(session, loaded, reload);
-    const { withSpillCleanup } = await importSpillRules();
-    return withSpillCleanup(loaded.data, session.warn, () => body(session, loaded, reload));
+    return withLoaded(session, loaded, () => body(session, loaded, reload));
   });
 }
 

@@ -26,7 +26,7 @@ export type InputOptions = RowsOptions & {
   readonly label?: string;
   /** Read the label column if the rows have it, although rows without a label are kept. */
   readonly keepsLabels?: boolean;
-  /** Decides whether the rows of a table stay in memory. Without it they do. */
+  /** Decides whether the rows stay in memory. Without it they do. */
   readonly createSpillPolicy?: (session: Session) => Promise<SamplesOptions['spillPolicy']>;
 };
 

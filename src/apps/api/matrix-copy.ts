@@ -18,7 +18,7 @@ import {
   type SparseMatrix,
 } from './matrix.ts';
 
-export type CopyPlan = {
+type CopyPlan = {
   /** The rows to copy, ascending; undefined for all. The others are only checked. */
   readonly kept: Int32Array | undefined;
   readonly offsets: readonly ColumnOffset[];
@@ -26,6 +26,14 @@ export type CopyPlan = {
   readonly allowsNaN: boolean;
   /** The address for the rows, if X comes from `stageMatrix`. */
   readonly reserved?: number | undefined;
+  /** Set if X is a block of a larger matrix. */
+  readonly whole?: { readonly firstRow: number; readonly columns: number };
+};
+
+export type MatrixPlan = CopyPlan & {
+  /** For each row that is kept, its class index (−1 for no label) or the number to predict. */
+  readonly targets: Int32Array | Float64Array;
+  readonly classes: readonly string[];
 };
 
 /** Values from this size on round to an infinite 32-bit float. */
@@ -89,7 +97,8 @@ export const stageMatrix = (arena: Arena, X: FlatMatrix | SparseMatrix) =>
 function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan) {
   const { arena, kernels } = host;
   const { kept, offsets, reserved, allowsNaN } = plan;
-  const [rows, columns] = [countMatrixRows(X), countMatrixColumns(X)];
+  const rows = countMatrixRows(X);
+  const { firstRow = 0, columns = countMatrixColumns(X) } = plan.whole ?? {};
   const stride = align(columns, 4);
   // A row that is left out is overwritten by the next one, so the last needs room too.
   const x = reserved ?? arena.allocate((kept === undefined ? rows : kept.length + 1) * stride * 4);
@@ -111,13 +120,16 @@ function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan)
     for (let row = first; row < last; row++) {
       const values = flat ?? (X as Matrix)[row]!;
       if (flat === undefined && values?.length !== columns) {
-        throw configError(`row ${row} of X must have ${columns} numbers`, values?.length);
+        throw configError(
+          `row ${firstRow + row} of X must have ${columns} numbers`,
+          values?.length,
+        );
       }
       const from = flat === undefined ? 0 : row * columns;
       const to = x / 4 + copied * stride;
       for (let j = 0; j < columns; j++) {
         const value = values[from + j];
-        if (!fitsFloat32(value, allowsNaN)) throw invalidNumberError(row, j, value);
+        if (!fitsFloat32(value, allowsNaN)) throw invalidNumberError(firstRow + row, j, value);
         f32[to + j] = value;
       }
       for (let j = columns; j < stride; j++) f32[to + j] = 0;
@@ -126,10 +138,10 @@ function* copyDense(host: KernelContext, X: Matrix | FlatMatrix, plan: CopyPlan)
     }
   });
   arena.release(mark);
-  return { storage: 'f32' as const, stride, nonzeros: 0, block: { x } };
+  return { nonzeros: 0, x };
 }
 
-function checkSparseRow(
+export function checkSparseRow(
   { columns, rowStart, index, value }: SparseMatrix,
   row: number,
   allowsNaN: boolean,
@@ -210,7 +222,7 @@ function* copySparse(host: KernelContext, X: SparseMatrix, plan: CopyPlan) {
       i32[block.rowStart / 4 + copied] = nonzeros;
     }
   });
-  return { storage: 'csr' as const, stride: 0, nonzeros, block };
+  return { nonzeros, ...block };
 }
 
 /** Copies labels into the arena: class indices as i32, and numbers as f32 and, in `exact`, as f64. */
@@ -226,45 +238,38 @@ export function* copyLabels(arena: Arena, labels: Int32Array | Float64Array) {
   return { target, ...(exact !== undefined && { exact }) };
 }
 
-/**
- * Copies X into the arena. `targets`: for each row that is kept, its class index (−1 for no label) or the number to
- * predict. @throws ERR_CONFIG for a value that is no finite number
- */
-export function* copyMatrixToArena(
-  host: KernelContext,
+/** The data set that X becomes, without its blocks. `nonzeros` is an upper bound. */
+export function describeMatrix(
   X: Numbers,
-  plan: CopyPlan & {
-    readonly targets: Int32Array | Float64Array;
-    readonly classes: readonly string[];
-  },
-): Steps<Samples> {
-  const { targets, classes, offsets } = plan;
-  const rows = targets.length;
-  const labels = yield* copyLabels(host.arena, targets);
-  const { block, ...shape } = isSparse(X)
-    ? yield* copySparse(host, X, plan)
-    : yield* copyDense(host, X, plan);
-  const empty: SampleBlock = {
-    rows,
-    nonzeros: shape.nonzeros,
-    ...labels,
-    x: 0,
-    rowStart: 0,
-    index: 0,
-    value: 0,
-  };
+  { targets, classes, offsets, whole }: MatrixPlan,
+): Omit<Samples, 'blocks'> {
+  const [rows, columns] = [targets.length, whole?.columns ?? countMatrixColumns(X)];
   return {
     kind: 'samples',
     labels: targets instanceof Float64Array ? 'number' : 'class',
     classes,
     rows,
-    columns: countMatrixColumns(X),
+    columns,
     scale: 1,
     base: 0,
     first: 0,
-    ...shape,
+    ...(isSparse(X)
+      ? { storage: 'csr', stride: 0, nonzeros: X.index.length + rows * offsets.length }
+      : { storage: 'f32', stride: align(columns, 4), nonzeros: 0 }),
     columnNames: [],
-    blocks: [{ ...empty, ...block }],
     ...(offsets.length > 0 && { columnOffsets: offsets }),
   };
+}
+
+/** Copies X into the arena: first its labels, and its values last. @throws ERR_CONFIG for a value that is no finite number */
+export function* copyMatrixToArena(
+  host: KernelContext,
+  X: Numbers,
+  plan: MatrixPlan,
+): Steps<Samples> {
+  const shape = describeMatrix(X, plan);
+  const labels = yield* copyLabels(host.arena, plan.targets);
+  const values = isSparse(X) ? yield* copySparse(host, X, plan) : yield* copyDense(host, X, plan);
+  const block = { rows: shape.rows, x: 0, rowStart: 0, index: 0, value: 0, ...labels, ...values };
+  return { ...shape, nonzeros: block.nonzeros, blocks: [block] };
 }

@@ -1,12 +1,13 @@
 // Loads rows of numbers and their labels into a host. Small inputs are copied at once, large ones in time slices.
-import type { Steps } from '../../base/steps.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { configError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { Target } from '../../engine/dataset/dataset.ts';
+import type { Samples, Target } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../../models/core/model.ts';
 import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
 import type { Labels } from './labels.ts';
-import { copyLabels, copyMatrixToArena } from './matrix-copy.ts';
+import { copyLabels, copyMatrixToArena, type MatrixPlan } from './matrix-copy.ts';
 import { findLabelledRows, labelCost, scanLabels, selectTargets } from './matrix-labels.ts';
 import { chooseOffsets } from './matrix-offsets.ts';
 import {
@@ -19,7 +20,6 @@ import {
   type Numbers,
 } from './matrix.ts';
 import { watchArrays } from './caller-arrays.ts';
-import { runSteps } from './slices.ts';
 import { checkRowCount } from './row-values.ts';
 
 export type MatrixInput = {
@@ -58,7 +58,7 @@ export function prepareMatrix(
 }
 
 /** True if an input can be copied without a noticeable pause. */
-const isSmall = ({ X, lists }: MatrixInput): boolean =>
+export const isSmall = ({ X, lists }: MatrixInput): boolean =>
   countStoredNumbers(X) + countMatrixRows(X) * labelCost * (1 + lists.length) <=
   limits.capturedNumbers;
 
@@ -66,11 +66,8 @@ const isSmall = ({ X, lists }: MatrixInput): boolean =>
 export const watchInput = ({ X, lists }: MatrixInput): (() => void) =>
   watchArrays([isFlat(X) ? X.data : isSparse(X) ? X.value : X, ...lists.map(([, list]) => list)]);
 
-function* copyLabelledMatrix(
-  host: Session['host'],
-  input: MatrixInput,
-  options: InputOptions,
-): Steps<LoadedInput> {
+/** Reads the labels, and chooses the rows and column offsets. */
+function* planMatrix(input: MatrixInput, options: InputOptions) {
   const { X, lists, isMultiTarget, reserved } = input;
   const kind = options.labels === 'number' ? 'number' : 'class';
   const scanned = [];
@@ -89,14 +86,28 @@ function* copyLabelledMatrix(
   const targets =
     single?.targets ?? (isNumber ? new Float64Array(rows) : new Int32Array(rows).fill(-1));
   const names = isNumber ? [] : classes.map(String);
-  const data = yield* copyMatrixToArena(host, X, {
+  const plan: MatrixPlan = {
     kept,
     offsets,
     reserved,
     allowsNaN: options.coded === true,
     targets,
     classes: names,
-  });
+  };
+  return { plan, read, kind, all, single, classes, unknownClasses } as const;
+}
+
+type Planned = ReturnType<typeof planMatrix> extends Steps<infer T> ? T : never;
+
+/** Copies the rows, unless they are `spilled` already, and the labels of several targets. */
+function* copyLabelledMatrix(
+  host: Session['host'],
+  { X, lists, isMultiTarget }: MatrixInput,
+  planned: Planned & { readonly spilled?: Samples | undefined },
+): Steps<LoadedInput> {
+  const { plan, read, kind, all, single, classes, unknownClasses, spilled } = planned;
+  const { kept } = plan;
+  const data = spilled ?? (yield* copyMatrixToArena(host, X, plan));
   if (!isMultiTarget) {
     const labelling =
       single === undefined ? { unlabelled: true as const } : unknownClasses && { unknownClasses };
@@ -124,14 +135,30 @@ function* copyLabelledMatrix(
   };
 }
 
-/** Copies an input into the session's host; synchronously if it is small. @throws ERR_CONFIG, ERR_ABORTED */
-export function loadMatrix(
-  { host, signal }: Session,
+/**
+ * Copies an input into the session's host; synchronously if it is small and has no spill policy.
+ * @throws ERR_CONFIG, ERR_LIMIT, ERR_ABORTED
+ */
+export async function loadMatrix(
+  session: Session,
   input: MatrixInput,
   options: InputOptions,
 ): Promise<LoadedInput> {
-  return runSteps(copyLabelledMatrix(host, input, options), {
-    atOnce: isSmall(input),
-    signal,
-  });
+  const { host, signal } = session;
+  const planning = planMatrix(input, options);
+  if (isSmall(input) && options.createSpillPolicy === undefined) {
+    return runToCompletion(copyLabelledMatrix(host, input, runToCompletion(planning)));
+  }
+  const planned = await runCooperatively(planning, signal);
+  const policy = await options.createSpillPolicy?.(session);
+  let spilled: Samples | undefined;
+  if (policy !== undefined && 4 * countStoredNumbers(input.X) >= policy.minBytes) {
+    const { spillMatrix } = await import('./matrix-spill.ts');
+    spilled = await spillMatrix(session, input.X, { ...planned.plan, policy });
+  }
+  // After a spill only labels are left to copy, and an abort would leak the file.
+  return runCooperatively(
+    copyLabelledMatrix(host, input, { ...planned, spilled }),
+    spilled ? undefined : signal,
+  );
 }

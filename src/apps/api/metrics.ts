@@ -50,7 +50,7 @@ export type RankingMetricOptions = ClassMetricOptions & {
 };
 
 function reportClasses(rows: PredictedRows): ClassReport {
-  const evaluator = createClassEvaluator(rows, rows.truth, 0);
+  const evaluator = createClassEvaluator(rows, rows.truth, { maxBytes: 0 });
   evaluator.add(rows, 0);
   return runToCompletion(evaluator.end()).report;
 }

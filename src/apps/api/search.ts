@@ -3,7 +3,6 @@
 import { configError } from '../../base/errors.ts';
 import { parseBudget } from '../../base/seconds.ts';
 import { checkThreads, defaultThreads } from '../../base/threads.ts';
-import { singleHostWorld } from '../../base/world.ts';
 import {
   listSearchCandidates,
   resolveSpace,
@@ -192,7 +191,6 @@ async function searchRows<Params, Fitted>(
     by,
     byOption: scoring === undefined ? 'by' : 'scoring',
     folds: folds.splits.length,
-    world: singleHostWorld(lanes),
     lanes,
     async runTrial(params, fold) {
       if (selected[fold] === undefined) {

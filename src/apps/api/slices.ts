@@ -3,7 +3,6 @@ import { setImmediate } from 'node:timers/promises';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
-import { runToCompletion, type Steps } from '../../base/steps.ts';
 
 /** Number of steps between two checks of the elapsed time. */
 const STEPS = 16;
@@ -26,14 +25,6 @@ export function forEachCooperatively(
     }
   }
   return syncCount === count ? undefined : runCooperatively(remaining(), undefined);
-}
-
-/** Runs all steps: before it returns if `atOnce`, and else in slices. */
-export async function runSteps<T>(
-  steps: Steps<T>,
-  { atOnce, signal }: { readonly atOnce: boolean; readonly signal: AbortSignal | undefined },
-): Promise<T> {
-  return atOnce ? runToCompletion(steps) : runCooperatively(steps, signal);
 }
 
 /** The result of a step that is usually synchronous: a promise only if the caller must wait. */

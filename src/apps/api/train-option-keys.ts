@@ -44,6 +44,7 @@ const clusterKeys: OptionKeys<ClusterOptions> = {
   joinTimeout: true,
   linkRate: true,
   sendEarly: true,
+  rebalance: true,
   sendOrder: true,
   deltaEncoding: true,
 };

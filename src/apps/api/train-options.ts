@@ -85,6 +85,8 @@ export type ClusterOptions = {
   readonly joinTimeout?: number;
   /** Bandwidth limit of each link, in megabits per second. Default: none. */
   readonly linkRate?: number;
+  /** Moves rows away from hosts that stay slow. Default: on for most models. */
+  readonly rebalance?: boolean;
   /** Sends updates before their clock ends, when a link is idle. */
   readonly sendEarly?: boolean;
   /** With `sendEarly`: which rows are sent first. Default: `'magnitude'`. */

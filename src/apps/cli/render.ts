@@ -142,6 +142,11 @@ export class Renderer {
         if (event.transient && !verbose && !details) return this.#showTransient(event.text);
         this.#endStage();
         return quiet ? undefined : this.#writeAbove(`${printableLines(event.text)}\n`);
+      case 'rebalance': {
+        const { kind, text, ...move } = event;
+        if (json) this.#json({ event: kind, ...move });
+        return this.show({ kind: 'facts', text }, from);
+      }
       case 'restart':
         if (json) this.#json({ event: event.kind, ...createRestartFields(event) });
         return this.show({ kind: 'warning', text: event.text }, from);

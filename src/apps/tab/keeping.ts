@@ -6,10 +6,12 @@ import type { JobHost, RunHooks, RunResult } from '../../engine/supervisor/host.
 
 export const createPassCheckpointer = () => undefined;
 export const needsPauseToSave = (): boolean => false;
+export const describeSavedState = () => undefined;
 export const firstClock = (): number => 0;
 
 export const createCheckpointer = () => ({
   isDue: () => false,
+  pause: { checkSize: () => undefined },
   checkPasses: () => undefined,
   mayEnd: () => true,
   passed: () => undefined,
@@ -22,6 +24,7 @@ export const createPieceTasks = () => ({
   sendHome: () => [],
   dropCopies: () => undefined,
 });
+export const countShardedBytes = (): number => 0;
 export const asPieceTask = () => undefined;
 export const runPieceTask = () => undefined;
 

@@ -3,7 +3,12 @@
 import { assert } from '../../base/assert.ts';
 import { fromFault, toFault } from '../../base/errors.ts';
 import { collective, type Communicator } from '../../base/collective.ts';
-import { defaultPartitionCount, singleHostWorld, type World } from '../../base/world.ts';
+import {
+  defaultPartitionCount,
+  singleHostWorld,
+  type DataSize,
+  type World,
+} from '../../base/world.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { ColumnTable } from '../columns/store.ts';
 import type { LoaderPool } from '../loader-pool.ts';
@@ -51,6 +56,10 @@ export type LoadOptions = OpenOptions & {
    * Default defaultPartitionCount(world).
    */
   readonly partitions?: number | undefined;
+  /** Replaces `partitions` once the first text of samples is parsed. Later loads share its `count`. */
+  readonly partitionRule?:
+    | { count?: number | undefined; choose(size: DataSize): number | undefined }
+    | undefined;
   /** Every host holds all rows, not only the rows of its partitions. */
   readonly whole?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -82,6 +91,7 @@ type SpillOptions = Pick<SpillFile, 'kept' | 'budgetBytes' | 'arrayBytes'>;
 export type Session = LoadHost & {
   readonly world: World;
   readonly partitions: number;
+  readonly partitionRule: LoadOptions['partitionRule'];
   readonly whole: boolean;
   readonly comm: Communicator;
   readonly files: FileResolver;
@@ -295,6 +305,7 @@ export async function withSession<R>(
       spill,
       opening: { encoding, sheet },
       profiles: options.profiles,
+      partitionRule: options.partitionRule,
       keepsPositions: options.keepsPositions === true,
       namesWrappers: options.namesWrappers === true,
       allocateNumbers: (bytes) =>

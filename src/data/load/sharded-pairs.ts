@@ -5,6 +5,7 @@
 //   own blocks ── copies of other hosts' users ──▶ merge a range of users ── what remains of the copies ──▶ update blocks
 //
 // The last two steps are skipped if no pair repeats.
+import { allReduceBits } from '../../base/collective.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { RatingBlock, Ratings } from '../../engine/dataset/dataset.ts';
@@ -79,13 +80,11 @@ async function sendToOwners(session: Session, data: Ratings, owners: number, isT
 }
 
 /** Counts the items that some host has marked. `marks`: see `RangeMerge`. */
-async function countMarkedItems({ arena, comm }: Session, marks: number, items: number) {
+async function countMarkedItems({ arena, comm, world }: Session, marks: number, items: number) {
   const flags = new Uint8Array(items);
   for (let item = 0; item < items; item++) flags[item] = Number(arena.i32[marks / 4 + item] !== 0);
-  const all = await comm.gather(flags);
-  let count = 0;
-  for (let item = 0; item < items; item++) count += Number(all.some((host) => host[item] === 1));
-  return count;
+  await allReduceBits(world, comm, flags);
+  return flags.reduce((count, flag) => count + flag, 0);
 }
 
 /** Returns the merged copies to their senders, and applies those of this host. `merged`: with this host's own blocks. */

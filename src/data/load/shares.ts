@@ -16,9 +16,12 @@ import {
 } from './files.ts';
 import type { Session } from './session.ts';
 import { isFailedParse } from './shared-tasks.ts';
+import { maxBy, sumBy } from '../../base/lists.ts';
 
 /** The range of rows that this host holds, out of `rows` in total. */
-export function localRowRange({ world, partitions, whole }: Session, rows: number): Range {
+export function localRowRange(session: Session, rows: number): Range {
+  const { world, whole } = session;
+  const partitions = session.partitionRule?.count ?? session.partitions;
   if (whole) return { first: 0, last: rows };
   const { first, last } = hostPartitionRange(world, partitions, world.rank);
   const firstRow = (partition: number) => splitRange(rows, partitions, partition).first;
@@ -75,9 +78,19 @@ export async function parseShare(
   return completeShare(session, plans, await parseFiles(session, plans, 'shared'));
 }
 
-/** Like `parseShare`, for callers that have already parsed the files because they need to inspect the results. */
-export function completeShare(session: Session, plans: readonly FilePlan[], parsed: ParsedFiles) {
-  requireRows(parsed.rows, plans[0]?.probe.path ?? '');
+/** Like `parseShare`, for callers that have already parsed the files because they need to inspect the results. `width`: the columns of a table. */
+export function completeShare(
+  session: Session,
+  plans: readonly FilePlan[],
+  parsed: ParsedFiles & { readonly width?: number },
+) {
+  const { rows, pieces, width: columns = maxBy(pieces, ({ highest }) => highest, 1) } = parsed;
+  requireRows(rows, plans[0]?.probe.path ?? '');
+  const entries = sumBy(pieces, (piece) =>
+    piece.storage === 'csr' ? piece.nonzeros : piece.rows * columns,
+  );
+  const rule = session.partitionRule;
+  if (rule) rule.count ??= rule.choose({ entries, columns });
   return fetchRows(session, parsed);
 }
 

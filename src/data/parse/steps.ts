@@ -6,16 +6,13 @@ import {
   toFileOffset,
   isInFile,
   reserveFileLocation,
+  staysResident,
   type SpillFile,
 } from '../../engine/dataset/spill/locations.ts';
 import type { ParseTask, KernelStep, StepsTask } from '../tasks.ts';
 import { copyToArena, callParseKernel, type LoaderThread } from './thread.ts';
 import type { NamedArguments } from '../../engine/memory/signatures.ts';
 import { isCancelled } from './stream.ts';
-
-/** True if this chunk stays in memory. Selects an evenly spread `share` of the chunks. */
-const staysResident = (chunk: number, share: number): boolean =>
-  Math.floor((chunk + 1) * share) > Math.floor(chunk * share);
 
 /** Copies values from scratch to a location in the spill file. */
 export function writeToSpill(

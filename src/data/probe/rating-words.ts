@@ -34,20 +34,24 @@ function listCaseVariants(word: string): readonly string[] {
   return forms.flatMap((form) => [form, form.replaceAll('’', "'")]);
 }
 
-const opinions: ReadonlyMap<string, number> = new Map([
-  ...[...booleanWords]
-    .filter(([text]) => classifyCell(text) !== 'number')
-    .map(([text, value]) => [text, 2 * value - 1] as const),
-  ...Object.entries(words).flatMap(([value, list]) =>
-    list
-      .split('|')
-      .flatMap((word) => listCaseVariants(word).map((text) => [text, Number(value)] as const)),
-  ),
-]);
+let opinions: ReadonlyMap<string, number> | undefined;
+
+/** Built on first use: every thread loads this module. */
+const getOpinions = () =>
+  (opinions ??= new Map([
+    ...[...booleanWords]
+      .filter(([text]) => classifyCell(text) !== 'number')
+      .map(([text, value]) => [text, 2 * value - 1] as const),
+    ...Object.entries(words).flatMap(([value, list]) =>
+      list
+        .split('|')
+        .flatMap((word) => listCaseVariants(word).map((text) => [text, Number(value)] as const)),
+    ),
+  ]));
 
 /** True if all cells are opinion words, with at least two different values: `like` and `dislike`. */
 export function areOpinions(cells: readonly string[]): boolean {
-  const values = cells.filter(isFilled).map((cell) => opinions.get(cell));
+  const values = cells.filter(isFilled).map((cell) => getOpinions().get(cell));
   return !values.includes(undefined) && new Set(values).size > 1;
 }
 
@@ -105,7 +109,7 @@ export function mapRatingTexts(
   codes: readonly string[],
 ): readonly RatingText[] {
   const unrated = codes.flatMap(listCodeSpellings).map((text) => [text, NaN] as const);
-  if (areOpinions(cells)) return [...opinions, ...unrated];
+  if (areOpinions(cells)) return [...getOpinions(), ...unrated];
   const written = new Set(cells.filter((cell) => !/^(number|missing)$/.test(classifyCell(cell))));
   if (written.size > 2 && [...written].every((cell) => GRADE.test(cell)))
     return [...grades, ...unrated];

@@ -1,7 +1,8 @@
-// Moves per-row arrays by a permutation, within a host and between hosts: an all-to-all exchange in rounds of bounded
-// size. Every host derives the same rounds, so messages hold only values. A round reads all of its rows before it
+// Moves per-row arrays by a permutation, within a host and between hosts: one all-to-all per round, with a budget for
+// each host. Every host derives the same rounds, so messages hold only values. A round reads all of its rows before it
 // writes any, so an array can be its own destination.
 import { limits } from '../../base/limits.ts';
+import { lowerBound } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Move, RowPermutation } from './permutation.ts';
 import { exchangeRound, type Span, type SpanHost } from './spans.ts';
@@ -22,35 +23,42 @@ export type Exchange = SpanHost & {
 /** Maximum moves of a round for each host, so that the event loop runs often. */
 const roundMovesMax = 4096;
 
-/** The moves of each round that read or write rows of this host. */
+const findHost = (rowEnds: readonly number[], row: number) => lowerBound(rowEnds, row + 1);
+
+/** The moves of each round that read or write rows of this host. A round ends when any host has used its budget. */
 function* listRounds(exchange: Exchange): Generator<readonly Move[]> {
   const { permutation, rowBytes, rowEnds, rank } = exchange;
   const [first, last] = [rowEnds[rank - 1] ?? 0, rowEnds[rank]!];
   const isLocal = (row: number, count: number) => row < last && row + count > first;
+  const budget = limits.shuffleRoundBytes;
+  // Rows trade places, so a host receives as many as it sends.
+  const sent = new Float64Array(rowEnds.length);
   let round: Move[] = [];
-  let [moves, bytes] = [0, 0];
+  let isFull = false;
   for (const group of permutation.listGroups()) {
+    if (isFull) {
+      yield round;
+      [round, isFull] = [[], false];
+      sent.fill(0);
+    }
     for (const move of group) {
       if (isLocal(move.from, move.count) || isLocal(move.to, move.count)) round.push(move);
-      moves += 1;
-      bytes += move.count * rowBytes;
+      const sender = findHost(rowEnds, move.from);
+      sent[sender]! += Math.max(move.count * rowBytes, budget / roundMovesMax);
+      isFull ||= sent[sender]! >= budget;
     }
-    if (bytes < limits.shuffleRoundBytes && moves < roundMovesMax * rowEnds.length) continue;
-    yield round;
-    [round, moves, bytes] = [[], 0, 0];
   }
-  if (moves > 0) yield round;
+  yield round;
 }
 
 /** The spans that this host sends in a round, by receiver, and those that it receives, by sender. */
 function planRound({ rank, rowEnds }: Exchange, round: readonly Move[], all: readonly Transfer[]) {
   const [sent, received] = [rowEnds.map((): Span[] => []), rowEnds.map((): Span[] => [])];
-  const findHost = (row: number) => rowEnds.findIndex((end) => row < end);
   for (const move of round) {
     // A run may lie on several hosts.
     for (let done = 0; done < move.count;) {
       const [from, to] = [move.from + done, move.to + done];
-      const [sender, receiver] = [findHost(from), findHost(to)];
+      const [sender, receiver] = [findHost(rowEnds, from), findHost(rowEnds, to)];
       const count = Math.min(move.count - done, rowEnds[sender]! - from, rowEnds[receiver]! - to);
       for (const { source, destination } of all) {
         if (sender === rank) sent[receiver]!.push(...source({ first: from, last: from + count }));

@@ -17,11 +17,14 @@ export type Move = { readonly from: number; readonly to: number; readonly count:
 export type RowPermutation = {
   /** The position that a row has before the shuffle, given its position after it. */
   findSource(row: number): number;
-  /** All moves, including those of rows that stay. The moves of a group read and write the same rows. */
+  /**
+   * All moves, including those of rows that stay. The moves of a group read and write the same rows. Groups come in
+   * random order, so consecutive ones are spread over all hosts.
+   */
   listGroups(): Generator<readonly Move[]>;
 };
 
-function pairRuns(runs: number, seed: number): Int32Array {
+function pairRuns(runs: number, seed: number) {
   const prng = createPrng(seed, pairStream);
   const order = new Int32Array(runs);
   for (let run = 0; run < runs; run++) order[run] = run;
@@ -36,18 +39,18 @@ function pairRuns(runs: number, seed: number): Int32Array {
     partners[order[i]!] = order[i - 1]!;
     partners[order[i - 1]!] = order[i]!;
   }
-  return partners;
+  return { order, partners };
 }
 
 export function createRowPermutation(rows: number, seed: number): RowPermutation {
   const count = Math.max(1, Math.ceil(rows / runsMax));
-  const partners = pairRuns(Math.floor(rows / count), seed);
+  const { order, partners } = pairRuns(Math.floor(rows / count), seed);
   const end = partners.length * count;
   return {
     findSource: (row) =>
       row < end ? partners[Math.floor(row / count)]! * count + (row % count) : row,
     *listGroups() {
-      for (let run = 0; run < partners.length; run++) {
+      for (const run of order) {
         const partner = partners[run]!;
         const move = { from: run * count, to: partner * count, count };
         if (run === partner) yield [move];

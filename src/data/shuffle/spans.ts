@@ -44,19 +44,16 @@ function copySpans(
 
 /** Exchanges the spans as one message for each pair of hosts. All are read before any is written. */
 export async function exchangeRound(host: SpanHost, { sent, received }: SpanLists): Promise<void> {
-  const { comm, rank } = host;
   const outgoing = sent.map((spans) => {
     const message = new Uint8Array(countBytes(spans));
     copySpans(host, spans, { message, mode: 'read' });
     return message;
   });
-  // A host that has failed answers one gather only, so its fault must arrive before several gathers run at once.
-  await comm.allGather(null);
-  const gathered = await Promise.all(outgoing.map((message, to) => comm.gather(message, to)));
-  gathered[rank]!.forEach((message, sender) => {
+  const incoming = await host.comm.allToAll(outgoing);
+  incoming.forEach((message, sender) => {
     copySpans(host, received[sender]!, { message, mode: 'write' });
   });
-  gathered.flat().forEach(freeBuffer);
+  [...outgoing, ...incoming].forEach(freeBuffer);
 }
 
 /** Cuts a list of spans into lists of `size` bytes; the last one may be shorter. */

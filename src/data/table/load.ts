@@ -168,7 +168,7 @@ async function parseRows(
   const counted = await parseFiles(session, plans, 'shared');
   // If any host found a value that does not fit a byte, all later chunks are stored as f32.
   if (!counted.bytesOnly) session.setWide();
-  return { session, parsed: await completeShare(session, plans, counted) };
+  return { session, parsed: await completeShare(session, plans, { ...counted, width: columns }) };
 }
 
 /** Wider tables have no schema: their columns are numbers, by position. */

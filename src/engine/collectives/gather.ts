@@ -2,24 +2,24 @@
 import { SystemError } from '../../base/errors.ts';
 import { listPeers, type Group } from './group.ts';
 import type { AllToAll, Gather } from './operations.ts';
-import { exchangeKnownSizes } from './zero-skipping.ts';
+import { exchangeKnownSizes, sparseCodec } from './compression.ts';
 
 export function* allGather<Wait>(
   group: Group<Wait>,
   { at, shards, sparse }: Gather,
 ): Generator<Wait, void> {
   if (group.hosts.length === 1) return;
-  if (group.member === 0) {
-    const locate = (host: number) => ({
-      at: at + shards[host]!,
-      bytes: shards[host + 1]! - shards[host]!,
+  yield* group.runOnLeader(() => {
+    const locate = (host: number, shard: number) => ({
+      host,
+      at: at + shards[shard]!,
+      bytes: shards[shard + 1]! - shards[shard]!,
     });
     const peers = listPeers(group);
-    const sends = peers.map((host) => ({ host, ...locate(group.rank) }));
-    const receives = peers.map((host) => ({ host, ...locate(host) }));
-    yield* exchangeKnownSizes(group, { sends, receives }, sparse);
-  }
-  yield* group.barrier();
+    const sends = peers.map((host) => locate(host, group.rank));
+    const receives = peers.map((host) => locate(host, host));
+    return exchangeKnownSizes(group, { sends, receives }, sparse ? sparseCodec : undefined);
+  });
 }
 
 /** @throws ERR_PROGRAM if the message of `host` is longer than the range that receives it */
@@ -48,12 +48,5 @@ function* exchangeAll<Wait>(
 }
 
 /** Returns the bytes received from each host. */
-export function* allToAll<Wait>(
-  group: Group<Wait>,
-  messages: AllToAll,
-): Generator<Wait, readonly number[]> {
-  const [sizes] = yield* group.publish(
-    group.member === 0 ? yield* exchangeAll(group, messages) : [],
-  );
-  return sizes!;
-}
+export const allToAll = <Wait>(group: Group<Wait>, messages: AllToAll) =>
+  group.runOnLeader(() => exchangeAll(group, messages));

@@ -8,7 +8,35 @@ import type { MemoryRange } from './operations.ts';
 /** A message to or from another host. Between two hosts, sends and receives are matched in order. */
 export type Transfer = MemoryRange & { readonly host: number };
 
-export type Group<Wait> = {
+/** A short list of numbers from each worker of a host. */
+export type Lists = readonly (readonly number[])[];
+type LeaderAction<Wait> = (lists: Lists) => Generator<Wait, readonly number[] | void>;
+
+export type Barriers<Wait> = {
+  /** Waits for the host's other workers. */
+  barrier(): Iterable<Wait, void>;
+  /** A barrier that returns the list that each worker has passed to it. Another barrier must follow in the same call. */
+  publish(words: readonly number[]): Generator<Wait, Lists>;
+  /** A barrier at which the leader runs `action` on the workers' lists, while the others sleep. All get its result. */
+  runOnLeader(
+    action: LeaderAction<Wait>,
+    words?: readonly number[],
+  ): Generator<Wait, readonly number[]>;
+};
+
+/** The barriers of a worker that waits for no other. */
+export const soloBarriers = {
+  barrier: () => [],
+  *publish(words: readonly number[]): Generator<never, Lists> {
+    yield* [];
+    return [words];
+  },
+  *runOnLeader<Wait>(action: LeaderAction<Wait>, words: readonly number[] = []) {
+    return (yield* action([words])) ?? [];
+  },
+};
+
+export type Group<Wait> = Barriers<Wait> & {
   readonly arena: Arena;
   readonly kernels: Kernels;
   readonly rank: number;
@@ -18,10 +46,8 @@ export type Group<Wait> = {
   readonly member: number;
   /** Number of this host's workers that take part. */
   readonly members: number;
-  /** Waits for the host's other workers. */
-  barrier(): Generator<Wait, void>;
-  /** A barrier that returns the short list of numbers that each worker has passed to it. */
-  publish(words: readonly number[]): Generator<Wait, readonly (readonly number[])[]>;
+  /** This worker as the only member, for the action of `runOnLeader`. */
+  solo(): Group<Wait>;
   /** Returns the size of each received message. All leaders must call it equally often. */
   exchange(
     sends: readonly Transfer[],
@@ -32,5 +58,8 @@ export type Group<Wait> = {
 };
 
 /** The other hosts, starting after this one, so that the hosts do not all send to the same one first. */
-export const listPeers = ({ rank, hosts }: Pick<Group<unknown>, 'rank' | 'hosts'>): number[] =>
-  Array.from({ length: hosts.length - 1 }, (_, step) => (rank + 1 + step) % hosts.length);
+export function listPeers({ rank, hosts }: Pick<Group<unknown>, 'rank' | 'hosts'>): number[] {
+  const peers = [];
+  for (let step = 1; step < hosts.length; step++) peers.push((rank + step) % hosts.length);
+  return peers;
+}

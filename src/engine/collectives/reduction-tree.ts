@@ -15,12 +15,14 @@ type TreeFold = {
 
 /** Computes the largest nodes that lie within `range`, from left to right. */
 export function foldTree(leaves: number, range: Range, { find, add }: TreeFold): PartialSum[] {
-  const visit = (parts: number, part: number): PartialSum[] => {
-    const { first, last } = splitRange(leaves, parts, part);
-    if (Math.max(first, range.first) >= Math.min(last, range.last)) return [];
+  const nodes: PartialSum[] = [];
+  const visit = (parts: number, part: number): void => {
+    const node = splitRange(leaves, parts, part);
+    const { first, last } = node;
+    if (Math.max(first, range.first) >= Math.min(last, range.last)) return;
     const isInside = range.first <= first && last <= range.last;
-    const at = isInside ? find({ first, last }) : undefined;
-    if (at !== undefined) return [{ first, last, at }];
+    const at = isInside ? find(node) : undefined;
+    if (at !== undefined) return void nodes.push({ first, last, at });
     if (last - first === 1) {
       const rule =
         'the terms of a reduction are nodes of the reduction tree that cover all partitions';
@@ -29,12 +31,16 @@ export function foldTree(leaves: number, range: Range, { find, add }: TreeFold):
         `${rule}, but none has partition ${first}\nuse sumPartitions`,
       );
     }
-    const nodes = [...visit(2 * parts, 2 * part), ...visit(2 * parts, 2 * part + 1)];
-    if (!isInside) return nodes;
-    add(nodes[0]!.at, nodes[1]!.at);
-    return [{ first, last, at: nodes[0]!.at }];
+    visit(2 * parts, 2 * part);
+    visit(2 * parts, 2 * part + 1);
+    if (!isInside) return;
+    const right = nodes.pop()!.at;
+    const left = nodes.pop()!.at;
+    add(left, right);
+    nodes.push({ first, last, at: left });
   };
-  return visit(1, 0);
+  visit(1, 0);
+  return nodes;
 }
 
 /** The largest nodes within `range`. */
@@ -46,7 +52,8 @@ export function mergeTerms(
   terms: readonly PartialSum[],
   { leaves, range, add }: { leaves: number; range: Range; add: TreeFold['add'] },
 ): PartialSum[] {
-  const byFirst = new Map(terms.map((term) => [term.first, term]));
+  const byFirst = new Map<number, PartialSum>();
+  for (const term of terms) byFirst.set(term.first, term);
   const find = ({ first, last }: Range) => {
     const term = byFirst.get(first);
     return term?.last === last ? term.at : undefined;

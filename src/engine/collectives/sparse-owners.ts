@@ -1,7 +1,8 @@
 // First step of creating a sparse pattern: the hosts exchange a bitmap of each partition's elements. From these each
 // worker derives the owners (assembly/wire/owners.ts) and the local positions of its partitions' elements.
+import { hostPartitions, workerPartitions } from '../../base/assignment.ts';
 import { SystemError } from '../../base/errors.ts';
-import { splitRange, type Range } from '../../base/ranges.ts';
+import type { Range } from '../../base/ranges.ts';
 import { allGather } from './gather.ts';
 import type { Group } from './group.ts';
 import { sparseScratchBytes } from './sparse-operations.ts';
@@ -24,13 +25,13 @@ export function locatePartitions<Wait>(
   const { rank, member, members } = group;
   // On one host, a clock may give work to only some workers.
   const hosts = group.hosts.length === 1 ? [{ first: 0, last: members }] : group.hosts;
-  const split = (worker: number) => splitRange(partitions, hosts.at(-1)!.last, worker);
-  const hostPartitions = hosts.map(({ first, last }) => ({
-    first: split(first).first,
-    last: split(last).first,
-  }));
-  const ownPartitions = split(hosts[rank]!.first + member);
-  return { ...group, partitions, poll, hostPartitions, ownPartitions };
+  return {
+    ...group,
+    partitions,
+    poll,
+    hostPartitions: hosts.map((_, host) => hostPartitions(hosts, partitions, host)),
+    ownPartitions: workerPartitions(hosts, partitions, hosts[rank]!.first + member),
+  };
 }
 
 /** Memory that the workers of a host share while they create a pattern. */

@@ -71,31 +71,36 @@ export const findPlan = ({ plans }: PatternState, group = allPartitions): Sparse
 /** The host's slots in one vector: their address, the f64 in each, and 1 if they are rounded to f32. */
 type Slots = Readonly<Record<'at' | 'width' | 'isF32', number>>;
 
+type Boxes = Readonly<Record<'from' | 'to', readonly Range[]>>;
+
 /** Sends and receives ranges of slots, by host. f32 arrive in the second half of their range, and are widened in place. */
-function* exchangeSlots<Wait>(
+function* exchangeAsLeader<Wait>(
   workers: SparseGroup<Wait>,
   { at, width, isF32 }: Slots,
-  boxes: Readonly<Record<'from' | 'to', readonly Range[]>>,
+  boxes: Boxes,
 ): Generator<Wait, void> {
-  if (workers.hosts.length === 1) return;
-  yield* workers.barrier();
-  if (workers.member === 0) {
-    const { kernels } = workers;
-    const locate = (ranges: readonly Range[]) =>
-      listPeers(workers).flatMap((host) => {
-        const { first, last } = ranges[host]!;
-        const bytes = (last - first) * width * (isF32 ? 4 : 8);
-        return bytes > 0 ? [{ host, at: at + first * width * 8, bytes }] : [];
-      });
-    const sends = locate(boxes.from);
-    const receives = locate(boxes.to).map((one) => ({ ...one, at: one.at + isF32 * one.bytes }));
-    if (isF32)
-      for (const { at, bytes } of sends) kernels.weights_narrow(1, bytes / 4, 0, at, 0, at);
-    yield* workers.exchange(sends, receives);
-    if (isF32) for (const { at, bytes } of receives) kernels.f32_widen(bytes / 4, at, at - bytes);
-  }
-  yield* workers.barrier();
+  const { kernels } = workers;
+  const locate = (ranges: readonly Range[]) =>
+    listPeers(workers).flatMap((host) => {
+      const { first, last } = ranges[host]!;
+      const bytes = (last - first) * width * (isF32 ? 4 : 8);
+      return bytes > 0 ? [{ host, at: at + first * width * 8, bytes }] : [];
+    });
+  const sends = locate(boxes.from);
+  const receives = locate(boxes.to).map((one) => ({ ...one, at: one.at + isF32 * one.bytes }));
+  if (isF32) for (const { at, bytes } of sends) kernels.weights_narrow(1, bytes / 4, 0, at, 0, at);
+  yield* workers.exchange(sends, receives);
+  if (isF32) for (const { at, bytes } of receives) kernels.f32_widen(bytes / 4, at, at - bytes);
 }
+
+const exchangeSlots = <Wait>(
+  workers: SparseGroup<Wait>,
+  slots: Slots,
+  boxes: Boxes,
+): Iterable<Wait> =>
+  workers.hosts.length === 1
+    ? []
+    : workers.runOnLeader(() => exchangeAsLeader(workers, slots, boxes));
 
 export function* sparseReduceScatter<Wait>(
   workers: SparseGroup<Wait>,

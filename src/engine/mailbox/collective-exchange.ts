@@ -12,7 +12,7 @@ import { limits } from '../../base/limits.ts';
 import { checkCapacity } from '../collectives/gather.ts';
 import type { ExchangeRequest } from '../runtime/messages.ts';
 import { mismatchRule } from '../runtime/scheduled/board.ts';
-import { acquirePayloadCopy, releasePayload } from '../transport/payloads.ts';
+import { acquirePayloadCopy, releasePayload, retainPayload } from '../transport/payloads.ts';
 import type { RouterMessageBody, Segment } from './messages.ts';
 
 type ExchangePorts = {
@@ -58,6 +58,8 @@ export class CollectiveExchange {
   /** By rank: the last exchange for which it has said `posted`. */
   readonly #posted = new Map<number, number>();
   #held: { readonly from: number; readonly segment: Segment; readonly payload: Uint8Array }[] = [];
+  /** The bytes that were last sent in this round over the ranks. */
+  #copy: { readonly at: number; readonly payload: Uint8Array } | undefined;
   /** The last clock that the host's first worker has finished. */
   #finishedClock = -1;
 
@@ -136,7 +138,22 @@ export class CollectiveExchange {
   #sendToEach(request: ExchangeRequest): boolean {
     let hasSent = false;
     for (const to of this.#sends.keys()) hasSent = this.#sendSegment(to, request) || hasSent;
+    this.#dropCopy();
     return hasSent;
+  }
+
+  /** An all-gather sends the same bytes to every rank, so they share one copy. */
+  #copyOut(at: number, bytes: number): Uint8Array {
+    if (this.#copy?.at !== at || this.#copy.payload.length !== bytes) {
+      this.#dropCopy();
+      this.#copy = { at, payload: acquirePayloadCopy(this.#ports.memory.subarray(at, at + bytes)) };
+    }
+    return retainPayload(this.#copy.payload);
+  }
+
+  #dropCopy(): void {
+    if (this.#copy !== undefined) releasePayload(this.#copy.payload);
+    this.#copy = undefined;
   }
 
   /** Returns false if nothing can be sent to this rank now. */
@@ -149,7 +166,7 @@ export class CollectiveExchange {
     const length = Math.min(pending.bytes - pending.done, allowed);
     if ((length === 0 && pending.bytes > 0) || !this.#ports.canSend(to)) return false;
     const from = pending.at + pending.done;
-    const payload = acquirePayloadCopy(this.#ports.memory.subarray(from, from + length));
+    const payload = this.#copyOut(from, length);
     pending.done += length;
     this.#sent.set(to, sent + length);
     if (pending.done === pending.bytes) queue.shift();

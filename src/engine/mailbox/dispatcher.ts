@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { fromFault, SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { GatherOptions } from '../../base/world.ts';
+import { selectMessage, type GatherOptions } from '../../base/world.ts';
 import type { LinkStatistics, Network, NetworkListener, Packet } from '../transport/network.ts';
 import { acquirePayloadCopy } from '../transport/payloads.ts';
 import type { PeerMessage, RouterMessage } from './messages.ts';
@@ -102,8 +102,9 @@ export class PacketDispatcher implements NetworkListener {
   async gather(
     name: string,
     bytes: Uint8Array,
-    { only, others = bytes, from }: GatherOptions = {},
+    options: GatherOptions = {},
   ): Promise<readonly Uint8Array[]> {
+    const { from, to: addressee } = options;
     const { rank, size } = this.#network;
     const pending = this.#getOrCreateGather(name);
     assert(pending.settle === undefined, 'a gathering has a name of its own');
@@ -115,10 +116,9 @@ export class PacketDispatcher implements NetworkListener {
       this.#resolveIfComplete(name, pending);
     });
     const sent = Array.from({ length: size }, async (_, to) => {
-      const isReceiver = only === undefined || to === only;
-      const isSender = from === undefined || from === rank;
+      const isSender = (from ?? rank) === rank && (addressee ?? to) === to;
       if (isSender && to !== rank && !this.#lost.has(to))
-        await this.#sendPart(to, name, isReceiver ? bytes : others);
+        await this.#sendPart(to, name, selectMessage(bytes, to, options));
     });
     // With `from` (a broadcast), a lost receiver is not an error for the sender.
     const allSent = from === undefined ? Promise.all(sent) : Promise.allSettled(sent);

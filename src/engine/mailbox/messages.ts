@@ -13,6 +13,7 @@
 //   rank 0 ── work, end ──▶ rank of the worker    what the scheduler hands out
 //   host ── piece ──▶ host                        announces a piece, so that the receiver allocates it
 //   host ── shared ──▶ host                       bytes of spaces (src/engine/runtime/spaces.ts)
+//   host ── broadcast ──▶ host, ◀── relayed ──    such bytes for all hosts (broadcast-tree.ts)
 //   host ── flush ──▶ host, ◀── flushed ──        confirms that all earlier shared bytes have arrived
 //   host ── signal ──▶ host                       lets a worker continue (src/engine/runtime/scheduled/signals.ts)
 //   host ── segment ──▶ host, ◀── posted ──       messages of collectives (collective-exchange.ts)
@@ -73,6 +74,8 @@ export type Segment = {
 
 export type RouterMessageBody =
   | Segment
+  | { readonly kind: 'broadcast'; readonly ranges: readonly number[] }
+  | { readonly kind: 'relayed' }
   | { readonly kind: 'posted'; readonly sequence: number }
   | {
       readonly kind: 'piece';

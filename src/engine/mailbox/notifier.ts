@@ -12,6 +12,7 @@ const { waitAsync } = Atomics as unknown as { readonly waitAsync: WaitAsync };
 export type Notifier = {
   /** Waits up to `ms` for the notification counter to move past `seen`. Returns false on timeout. */
   wait(seen: number, ms: number): Promise<boolean>;
+  close(): void;
 };
 
 export function createNotifier(i32: Int32Array, { calls }: Pick<Control, 'calls'>): Notifier {
@@ -19,18 +20,26 @@ export function createNotifier(i32: Int32Array, { calls }: Pick<Control, 'calls'
   // when `wait` times out. The next `wait` then reuses it.
   let isListening = false;
   let settle: (notified: boolean) => void = () => undefined;
+  // Restarting a timer costs much less than creating one for each wait.
+  let timer: NodeJS.Timeout | undefined;
+  let timerMs = -1;
   const onNotify = () => {
     isListening = false;
     settle(true);
   };
   return {
+    close: () => clearTimeout(timer),
     wait: (seen, ms) =>
       new Promise((resolve) => {
         if (calls.now() !== seen) return resolve(true);
-        const timer = setTimeout(() => settle(false), ms);
+        if (ms === timerMs) timer!.refresh();
+        else {
+          clearTimeout(timer);
+          timer = setTimeout(() => settle(false), ms);
+          timerMs = ms;
+        }
         settle = (notified) => {
           settle = () => undefined;
-          clearTimeout(timer);
           resolve(notified);
         };
         if (isListening) return;

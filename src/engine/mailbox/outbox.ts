@@ -27,11 +27,13 @@ export class Outbox {
   readonly #network: Network;
   readonly #options: OutboxOptions;
   readonly #links: readonly LinkQueue[];
+  readonly #isUnlimited: boolean;
 
   constructor(network: Network, options: OutboxOptions) {
     this.#network = network;
     this.#options = options;
     const { bytesPerSecond: rate } = options;
+    this.#isUnlimited = rate === undefined;
     const burst = options.burstBytes ?? Math.max(burstBytesMin, (rate ?? 0) * burstShare);
     this.#links = Array.from({ length: network.size }, () => ({
       budget: rate === undefined ? undefined : new TokenBucket(rate, burst, options.nowMs()),
@@ -41,6 +43,7 @@ export class Outbox {
   }
 
   send(to: number, packet: Packet): void {
+    if (this.#isUnlimited) return this.#network.send(to, packet);
     const link = this.#links[to];
     link?.waiting.push(packet);
     this.#flush(to);
@@ -58,6 +61,7 @@ export class Outbox {
 
   /** Sends as much as the budget allows by now, and returns the links that can take packets again. */
   tick(): readonly number[] {
+    if (this.#isUnlimited) return [];
     return this.#links.flatMap((link, to) => {
       if (!link.full) return [];
       this.#flush(to);
@@ -68,6 +72,7 @@ export class Outbox {
 
   /** Milliseconds until `tick` can send something; undefined when nothing waits. */
   get waitMs(): number | undefined {
+    if (this.#isUnlimited) return undefined;
     const nowMs = this.#options.nowMs();
     const waits = this.#links.flatMap(({ waiting, budget }) => {
       const next = waiting[0];

@@ -14,7 +14,7 @@ import type { Network, Packet } from '../transport/network.ts';
 import { acquirePayloadCopy, releasePayload } from '../transport/payloads.ts';
 import { openRingReader, openRingWriter } from '../memory/ring.ts';
 import type { ActorContext } from '../runtime/context.ts';
-import type { ClusterPlan } from '../runtime/plan.ts';
+import { findSchedulerThread, type ClusterPlan } from '../runtime/plan.ts';
 import { raiseSignal } from '../runtime/scheduled/signals.ts';
 import { createSpaces } from '../runtime/spaces.ts';
 import { recordMailbox } from '../runtime/record/mailbox-log.ts';
@@ -51,8 +51,8 @@ export type Participant = {
 };
 
 type Tuning = NodeTuning & {
-  /** Wakes the threads of a scheduled run; by default at once. */
-  readonly wake?: () => void;
+  /** Wakes a thread of a scheduled run; by default at once. */
+  readonly wake?: (thread: number) => void;
 };
 
 type ParticipantOptions = {
@@ -125,12 +125,14 @@ function createRouterParticipant(
 ): Participant {
   const { arena, plan, control } = actor;
   const { bytesPerSecond } = cluster.sending;
-  const { burstBytes, wake = control.wakeWorkers } = tuning;
+  const { burstBytes, wake = control.wakeThread } = tuning;
   const outbox = new Outbox(network, { bytesPerSecond, burstBytes, nowMs: actor.nowMs });
   const ring = (thread: number, name: Ring) => ringAddress(arena.layout, thread, name);
-  const writer = (at: number) => openRingWriter(arena, at);
-  const reader = (at: number) => openRingReader(arena, at);
-  const { scheduler } = plan;
+  const openInbox = <M>(actor: number, thread = actor) =>
+    createLongSender<M>(openRingWriter(arena, ring(actor, 'inbox')), () => wake(thread));
+  const openOutgoing = <M>(actor: number, thread = actor) =>
+    createReceiver<M>(openRingReader(arena, ring(actor, 'reports'), () => wake(thread)));
+  const schedulerThread = findSchedulerThread(plan);
   const router = new ScheduleRouter({
     cluster,
     outbox,
@@ -139,18 +141,20 @@ function createRouterParticipant(
     withWriteLock: (write) => (plan.pipeline === 0 ? write() : actor.lock.write(write)),
     tableCount: plan.tables.length,
     workers: Array.from({ length: plan.workers }, (_, worker) => ({
-      inbox: createLongSender<Assignment>(writer(ring(worker, 'inbox')), wake),
-      messages: createReceiver<WorkerMessage>(reader(ring(worker, 'reports')), wake),
+      inbox: openInbox<Assignment>(worker),
+      messages: openOutgoing<WorkerMessage>(worker),
     })),
     scheduler:
       cluster.rank === 0
         ? {
-            inbox: createLongSender<WorkerReport>(writer(ring(scheduler, 'inbox')), wake),
-            outgoing: createReceiver<SchedulerMessage>(reader(ring(scheduler, 'reports')), wake),
+            inbox: openInbox<WorkerReport>(plan.scheduler, schedulerThread),
+            outgoing: openOutgoing<SchedulerMessage>(plan.scheduler, schedulerThread),
           }
         : undefined,
     raiseSignal: (thread) => raiseSignal(actor, thread),
-    wake,
+    wakeWorker: wake,
+    wakeScheduler: () => wake(schedulerThread),
+    expectReport: () => control.expectReports(1),
   });
   return {
     get finished() {

@@ -26,8 +26,8 @@ export type NodeStore = {
   foldLocal(): Steps<readonly TouchedRows[]>;
   /** Adds a batch's deltas to the rows that this host owns. */
   apply(payload: Uint8Array): readonly TouchedRows[];
-  /** Current values of rows. */
-  values(rows: readonly PushedRows[]): Steps<Payloads>;
+  /** Current values of rows. The final ones are never rounded. */
+  values(rows: readonly PushedRows[], isFinal: boolean): Steps<Payloads>;
   /** Sets rows that other hosts own, then adds this host's deltas on top. */
   install(payload: Uint8Array, from: number, replay: Payloads): void;
   /** Those of the rows that host `owner` owns. */

@@ -86,15 +86,15 @@ function connect(
  * Defers a wake-up until this turn's packets are in the sockets. When all cores are busy, the woken worker preempts this
  * thread for a time slice, during which the other hosts would wait for those packets.
  */
-function deferUntilSent(wake: () => void): () => void {
-  let isPending = false;
+function deferUntilSent(wake: (thread: number) => void): (thread: number) => void {
+  const pending = new Set<number>();
   const fire = () => {
-    isPending = false;
-    wake();
+    pending.forEach((thread) => wake(thread));
+    pending.clear();
   };
-  return () => {
-    if (!isPending) setImmediate(fire);
-    isPending = true;
+  return (thread) => {
+    if (pending.size === 0) setImmediate(fire);
+    pending.add(thread);
   };
 }
 
@@ -110,7 +110,7 @@ export async function runMailbox(
   if (cluster === undefined) return { clocks: 0, stopped: false, tableBytes: [] };
   // Marks this thread as waiting, so that the watchdog does not take a long run for an endless loop.
   control.setActivity(thread, 'waitingForClocks');
-  const wake = deferUntilSent(control.wakeWorkers);
+  const wake = deferUntilSent(control.wakeThread);
   const participant = createParticipant(actor, cluster, network, { wake });
   const notifier = createNotifier(arena.i32, control);
   const utilization = performance.eventLoopUtilization();
@@ -161,6 +161,7 @@ export async function runMailbox(
     dispatcher.fail(toFault(thrown), cluster.run);
     throw thrown;
   } finally {
+    notifier.close();
     dispatcher.end();
   }
 }

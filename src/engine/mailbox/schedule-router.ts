@@ -29,6 +29,7 @@ import { acquirePayload, releasePayload, retainPayload } from '../transport/payl
 import type { ClusterPlan } from '../runtime/plan.ts';
 import { allHosts } from '../runtime/sharing.ts';
 import type { SpaceRange, Spaces } from '../runtime/spaces.ts';
+import { BroadcastTree } from './broadcast-tree.ts';
 import { CollectiveExchange } from './collective-exchange.ts';
 import { packValue, unpackValue } from './long-values.ts';
 import type { RouterMessage, RouterMessageBody } from './messages.ts';
@@ -56,7 +57,10 @@ type RouterPorts = {
     | undefined;
   /** `thread`: the index of a worker on this host. */
   raiseSignal(thread: number): void;
-  wake(): void;
+  wakeWorker(thread: number): void;
+  wakeScheduler(): void;
+  /** Called before a worker of this host gets work. */
+  expectReport(): void;
 };
 
 /** Forwards messages. Yields while there is no message, or no capacity to send one. */
@@ -72,6 +76,7 @@ export class ScheduleRouter {
   readonly bytesSent: number[];
   readonly #ports: RouterPorts;
   readonly #exchange: CollectiveExchange;
+  readonly #tree: BroadcastTree;
   readonly #forwarders: readonly Forwarder[];
   /** Reports that wait for space in the scheduler's ring. */
   readonly #reports: WorkerReport[] = [];
@@ -79,8 +84,12 @@ export class ScheduleRouter {
   readonly #assigned: readonly Assignment[][];
   /** On rank 0, by worker: the clocks of its assignments that have no report yet, oldest first. */
   readonly #inFlight = new Map<number, number[]>();
+  /** On rank 0, by clock: the number of reports that the scheduler lacks. */
+  readonly #undelivered = new Map<number, number>();
   /** By worker: the ranks that have not yet confirmed that worker's shared bytes. */
   readonly #unflushed = new Map<number, Set<number>>();
+  #hasUnannouncedReports = false;
+  #queuedAssignments = 0;
   #clock = 0;
   #ended = false;
   #pumping = false;
@@ -93,7 +102,13 @@ export class ScheduleRouter {
       memory: ports.memory,
       canSend: (to) => ports.outbox.canSend(to),
       send: (to, body, payload) => this.#send(to, body, payload),
-      wake: () => ports.wake(),
+      wake: () => ports.wakeWorker(0),
+    });
+    this.#tree = new BroadcastTree({
+      rank: cluster.rank,
+      size: cluster.size,
+      canSend: (to) => ports.outbox.canSend(to),
+      send: (to, body, payload) => this.#send(to, body, payload),
     });
     this.#assigned = workers.map(() => []);
     const workerForwarders = workers.map((ring, worker) =>
@@ -111,19 +126,20 @@ export class ScheduleRouter {
 
   /** The schedule has ended, and all messages are sent. */
   get finished(): boolean {
-    const delivered = this.#assigned.every((waiting) => waiting.length === 0);
-    return this.#ended && delivered && this.#ports.outbox.waitMs === undefined;
+    return this.#ended && this.#queuedAssignments === 0 && this.#ports.outbox.waitMs === undefined;
   }
 
-  /** True while a message waits for space in a thread's ring. Readers do not announce that they have made some. */
+  /** True while a message waits for space in a thread's ring. */
   get waitsForRing(): boolean {
-    return this.#reports.length > 0 || this.#assigned.some((waiting) => waiting.length > 0);
+    return this.#reports.length > 0 || this.#queuedAssignments > 0;
   }
 
   /** Describes what this host waits for, for a timeout message. */
   get waitingFor(): string {
     const { waitsFor } = this.#exchange;
     if (waitsFor !== undefined) return `rank ${waitsFor} in a collective at clock ${this.#clock}`;
+    const child = this.#tree.waitsFor;
+    if (child !== undefined) return `rank ${child} to relay a broadcast at clock ${this.#clock}`;
     for (const [worker, ranks] of this.#unflushed) {
       const [rank] = ranks;
       if (rank !== undefined) {
@@ -142,7 +158,7 @@ export class ScheduleRouter {
     if (rank > 0)
       return {
         clocks: hosts.map((_, hostRank) => (hostRank === rank ? this.#clock : 0)),
-        waitsFor: this.#exchange.waitsFor ?? 0,
+        waitsFor: this.#exchange.waitsFor ?? this.#tree.waitsFor ?? 0,
       };
     const clocks = hosts.map(() => this.#clock);
     for (const [worker, [oldest = this.#clock]] of this.#inFlight) {
@@ -152,7 +168,10 @@ export class ScheduleRouter {
     const busy = [...this.#inFlight.keys()].map((worker) => this.#findRank(worker));
     return {
       clocks,
-      waitsFor: this.#exchange.waitsFor ?? busy.find((hostRank) => hostRank !== rank),
+      waitsFor:
+        this.#exchange.waitsFor ??
+        this.#tree.waitsFor ??
+        busy.find((hostRank) => hostRank !== rank),
     };
   }
 
@@ -161,8 +180,10 @@ export class ScheduleRouter {
     if (this.#pumping) return;
     this.#pumping = true;
     try {
+      this.#tree.pump();
       for (const forwarder of this.#forwarders) forwarder.next();
-      this.#deliverAssignments();
+      for (let worker = 0; this.#queuedAssignments > 0 && worker < this.#assigned.length; worker++)
+        this.#deliverAssignments(worker);
       this.#deliverReports();
     } finally {
       this.#pumping = false;
@@ -181,6 +202,12 @@ export class ScheduleRouter {
         );
       case 'shared':
         return this.#storeShared(message.ranges, packet.payload);
+      case 'broadcast':
+        this.#storeShared(message.ranges, packet.payload);
+        return this.#tree.add(message.ranges, packet.payload);
+      case 'relayed':
+        this.#tree.acknowledge(from);
+        break;
       case 'segment':
         this.#exchange.receive(from, message, packet.payload);
         if (this.#exchange.isReceiving) return;
@@ -196,13 +223,12 @@ export class ScheduleRouter {
         break;
       case 'signal':
         this.#ports.raiseSignal(message.worker - this.#ports.cluster.firstWorker);
-        return this.#ports.wake();
+        return this.#ports.wakeWorker(message.worker - this.#ports.cluster.firstWorker);
       case 'work':
-        this.#assign({ ...message, work: unpackValue(message.work, packet.payload) });
-        break;
+        return this.#assign(message, unpackValue(message.work, packet.payload));
       case 'report':
-        this.#report({ ...message, partial: unpackValue(message.partial, packet.payload) });
-        break;
+        this.#report(message.worker, message, unpackValue(message.partial, packet.payload));
+        return this.#deliverReports();
       case 'end':
         this.#end(message.totalClocks);
         break;
@@ -213,12 +239,14 @@ export class ScheduleRouter {
   *#forwardOrders(orders: Receiver<SchedulerMessage>): Forwarder {
     for (;;) {
       const order = orders.take();
+      const isDirect = order !== undefined && (order.kind !== 'shared' || order.to !== allHosts);
+      if (isDirect) while (this.#tree.waitsFor !== undefined) yield;
       if (order === undefined) yield;
       else if (order.kind === 'work') {
         yield* this.#waitForCapacity(this.#findRank(order.worker));
-        this.#assign(order);
+        this.#assign(order, order.work);
       } else if (order.kind === 'shared') {
-        yield* this.#share(order.to === allHosts ? this.#listPeers() : [order.to], order.ranges);
+        yield* this.#share(order.to, order.ranges);
       } else if (order.kind === 'passed') {
         yield* this.#transferPiece(order);
       } else {
@@ -238,7 +266,7 @@ export class ScheduleRouter {
       else if (message.kind === 'signal') this.#send(this.#findRank(message.worker), message);
       else if (message.kind === 'shared' || message.kind === 'passed') {
         if (message.kind === 'passed') yield* this.#transferPiece(message);
-        else yield* this.#share([message.to], message.ranges);
+        else yield* this.#share(message.to, message.ranges);
         // Rank 0 gets the bytes before the report, over the same link; other ranks must confirm them.
         if (needsConfirmation && message.to !== 0) unconfirmed.add(message.to);
       } else {
@@ -261,7 +289,7 @@ export class ScheduleRouter {
 
   #forwardReport(worker: number, { clock, partial, pushMs }: Report): void {
     if (this.#ports.cluster.rank === 0) {
-      this.#report({ worker, clock, partial, pushMs });
+      this.#report(worker, { clock, pushMs }, partial);
       return;
     }
     const { inHeader, payload } = packValue(partial);
@@ -274,15 +302,18 @@ export class ScheduleRouter {
     yield* this.#waitForCapacity(to);
     this.#send(to, { kind: 'piece', spaceId, bytes, capacityBytes: spaces.pieceCapacity(spaceId) });
     const at = spaces.at({ space: spaceId, offset: 0, bytes });
-    yield* this.#share([to], [at, spaceId, 0, bytes]);
+    yield* this.#share(to, [at, spaceId, 0, bytes]);
     spaces.dropPiece(spaceId);
   }
 
-  /** Sends parts in packets of at most limits.wireBytes, as links have capacity. */
-  *#share(ranks: readonly number[], numbers: readonly number[]): Forwarder {
+  /** Sends parts in packets of at most limits.wireBytes, as links have capacity. `receiver` may be `allHosts`. */
+  *#share(receiver: number, numbers: readonly number[]): Forwarder {
     const { outbox, memory } = this.#ports;
     const packet: { parts: AddressedRange[]; bytes: number } = { parts: [], bytes: 0 };
-    const hasCapacity = () => ranks.every((to) => outbox.canSend(to));
+    const sharedBytes = numbers.reduce((sum, bytes, i) => (i % 4 === 3 ? sum + bytes : sum), 0);
+    const tree = receiver === allHosts && this.#tree.carries(sharedBytes) ? this.#tree : undefined;
+    const ranks = receiver === allHosts ? this.#listPeers() : [receiver];
+    const hasCapacity = () => tree?.hasCapacity ?? ranks.every((to) => outbox.canSend(to));
     const send = () => {
       const payload = acquirePayload(packet.bytes);
       let at = 0;
@@ -291,7 +322,9 @@ export class ScheduleRouter {
         at += part.bytes;
       }
       const ranges = packet.parts.flatMap(({ space, offset, bytes }) => [space, offset, bytes]);
-      for (const to of ranks) this.#send(to, { kind: 'shared', ranges }, retainPayload(payload));
+      if (tree) tree.add(ranges, payload);
+      else
+        for (const to of ranks) this.#send(to, { kind: 'shared', ranges }, retainPayload(payload));
       releasePayload(payload);
       packet.parts.length = 0;
       packet.bytes = 0;
@@ -299,7 +332,7 @@ export class ScheduleRouter {
     for (let i = 0; i < numbers.length; i += 4) {
       const [at = 0, space = 0, offset = 0, totalBytes = 0] = numbers.slice(i, i + 4);
       const whole = { at, space, offset, bytes: totalBytes };
-      this.#countSent(whole, ranks.length);
+      this.#countSent(whole, tree?.copies ?? ranks.length);
       for (let done = 0; done < whole.bytes;) {
         const bytes = Math.min(whole.bytes - done, limits.wireBytes - packet.bytes);
         packet.parts.push({ at: at + done, space, offset: offset + done, bytes });
@@ -331,37 +364,39 @@ export class ScheduleRouter {
     });
   }
 
-  #assign(order: WorkOrder & { readonly worker: number }): void {
+  #assign(order: Omit<WorkOrder, 'work'> & { readonly worker: number }, work: unknown): void {
     const { rank, firstWorker } = this.#ports.cluster;
-    const { worker, clock, work, active } = order;
+    const { worker, clock, active } = order;
     const common = { kind: 'work', clock, ...(active !== undefined && { active }) } as const;
     const to = this.#findRank(worker);
     this.#clock = clock;
-    if (rank === 0) this.#inFlight.set(worker, [...(this.#inFlight.get(worker) ?? []), clock]);
+    if (rank === 0) {
+      this.#inFlight.set(worker, [...(this.#inFlight.get(worker) ?? []), clock]);
+      this.#undelivered.set(clock, (this.#undelivered.get(clock) ?? 0) + 1);
+    }
     if (to === rank) {
-      this.#enqueueAssignment(worker - firstWorker, { ...common, work });
+      this.#ports.expectReport();
+      this.#enqueueAssignment(worker - firstWorker, { work, ...common });
       return;
     }
     const { inHeader, payload } = packValue(work);
-    this.#send(to, { ...common, worker, work: inHeader }, payload);
+    this.#send(to, { worker, work: inHeader, ...common }, payload);
   }
 
   #enqueueAssignment(worker: number, assignment: Assignment): void {
     this.#assigned[worker]?.push(assignment);
-    this.#deliverAssignments();
+    this.#queuedAssignments += 1;
+    this.#deliverAssignments(worker);
   }
 
-  /** Delivers queued assignments to workers whose rings have space. The queue is bounded by the work in flight. */
-  #deliverAssignments(): void {
-    let delivered = false;
-    this.#assigned.forEach((waiting, worker) => {
-      const inbox = this.#ports.workers[worker]?.inbox;
-      while (waiting[0] !== undefined && inbox?.offer(waiting[0]) === true) {
-        waiting.shift();
-        delivered = true;
-      }
-    });
-    if (delivered) this.#ports.wake();
+  /** Delivers queued assignments while the worker's ring has space. The queue is bounded by the work in flight. */
+  #deliverAssignments(worker: number): void {
+    const waiting = this.#assigned[worker]!;
+    while (waiting.length > 0 && this.#ports.workers[worker]!.inbox.offer(waiting[0]!)) {
+      waiting.shift();
+      this.#queuedAssignments -= 1;
+      this.#ports.wakeWorker(worker);
+    }
   }
 
   #end(clocks: number): void {
@@ -370,22 +405,33 @@ export class ScheduleRouter {
     this.#ports.workers.forEach((_, worker) => this.#enqueueAssignment(worker, { kind: 'end' }));
   }
 
-  #report({ worker, clock, partial, pushMs }: WorkerReport): void {
-    const [, ...pending] = this.#inFlight.get(worker) ?? [];
-    if (pending.length > 0) this.#inFlight.set(worker, pending);
-    else this.#inFlight.delete(worker);
+  #report(
+    worker: number,
+    { clock, pushMs }: Pick<Report, 'clock' | 'pushMs'>,
+    partial: unknown,
+  ): void {
+    const pending = this.#inFlight.get(worker);
+    pending?.shift();
+    if (pending?.length === 0) this.#inFlight.delete(worker);
     this.#reports.push({ worker, clock, partial, pushMs });
   }
 
+  /** Wakes the scheduler when it has all reports of a clock, or must make space for more. */
   #deliverReports(): void {
     const inbox = this.#ports.scheduler?.inbox;
-    let delivered = false;
-    for (let next = this.#reports[0]; next !== undefined; next = this.#reports[0]) {
-      if (inbox?.offer(next) !== true) break;
-      this.#reports.shift();
-      delivered = true;
+    while (this.#reports.length > 0 && inbox?.offer(this.#reports[0]!) === true) {
+      const { clock } = this.#reports.shift()!;
+      const left = (this.#undelivered.get(clock) ?? 1) - 1;
+      this.#hasUnannouncedReports = left > 0;
+      if (left > 0) this.#undelivered.set(clock, left);
+      else {
+        this.#undelivered.delete(clock);
+        this.#ports.wakeScheduler();
+      }
     }
-    if (delivered) this.#ports.wake();
+    if (this.#reports.length === 0 || !this.#hasUnannouncedReports) return;
+    this.#hasUnannouncedReports = false;
+    this.#ports.wakeScheduler();
   }
 
   #findRank(worker: number): number {
@@ -399,7 +445,7 @@ export class ScheduleRouter {
   }
 
   #send(to: number, body: RouterMessageBody, payload: Uint8Array = emptyPayload): void {
-    const header: RouterMessage = { ...body, run: this.#ports.cluster.run };
+    const header: RouterMessage = { run: this.#ports.cluster.run, ...body };
     this.#ports.outbox.send(to, { header, payload });
   }
 }

@@ -218,7 +218,7 @@ export class ServerNode {
       }
       case 'ask': {
         const { id, table, required: minClock, whole } = message;
-        const rows = whole ? ('all' as const) : { rows: decodeRowIds(packet.payload) };
+        const rows = whole ? ('all' as const) : decodeRowIds(packet.payload);
         yield* this.#runShardOutputs(
           this.#shard.step({ kind: 'ask', from, id, table, rows, minClock }),
         );
@@ -444,7 +444,7 @@ export class ServerNode {
   /** Sends changed rows to a host that caches them. */
   *#sendValues(push: Extract<ShardOutput, { kind: 'push' }>): Steps {
     const { to, clock, includes, answers, final } = push;
-    const payloads = yield* this.#store.values(push.rows);
+    const payloads = yield* this.#store.values(push.rows, final);
     const count = Math.max(1, payloads.length);
     for (let i = 0; i < count; i++) {
       const last = i === count - 1;

@@ -161,15 +161,18 @@ const createValuePacker =
     { plan: { tables }, lock }: ActorContext,
     { foldContext, countSent }: StoreContext,
   ): NodeStore['values'] =>
-  (pushed) =>
+  (pushed, isFinal) =>
     lock.inSteps('read', function* () {
       const payloads: Uint8Array[] = [];
       for (const { table, rows } of pushed) {
-        const spec = tables[table];
-        const [list, rowsPerStep] = [rows.toRows(), spec ? countStepRows(spec) : 1];
-        for (let from = 0; spec && from < list.length; from += rowsPerStep) {
-          const slice = list.subarray(from, from + rowsPerStep);
-          payloads.push(...countSent(packValues(foldContext, spec, slice)));
+        const spec = tables[table]!;
+        const [encoding, rowsPerStep] = [
+          isFinal ? 'full' : spec.encoding,
+          countStepRows(spec),
+        ] as const;
+        for (let from = 0; from < rows.length; from += rowsPerStep) {
+          const slice = rows.subarray(from, from + rowsPerStep);
+          payloads.push(...countSent(packValues(foldContext, spec, slice, encoding)));
           yield;
         }
       }

@@ -36,7 +36,7 @@ export const controlLine = {
    * marks is still zero.
    */
   arena: 1,
-  /** Futex that every clock tick bumps; gates wait on it. */
+  /** Number of wake-ups so far. */
   tick: 2,
   /** The lock of the tables: see parameter-server/lock.ts. */
   lock: 3,
@@ -46,7 +46,7 @@ export const controlLine = {
   shardClock: 5,
   /**
    * Exit code of the request to end the run early; cell 1: the clock after which a data-parallel run then ends;
-   * cell 2: 1 when the program has acted on it.
+   * cell 2: 1 when the program has acted on it. Cell 4: see runtime/pausing.ts.
    */
   ending: 7,
   /** In a checked run, a lock that lets one program function run at a time. */
@@ -63,11 +63,13 @@ export const controlLine = {
    * it has reported to other hosts. Cell 3: the next clock at which it wants to be woken.
    */
   calls: 12,
+  /** Workers at the barrier between stages. Cell 1: its generation. Cell 2: work items without a report. */
+  arrivals: 14,
   /** First of `actorsMax` lines: finished clocks of actor a, workers first, then the scheduler. */
   clocks: 64,
   /** First of `actorsMax` lines: pushes finished but not yet folded (bsp's middle gate). */
   pushed: 144,
-  /** First of `actorsMax` lines: activity of an actor, and how often it made progress. */
+  /** First of `actorsMax` lines: activity of an actor, how often it made progress, and its futex. Cell 15: its computing time. */
   state: 224,
   /** First of `actorsMax` lines: number of granted row requests of worker a. Then `lockCells`. */
   granted: 304,

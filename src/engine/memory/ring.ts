@@ -3,11 +3,12 @@
 //   byte 0      head   next byte to read (free-running)     reader writes
 //   byte 64     tail   next byte to write (free-running)    writer writes
 //   byte 128    full   times an offer found no space         writer writes
+//   byte 132    1 while the writer waits for space           both write
 //   byte 256 …  slots  record = u32 length, bytes, padded to 8; a record never wraps: a length of
 //                      −1 says "go on at the start"
 //
 // If the ring is full, `offer` returns false, and the writer decides what to do. Refusals are counted, so that dropped
-// records do not go unnoticed. Waiting threads sleep on the control page's tick.
+// records do not go unnoticed. The reader wakes a refused writer when it has made space.
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import type { Arena } from './arena.ts';
@@ -57,17 +58,21 @@ export function openRingWriter(arena: Arena, at: number): RingWriter {
   const headCell = at / 4;
   const tailCell = ringTail(at);
   const slots = at + ringHeadBytes;
+  const countFree = (tail: number) => capacity - ((tail - Atomics.load(i32, headCell)) >>> 0);
   return {
     offer(record) {
       assert(record.length <= limits.messageBytesMax, 'a message keeps its limit');
       const tail = Atomics.load(i32, tailCell) >>> 0;
-      const free = capacity - ((tail - (Atomics.load(i32, headCell) >>> 0)) >>> 0);
       const neededBytes = padded(record.length);
       let position = tail % capacity;
       const skip = position + neededBytes > capacity ? capacity - position : 0;
-      if (neededBytes + skip > free) {
-        Atomics.add(i32, (at + 128) / 4, 1);
-        return false;
+      if (neededBytes + skip > countFree(tail)) {
+        Atomics.store(i32, (at + 132) / 4, 1);
+        // The reader may have made space before it could see the flag.
+        if (neededBytes + skip > countFree(tail)) {
+          Atomics.add(i32, (at + 128) / 4, 1);
+          return false;
+        }
       }
       if (skip > 0) {
         i32[(slots + position) / 4] = WRAP;
@@ -81,7 +86,7 @@ export function openRingWriter(arena: Arena, at: number): RingWriter {
   };
 }
 
-export function openRingReader(arena: Arena, at: number): RingReader {
+export function openRingReader(arena: Arena, at: number, wakeWriter?: () => void): RingReader {
   const { i32, u8 } = arena;
   const headCell = at / 4;
   const tailCell = ringTail(at);
@@ -100,6 +105,7 @@ export function openRingReader(arena: Arena, at: number): RingReader {
       const from = slots + position + 4;
       const record = u8.slice(from, from + length);
       Atomics.store(i32, headCell, (head + padded(length)) | 0); // gives the slot back
+      if (Atomics.exchange(i32, (at + 132) / 4, 0) === 1) wakeWriter?.();
       return record;
     },
   };

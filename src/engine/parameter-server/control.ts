@@ -1,12 +1,10 @@
-// Operations on the shared control words of a host: clocks, the stop word, and the waits on them.
-// Every wait ends early when the run is stopped, and wakes at least every `gateWaitMs`.
-import { usableCores } from '../../base/cores.ts';
+// Operations on the shared control words of a host: clocks, counters and activities. waits.ts has the waits on them.
 import { limits } from '../../base/limits.ts';
 import type { Arena } from '../memory/arena.ts';
 import { actorsMax, controlIndex, controlLine, lockCells } from '../memory/layout.ts';
+import { callCell, createWaits, listeningCell, stopCell, Stopped, type Waits } from './waits.ts';
 
-/** Reasons why a run ends early. */
-const stopReason = { none: 0, asked: 1, failed: 2 } as const;
+export { Stopped };
 
 /** Present activity of an actor, for the watchdog and for messages. */
 export const activity = {
@@ -21,22 +19,18 @@ export const activity = {
 export type Activity = keyof typeof activity;
 const activities = Object.keys(activity) as Activity[];
 
-/** Thrown through an actor's loop when the run was stopped; never reaches a user. */
-export class Stopped extends Error {}
-
 /** Index of a control word of actor or table `id`. Each has its own cache line; id 0 has line `line`. */
 const wordIndex = (line: number, id: number, cell = 0) => controlIndex(line + id, cell);
 
-const [stopCell, tickCell] = [controlIndex(controlLine.stop), controlIndex(controlLine.tick)];
-const [callCell, listeningCell, reportedCell, dueCell] = [0, 1, 2, 3].map((cell) =>
-  controlIndex(controlLine.calls, cell),
-) as [number, number, number, number];
+const reportedCell = controlIndex(controlLine.calls, 2);
+const dueCell = controlIndex(controlLine.calls, 3);
 const [endingCell, lastClockCell, endedCell, stateCell] = [0, 1, 2, 3].map((cell) =>
   controlIndex(controlLine.ending, cell),
 ) as [number, number, number, number];
 
-/** Cell of a worker's `pushed` line that counts its stage barriers. */
-const stageCell = 2;
+const [arrivalsCell, generationCell, unreportedCell] = [0, 1, 2].map((cell) =>
+  controlIndex(controlLine.arrivals, cell),
+) as [number, number, number];
 
 /** Clears clocks and the stop word. Only between runs. */
 function reset(i32: Int32Array): void {
@@ -47,7 +41,6 @@ function reset(i32: Int32Array): void {
       clear(wordIndex(line, actor));
       clear(wordIndex(line, actor, 1));
     }
-    clear(wordIndex(pushed, actor, stageCell));
     for (const cell of Object.values(lockCells)) clear(wordIndex(granted, actor, cell));
   }
   for (let table = 0; table < limits.tablesMax; table++)
@@ -57,63 +50,8 @@ function reset(i32: Int32Array): void {
     clear(controlIndex(line));
   clear(controlIndex(met, 1));
   for (const cell of [stopCell, endingCell, lastClockCell, endedCell]) clear(cell);
-  for (const cell of [listeningCell, reportedCell, dueCell]) clear(cell);
-}
-
-/** The run's stop flag, and blocking waits that end when it is set. */
-function createWaits(i32: Int32Array, workers: number) {
-  // Spin only if a core remains free for the scheduler.
-  const spins = workers > 1 && workers < usableCores() ? limits.gateSpins : 0;
-  const wakeWorkers = (): void => {
-    Atomics.add(i32, tickCell, 1);
-    Atomics.notify(i32, tickCell);
-  };
-  const callMailbox = (): void => {
-    if (Atomics.load(i32, listeningCell) === 0) return;
-    Atomics.add(i32, callCell, 1);
-    Atomics.notify(i32, callCell);
-  };
-  const wake = (): void => {
-    wakeWorkers();
-    callMailbox();
-  };
-  /** Spins before sleeping: other threads often finish in less time than a system takes to wake this one. */
-  const spin = (cell: number, seen: number): void => {
-    for (let i = 0; i < spins && Atomics.load(i32, cell) === seen; i++);
-  };
-  const stopped = (): boolean => Atomics.load(i32, stopCell) !== stopReason.none;
-  return {
-    stopped,
-    /** Wakes every thread that waits for something. */
-    wake,
-    /** Wakes all waiting threads except the mailbox. The mailbox itself uses this. */
-    wakeWorkers,
-    callMailbox,
-    stop(reason: keyof typeof stopReason): void {
-      Atomics.compareExchange(i32, stopCell, stopReason.none, stopReason[reason]);
-      wake();
-    },
-    /** A futex counter that is incremented at every change. */
-    tick: { now: () => Atomics.load(i32, tickCell) },
-    /** Blocks the calling thread while `cell` is still `seen`, but only for a short time. */
-    sleep(cell: number, seen: number): void {
-      spin(cell, seen);
-      Atomics.wait(i32, cell, seen, limits.gateWaitMs);
-    },
-    /**
-     * Blocks the worker thread until `ready()`, which is checked after every wake.
-     * @throws Stopped if the run is stopped
-     */
-    waitUntil(ready: () => boolean): void {
-      for (;;) {
-        const seen = Atomics.load(i32, tickCell); // before `ready`: a wake after it is not missed
-        if (stopped()) throw new Stopped();
-        if (ready()) return;
-        spin(tickCell, seen);
-        Atomics.wait(i32, tickCell, seen, limits.gateWaitMs);
-      }
-    },
-  };
+  for (const cell of [listeningCell, reportedCell, dueCell, arrivalsCell, unreportedCell])
+    clear(cell);
 }
 
 /** Control words for ending a run before its last clock. */
@@ -179,6 +117,7 @@ function createClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, cal
     }
     return min;
   };
+  const haveReached = (line: number, count: number) => minOverWorkers(line) >= count;
   return {
     /** The minimum clock of all workers, or of the first `count`. */
     minClock: (count?: number) => minOverWorkers(clocks, count),
@@ -193,7 +132,8 @@ function createClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, cal
     clock: (actor: number) => Atomics.load(i32, wordIndex(clocks, actor)),
     setClock(actor: number, clock: number): void {
       Atomics.store(i32, wordIndex(clocks, actor), clock);
-      wakeWorkers();
+      // Gates wait for the slowest worker only.
+      if (haveReached(clocks, clock)) wakeWorkers();
       if (clock >= Atomics.load(i32, dueCell)) callMailbox();
     },
     /** Like `setClock`, but wakes no thread: other threads wait for the next step, not for the clock. */
@@ -202,7 +142,7 @@ function createClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, cal
     pushed: (worker: number) => Atomics.load(i32, wordIndex(pushed, worker)),
     setPushed(worker: number, pushes: number): void {
       Atomics.store(i32, wordIndex(pushed, worker), pushes);
-      wake();
+      if (haveReached(pushed, pushes)) wake();
     },
     /** Publishes that `worker` has written deltas in `clock`. Call it before marking the push as done. */
     setLogged: (worker: number, clock: number) =>
@@ -229,22 +169,23 @@ function createClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, cal
   };
 }
 
-/** The barrier between the stages of a clock. It concerns this host's workers only, so the mailbox is not woken. */
-function createStageBarrier(i32: Int32Array, workers: number, { wakeWorkers }: Waits) {
-  const locateCounter = (worker: number) => wordIndex(controlLine.pushed, worker, stageCell);
+/** Counters that tell a worker whether it is the last to arrive, and so must wake those that wait. */
+function createArrivals(i32: Int32Array, workers: number, { wakeWorkers }: Waits) {
   return {
-    /** Announces that `worker` has reached its next barrier. Returns a test for whether all workers have. */
-    reachStageBarrier(worker: number): () => boolean {
-      const count = Atomics.add(i32, locateCounter(worker), 1) + 1;
-      if (workers > 1) wakeWorkers();
-      return () => {
-        for (let other = 0; other < workers; other++) {
-          // A 32-bit difference, since the counters may wrap around.
-          if (((Atomics.load(i32, locateCounter(other)) - count) | 0) < 0) return false;
-        }
-        return true;
-      };
+    /** Announces that a worker has finished a stage of its clock. Returns a test for whether all workers have. */
+    reachStageBarrier(): () => boolean {
+      const generation = Atomics.load(i32, generationCell);
+      if (Atomics.add(i32, arrivalsCell, 1) === workers - 1) {
+        Atomics.store(i32, arrivalsCell, 0);
+        Atomics.add(i32, generationCell, 1);
+        wakeWorkers();
+      }
+      return () => Atomics.load(i32, generationCell) !== generation;
     },
+    /** Call it before workers of this host get `count` more work items. */
+    expectReports: (count: number) => void Atomics.add(i32, unreportedCell, count),
+    /** Counts a report that has been sent. Returns true if no other is due. */
+    countReport: () => Atomics.sub(i32, unreportedCell, 1) === 1,
   };
 }
 
@@ -287,8 +228,7 @@ function createInitialization(i32: Int32Array, workers: number, { wake }: Waits)
   const cell = controlIndex(controlLine.initialized);
   return {
     markInitialized(): void {
-      Atomics.add(i32, cell, 1);
-      wake();
+      if (Atomics.add(i32, cell, 1) === workers - 1) wake();
     },
     isInitialized: () => Atomics.load(i32, cell) === workers,
   };
@@ -319,11 +259,11 @@ function createActivities(i32: Int32Array, stopped: () => boolean) {
   };
 }
 
-type Waits = ReturnType<typeof createWaits>;
 export type Control = ReturnType<typeof openControl>;
 
-export function openControl({ i32 }: Arena, workers: number) {
-  const waits = createWaits(i32, workers);
+export function openControl(arena: Arena, workers: number) {
+  const { i32 } = arena;
+  const waits = createWaits(arena, workers);
   return {
     workers,
     reset: () => reset(i32),
@@ -331,7 +271,7 @@ export function openControl({ i32 }: Arena, workers: number) {
     ...createEndControl(i32, waits.wake),
     ...createMailboxCalls(i32, waits.callMailbox),
     ...createClocks(i32, workers, waits),
-    ...createStageBarrier(i32, workers, waits),
+    ...createArrivals(i32, workers, waits),
     ...createInitialization(i32, workers, waits),
     ...createRemoteClocks(i32),
     ...createRequestCounters(i32),

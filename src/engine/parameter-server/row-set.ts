@@ -67,13 +67,41 @@ export class RowSet {
   }
 
   #addRows(rows: Int32Array): void {
-    const [words, used, size] = [this.#words, this.#used, this.rows];
+    const words = this.#words;
+    const size = this.rows | 0;
+    // The summary bits of nearby rows share a word, which is collected in a register.
+    for (let i = 0; i < rows.length;) {
+      const block = rows[i]! >> 10;
+      let used = 0;
+      for (; i < rows.length; i++) {
+        const row = rows[i]!;
+        if (row >> 10 !== block) break;
+        if (row < 0 || row >= size) assert(false, 'the row is of the table');
+        words[row >> 5]! |= 1 << row;
+        used |= 1 << (row >> 5);
+      }
+      this.#used[block]! |= used;
+    }
+  }
+
+  /** Removes and returns those of `rows` that are in the set, in their order. */
+  take(rows: Int32Array | 'all'): Int32Array {
+    if (rows === 'all') {
+      const all = this.toRows();
+      this.clear();
+      return all;
+    }
+    const words = this.#words;
+    const taken = new Int32Array(rows.length);
+    let count = 0;
     for (let i = 0; i < rows.length; i++) {
       const row = rows[i]!;
-      if (row < 0 || row >= size) assert(false, 'the row is of the table');
-      words[row >>> 5]! |= 1 << row;
-      used[row >>> 10]! |= 1 << (row >>> 5);
+      const word = words[row >> 5]!;
+      words[row >> 5] = word & ~(1 << row);
+      taken[count] = row;
+      count += (word >> row) & 1;
     }
+    return taken.subarray(0, count);
   }
 
   /** this ← this ∖ other. */

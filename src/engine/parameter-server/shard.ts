@@ -10,6 +10,7 @@
 // owner ends. In an ordered run (bulk-synchronous) batches are held until those of all hosts have arrived, and are
 // applied in rank order, so that sums do not depend on the order of arrival.
 import { assert } from '../../base/assert.ts';
+import { concatArrays } from '../../base/concat.ts';
 import { RowSet, type RowList } from './row-set.ts';
 import { VectorClock } from './vector-clock.ts';
 
@@ -46,7 +47,7 @@ type ReadRequest = {
   readonly from: number;
   readonly id: number;
   readonly table: number;
-  readonly rows: RowList | 'all';
+  readonly rows: Int32Array | 'all';
   readonly minClock: number;
 };
 
@@ -77,7 +78,7 @@ export type ShardInput =
   /** The links are idle: changed rows may be sent early. */
   | { readonly kind: 'idle' };
 
-export type PushedRows = { readonly table: number; readonly rows: RowSet };
+export type PushedRows = { readonly table: number; readonly rows: Int32Array };
 
 export type ShardOutput =
   /** The received part is to be applied now. */
@@ -152,8 +153,10 @@ export class Shard {
     this.#tables.push(table);
     this.#listed.push(new RowSet(table.rows));
     this.#changed.push(new RowSet(table.rows));
+    // A host that asks for every row and evicts none needs no subscriptions: it gets those that changed since it last asked.
+    const tracksAll = table.isFullyCached || (table.onDemand && !table.bounded);
     for (const { cached, dirty } of this.#peers) {
-      cached.push(table.isFullyCached ? undefined : new RowSet(table.rows));
+      cached.push(tracksAll ? undefined : new RowSet(table.rows));
       dirty.push(new RowSet(table.rows));
     }
   }
@@ -169,7 +172,7 @@ export class Shard {
         return this.#onRequest(input);
       case 'drop': {
         const { cached, dirty } = this.#peer(input.from);
-        const rows = this.#toSet(input.table, [input.rows]);
+        const rows = this.#toSet(input.table, input.rows);
         cached[input.table]?.subtract(rows);
         dirty[input.table]?.subtract(rows);
         return [];
@@ -229,12 +232,12 @@ export class Shard {
     return peer;
   }
 
-  /** The union of lists as a set, which is valid until the next call. Sets are combined 32 rows at a time. */
-  #toSet(table: number, lists: readonly (RowList | 'all')[]): RowSet {
+  /** A list as a set, which is valid until the next call. Sets are combined 32 rows at a time. */
+  #toSet(table: number, list: RowList): RowSet {
     const set = this.#listed[table];
     assert(set !== undefined, 'the table is of the run');
     set.clear();
-    for (const list of lists) set.addList(list === 'all' ? { first: 0, count: set.rows } : list);
+    set.addList(list);
     return set;
   }
 
@@ -293,7 +296,7 @@ export class Shard {
   }
 
   #touch(from: number, table: number, list: RowList): void {
-    const rows = this.#toSet(table, [list]);
+    const rows = this.#toSet(table, list);
     this.#changed[table]?.addAll(rows);
     const isReduced = this.#tables[table]?.reduced === true;
     this.#peers.forEach((peer, to) => {
@@ -315,7 +318,7 @@ export class Shard {
     if (cached !== undefined && request.rows !== 'all') {
       // A limited cache has no initial values, so it also needs rows that never changed.
       const isBounded = this.#tables[request.table]?.bounded === true;
-      const rows = this.#toSet(request.table, [request.rows]);
+      const rows = this.#toSet(request.table, { rows: request.rows });
       dirty.addAll(rows, isBounded ? rows : this.#changed[request.table], cached);
       cached.addAll(rows);
     }
@@ -355,23 +358,20 @@ export class Shard {
 
   /** All rows that ever changed; none of a bounded table, which is read from its owners. */
   #finalRows(): readonly PushedRows[] {
-    return this.#changed.map((changed, table) => {
-      const rows = new RowSet(changed.rows);
-      if (this.#tables[table]?.bounded !== true) rows.addAll(changed);
-      return { table, rows };
-    });
+    return this.#changed.map((changed, table) => ({
+      table,
+      rows: this.#tables[table]?.bounded ? new Int32Array() : changed.toRows(),
+    }));
   }
 
   #takeDirty(peer: PeerState, requests: readonly ReadRequest[]): readonly PushedRows[] {
     return peer.dirty.flatMap((dirty, table) => {
       const isPushed = this.#config.eager && !this.#tables[table]?.onDemand;
-      const lists = requests.filter((request) => request.table === table).map(({ rows }) => rows);
-      if (!isPushed && lists.length === 0) return [];
-      const rows = new RowSet(dirty.rows);
-      rows.addAll(isPushed ? dirty : this.#toSet(table, lists), dirty);
-      if (isPushed) dirty.clear();
-      else dirty.subtract(rows);
-      return rows.isEmpty() ? [] : [{ table, rows }];
+      const lists = isPushed
+        ? [dirty.take('all')]
+        : requests.filter((request) => request.table === table).map(({ rows }) => dirty.take(rows));
+      const rows = lists.length === 1 ? lists[0]! : concatArrays(lists, Int32Array);
+      return rows.length === 0 ? [] : [{ table, rows }];
     });
   }
 }

@@ -21,10 +21,11 @@ const allowedValues = {
   type: ['f32', 'i32'],
   layout: ['dense', 'sparse', 'sorted'],
   access: ['snapshot', 'rows', 'owned', 'none'],
+  encoding: ['full', 'f16', 'bf16'],
 } as const;
 
 function checkEnumFields(spec: TableSpec): void {
-  for (const field of ['type', 'layout', 'access'] as const) {
+  for (const field of ['type', 'layout', 'access', 'encoding'] as const) {
     const [value, allowed] = [spec[field], allowedValues[field] as readonly string[]];
     const isKnown = value === undefined || allowed.includes(value);
     check(isKnown, spec, `${field} must be one of ${allowed.join(', ')}`);
@@ -67,7 +68,12 @@ export function planTables(
     const columnsRule = `columns must be at most ${limits.columnsMax}`; // row bytes are 31 bits
     check(columns <= limits.columnsMax, spec, columnsRule);
     check(Number.isInteger(staleness) && staleness >= 0, spec, 'staleness must be >= 0');
-    const { type = 'f32', access = 'snapshot' } = spec;
+    const { type = 'f32', access = 'snapshot', encoding: asked = 'full' } = spec;
+    check(
+      asked === 'full' || spec.optimizer !== undefined,
+      spec,
+      'an encoding requires an optimizer',
+    );
     const layout = (spec.layout ?? 'dense') === 'dense' ? 'dense' : 'sparse';
     const order = spec.layout === 'sorted' ? 'value' : 'column';
     check(layout === 'dense' || access !== 'owned', spec, 'a sparse table cannot be owned');
@@ -82,7 +88,8 @@ export function planTables(
     const policy = resolveTablePolicy(spec, run);
     const reducer = planReducer(arena, spec, ownedRows, rowBytes);
     const replaces = spec.reducer === 'replace';
-    const shape = { rows, columns, type, layout, order, access, replaces } as const;
+    const encoding = policy.consistency === 'bsp' ? 'full' : asked;
+    const shape = { rows, columns, type, layout, order, access, replaces, encoding } as const;
     return { id, name: spec.name, ...shape, policy, reducer, cache, rowBytes, at };
   });
 }

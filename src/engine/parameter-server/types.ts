@@ -39,6 +39,11 @@ export type TableSpec = {
   readonly reducer?: Reducer;
   /** With an optimizer, the deltas are gradients, and the owner of a row takes the step. For dense f32 tables. */
   readonly optimizer?: Optimizer;
+  /**
+   * For a table with an optimizer: the precision in which hosts exchange its gradients and values; default `full`. 16 bits
+   * halve the traffic. Owners, checkpoints and the model keep full precision, and bulk-synchronous runs round nothing.
+   */
+  readonly encoding?: 'full' | 'f16' | 'bf16';
   /** Values of a dense table before the first push; default 0. Only for tables that the program's `tables` declares. */
   readonly initial?: Initial;
 };

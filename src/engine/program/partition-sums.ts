@@ -1,12 +1,13 @@
 // Sums over a worker's partitions in the fixed order of the reduction tree, as the terms of a collective.
-import { splitRange, type Range } from '../../base/ranges.ts';
+import { workerPartitions } from '../../base/assignment.ts';
+import type { Range } from '../../base/ranges.ts';
 import { elementBytes, type PartialSum, type Reduction } from '../collectives/operations.ts';
 import { foldTree, selectAddKernel } from '../collectives/reduction-tree.ts';
 import type { PushContext } from './program.ts';
 
 type SumContext = Pick<
   PushContext<unknown, unknown>,
-  'arena' | 'array' | 'kernels' | 'partitions' | 'worker' | 'workers'
+  'arena' | 'array' | 'kernels' | 'partitions' | 'worker' | 'hosts'
 >;
 
 /**
@@ -28,7 +29,7 @@ export function sumPartitions(
   const { allocate = () => ctx.array('u8', bytes).byteOffset } = vector;
   const add = selectAddKernel(ctx.kernels, type);
   const free: number[] = [];
-  return foldTree(leaves, vector.range ?? splitRange(leaves, ctx.workers, ctx.worker), {
+  return foldTree(leaves, vector.range ?? workerPartitions(ctx.hosts, leaves, ctx.worker), {
     find({ first, last }) {
       if (last - first > 1) return undefined;
       const reused = free.pop();

@@ -110,7 +110,7 @@ export function createActor<Summary, Program>(
         const onTicket = plan.tickets && recordLockOrder(arena, plan.tickets, thread);
         const lock = createLock(arena, control, { thread, onTicket });
         const replayLog = plan.tickets && recordWorker();
-        const nowMs = () => performance.now();
+        const nowMs = performance.now.bind(performance);
         const gauge = plan.gauges !== undefined && openGauge(arena, plan.gauges, thread);
         const resources = { thread, arena, kernels, userKernels, control, lock, events, nowMs };
         const optional = {

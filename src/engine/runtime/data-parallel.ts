@@ -7,6 +7,7 @@
 //
 // With other hosts, lock-step logs are folded by the mailboxes of the rows' owners, in the same order; under
 // bounded staleness a fold also adds up the changes for the owners of other rows.
+import { openPausing } from './pausing.ts';
 import { upTo } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import { listSegments, openDeltaLog } from '../parameter-server/delta-log.ts';
@@ -19,11 +20,12 @@ import { adoptTables } from './created-tables.ts';
 import { createFoldContext, createSetup, type ProgramActorContext } from './context.ts';
 import type { Loop, Step } from './loop.ts';
 import {
+  describeSavedState,
   firstClock,
   createPassCheckpointer,
   needsPauseToSave,
 } from './checkpoint/between-passes.ts';
-import { logAddress, findWorkerPartitions } from './plan.ts';
+import { logAddress, findWorkerPartitions, hasPartitions } from './plan.ts';
 import { countClocks } from '../program/module.ts';
 import type { PartitionWork } from '../program/program.ts';
 import { createPusher } from './pusher.ts';
@@ -101,7 +103,7 @@ function hashLogSample({ arena, plan }: ProgramActorContext, partitions: Range):
 
 /**
  * Decides how many clocks the run has. It ends before the program's last clock if the program is done, if an early end
- * is requested, or to pause for a checkpoint. Worker 0 of rank 0 sets the last clock, far enough ahead that every other
+ * is requested, or to pause for a checkpoint. The first busy worker of rank 0 sets the last clock, far enough ahead that every other
  * worker learns of it in time.
  */
 function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
@@ -110,11 +112,18 @@ function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
   const totalClocks = countClocks(program, setup);
   const passClocks = program.passClocks?.(setup);
   if (passClocks === undefined) return { clocks: () => totalClocks, isPaused: () => false };
-  const isLeader = thread === 0 && (plan.cluster?.rank ?? 0) === 0;
+  const leader = upTo(plan.workers).find((worker) => hasPartitions(plan, worker)) ?? 0;
+  const isLeader = thread === leader && (plan.cluster?.rank ?? 0) === 0;
   const canCheckpoint = isLeader && needsPauseToSave(actor);
   const startMs = nowMs();
   const isCheckpointDue = () =>
     canCheckpoint && (control.stateAsked() || nowMs() - startMs >= (plan.keepEveryMs ?? Infinity));
+  const pausing = openPausing(actor.arena, plan.workers);
+  const canMove =
+    isLeader &&
+    plan.pauseBytesMax !== undefined &&
+    !plan.ownState &&
+    describeSavedState(actor) !== undefined;
   let isPausing = false;
   // No worker is more than `ahead` + 1 clocks ahead of another.
   const ahead = readPolicy(plan.tables, plan.policy).staleness;
@@ -122,11 +131,14 @@ function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
     clocks(clock: number): number {
       const isEndRequested = control.endAsked() !== 0;
       const shouldEnd = isEndRequested || isDone();
-      if (isLeader && control.lastClock() === 0 && (shouldEnd || isCheckpointDue())) {
+      // The request may be withdrawn until the pass is nearly over.
+      const shouldMove = canMove && (clock + ahead + 2) % passClocks === 0 && pausing.isAsked();
+      if (isLeader && control.lastClock() === 0 && (shouldEnd || shouldMove || isCheckpointDue())) {
         const last = Math.ceil((clock + ahead + 2) / passClocks) * passClocks;
         if (isEndRequested && last < totalClocks) control.endEarly();
         isPausing = !shouldEnd && last < totalClocks;
-        if (isPausing) control.stateTaken();
+        if (isPausing && shouldMove) pausing.markPaused();
+        else if (isPausing) control.stateTaken();
         control.setLastClock(Math.min(last, totalClocks));
       }
       return control.lastClock() || totalClocks;
@@ -176,7 +188,8 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
   const { replayLog } = actor;
   const checkpointer = createPassCheckpointer(actor);
   let clock = firstClock(actor);
-  let isReady = false;
+  const { addBusyMs } = openPausing(actor.arena, plan.workers);
+  let [isReady, busyMs] = [false, 0];
 
   function* steps(): Generator<Step, void> {
     yield* initializeTables(actor);
@@ -193,6 +206,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
         waitedMs += nowMs() - since;
       };
       if (!replayLog?.isReplaying && !isReady) yield* wait(() => gate.isOpen(clock));
+      addBusyMs(worker, busyMs);
       for (let partition = partitions.first; partition < partitions.last; partition++) {
         control.setActivity(worker, 'pushing');
         const work: PartitionWork = { partition, clock };
@@ -207,8 +221,9 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
         }
         if (foldsEachPush) yield* endPush(work);
       }
-      pusher.updateLedger();
-      gate.recordClockTimes(clock, { waitedMs, busyMs: nowMs() - startMs - waitedMs });
+      if (partitions.last > partitions.first) pusher.updateLedger();
+      busyMs = nowMs() - startMs - waitedMs;
+      gate.recordClockTimes(clock, { waitedMs, busyMs });
       isReady = yield* endClock(clock);
       pusher.createdTables.check(clock);
     }

@@ -59,7 +59,7 @@ function createRequester({ arena, control, thread }: ProgramActorContext) {
       waiting.shift();
       offered += 1;
     }
-    if (offered > 0) control.wake();
+    if (offered > 0) control.wakeMailbox();
   };
   const enqueue = (request: Omit<RowRequestMessage, 'id'>) => {
     lastId += 1;

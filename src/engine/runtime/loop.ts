@@ -7,7 +7,13 @@ export type Step =
   /** In a replay: the loop is about to take the table lock. */
   | { readonly kind: 'ready' }
   /** `isReady` may consume the awaited item, so the loop must continue as soon as it has returned true. */
-  | { readonly kind: 'wait'; readonly activity: Activity; readonly isReady: () => boolean }
+  | {
+      readonly kind: 'wait';
+      readonly activity: Activity;
+      readonly isReady: () => boolean;
+      /** Time after which a thread checks `isReady` without a wake-up. */
+      readonly pollMs?: number;
+    }
   /** A push has finished, but its deltas are not visible yet. In a scheduled run, `partition` is the worker. */
   | { readonly kind: 'pushed'; readonly clock: number; readonly partition: number };
 
@@ -30,7 +36,7 @@ export function runLoop<Summary>(
       control.setActivity(thread, step.activity);
       if (step.activity === 'waitingForClocks') control.callForWait(thread);
       const sinceMs = isTimed ? nowMs() : 0;
-      control.waitUntil(step.isReady);
+      control.waitUntil(thread, step.isReady, step.pollMs);
       const ms = isTimed ? nowMs() - sinceMs : 0;
       waitedMs += ms;
       gauge?.waited(ms);

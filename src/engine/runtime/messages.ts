@@ -16,6 +16,12 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Progress, ScheduleEvent } from '../program/events.ts';
 import type { RingReader, RingWriter } from '../memory/ring.ts';
+import {
+  escapeByte,
+  firstPackedKind,
+  packMessage,
+  unpackMessage,
+} from '../transport/packed-messages.ts';
 import { cloneValue, createValueDecoder, createValueEncoder } from '../transport/values.ts';
 
 export type WorkOrder = {
@@ -23,7 +29,7 @@ export type WorkOrder = {
   readonly clock: number;
   readonly work: unknown;
   /** Number of workers that have work in this clock; absent if all do. */
-  readonly active?: number;
+  readonly active?: number | undefined;
 };
 
 export type Assignment = WorkOrder | { readonly kind: 'end' };
@@ -146,15 +152,14 @@ function checkLength(bytes: number, maxBytes: number): void {
   );
 }
 
-/** First byte of each fragment of a long message; MessagePack never uses it. The second byte is 1 if more follow. */
-const fragmentMark = 0xc1;
+/** Each fragment of a long message starts with `escapeByte`. The second byte is 1 if more follow. */
 const fragmentBytes = limits.messageBytesMax - 2;
 
 function* splitIntoFragments(message: Uint8Array): Generator<Uint8Array> {
   for (let from = 0; from < message.length; from += fragmentBytes) {
     const to = Math.min(from + fragmentBytes, message.length);
     const fragment = new Uint8Array(2 + to - from);
-    fragment.set([fragmentMark, to < message.length ? 1 : 0]);
+    fragment.set([escapeByte, to < message.length ? 1 : 0]);
     fragment.set(message.subarray(from, to), 2);
     yield fragment;
   }
@@ -171,7 +176,7 @@ export function createLongSender<M>(ring: RingWriter, wake: () => void): Sender<
   return {
     offer(message) {
       if (rest.length === 0) {
-        const record = encoder.encodeSharedRef(message);
+        const record = packMessage(message) ?? encoder.encodeSharedRef(message);
         checkLength(record.length, limits.framePayloadBytesMax);
         rest = record.length <= limits.messageBytesMax ? [record] : [...splitIntoFragments(record)];
       }
@@ -183,25 +188,21 @@ export function createLongSender<M>(ring: RingWriter, wake: () => void): Sender<
   };
 }
 
-/**
- * A typed receiver. Both ends run the same version, so every decoded record is an M. `wake` tells the writer of a long
- * message that there is space for more of it.
- */
-export function createReceiver<M>(ring: RingReader, wake?: () => void): Receiver<M> {
+/** A typed receiver. Both ends run the same version, so every decoded record is an M. */
+export function createReceiver<M>(ring: RingReader): Receiver<M> {
   const decoder = createValueDecoder();
+  const decode = (bytes: Uint8Array) => (unpackMessage(bytes) ?? decoder.decode(bytes)) as M;
   let fragments: Uint8Array[] = [];
   return {
     take() {
-      const before = fragments.length;
       for (let record = ring.take(); record !== undefined; record = ring.take()) {
-        if (record[0] !== fragmentMark) return decoder.decode(record) as M;
+        if (record[0] !== escapeByte || record[1]! >= firstPackedKind) return decode(record);
         fragments.push(record.subarray(2));
         if (record[1] === 1) continue;
         const whole = concatArrays(fragments, Uint8Array);
         fragments = [];
-        return decoder.decode(whole) as M;
+        return decode(whole);
       }
-      if (fragments.length > before) wake?.();
       return undefined;
     },
   };

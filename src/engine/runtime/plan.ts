@@ -1,5 +1,6 @@
 // The plan of a run: everything a thread needs to take part, as plain data. The supervisor makes it
 // once, and actors receive it by structured clone. Large data stays in shared memory.
+import { numberWorkers, workerPartitions, type HostWorkers } from '../../base/assignment.ts';
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import { SystemError, toFault, withLocation } from '../../base/errors.ts';
@@ -58,6 +59,8 @@ export type RunPlan = ScratchPlan & {
   readonly keepEveryMs?: number | undefined;
   /** Size in bytes above which each host saves its part of the sharded state to files. If absent, no host does. */
   readonly filedFrom?: number | undefined;
+  /** Set if the run may be paused (pausing.ts): the most bytes of sharded state that rank 0 collects for that. */
+  readonly pauseBytesMax?: number | undefined;
   /** A planted bug, for the tests of the auditor: reads start one clock too early. */
   readonly canary: 'early-read' | undefined;
   readonly tables: readonly TablePlan[];
@@ -149,7 +152,7 @@ export type ClusterPlan = {
   readonly firstWorker: number;
   readonly workers: number;
   /** Workers of each host, by rank. */
-  readonly hosts: readonly Range[];
+  readonly hosts: readonly HostWorkers[];
   readonly clocks: number;
   readonly sending: SendOptions;
   /** Indexed by table. */
@@ -177,8 +180,13 @@ export function toGlobalWorker({ cluster }: RunPlan, worker: number): number {
 
 /** Partitions of worker `worker` of this host. */
 export function findWorkerPartitions(plan: RunPlan, worker: number): Range {
-  const workers = plan.cluster?.workers ?? plan.workers;
-  return splitRange(plan.partitions, workers, toGlobalWorker(plan, worker));
+  return workerPartitions(listHostWorkers(plan), plan.partitions, toGlobalWorker(plan, worker));
+}
+
+/** False for a worker of this host without partitions. It only keeps pace with the clocks. */
+export function hasPartitions(plan: RunPlan, worker: number): boolean {
+  const { first, last } = findWorkerPartitions(plan, worker);
+  return last > first;
 }
 
 /** Rows of a table that this host owns: all of them in a single-host run. */
@@ -195,6 +203,10 @@ const createdBytes = 16 + limits.tablesMax * limits.createdTableBytes;
  */
 export const hasInlineScheduler = ({ scheduled, pipeline, program, cluster }: RunPlan): boolean =>
   scheduled && pipeline === 0 && 'builtIn' in program && (cluster?.rank ?? 0) === 0;
+
+/** The thread that runs the scheduler. */
+export const findSchedulerThread = (plan: RunPlan): number =>
+  hasInlineScheduler(plan) ? 0 : plan.scheduler;
 
 export const ledgerTable = '#ledger';
 
@@ -226,6 +238,8 @@ export type RunRequest = Omit<RunPlan, PlannedKey> & {
   readonly local?: boolean;
   /** True if the run continues an earlier run of this job, which paused for a checkpoint. */
   readonly goesOn?: boolean;
+  /** See `World.shares`. */
+  readonly shares?: readonly number[] | undefined;
   /** True if the workers have threads of their own, on which they can initialize tables. */
   readonly hasThreads?: boolean;
   /** Maximum useful number of workers in a run on one host; default: one per thread. */
@@ -283,12 +297,6 @@ export function planTable(
   return { table, replica: cluster && planReplica(arena, table, lockStep) };
 }
 
-/** Assigns each host a consecutive range of worker numbers. */
-function numberWorkers(threads: readonly number[]): readonly Range[] {
-  let first = 0;
-  return threads.map((count) => ({ first, last: (first += count) }));
-}
-
 /** Refuses sparse tables: hosts of a scheduled run share bytes by their offset in a table, and sparse rows may move. */
 function checkShareable(program: AnyProgram, tables: readonly TablePlan[]): void {
   const sparse = tables.find(({ layout }) => layout === 'sparse');
@@ -326,11 +334,18 @@ function choosePartitions(
   );
 }
 
-/** @throws ERR_CONFIG if there are too few partitions for the workers of all hosts, or too many */
-function checkPartitions(program: AnyProgram, partitions: number, workers: number): void {
-  if (partitions < workers && program.schedule === undefined) {
-    const rule = `--partitions must be at least the number of threads, ${workers}`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${partitions}`);
+/** @throws ERR_CONFIG if there are too many partitions, or too few for a user's data-parallel program */
+function checkPartitions(
+  program: AnyProgram,
+  source: ProgramSource,
+  { partitions, workers, hosts }: Setup<unknown>,
+): void {
+  // `ctx.end` of partition 0 must reach rank 0, which ends the run.
+  const needed = Math.ceil(workers / hosts[0]!.last);
+  if (partitions < needed && program.schedule === undefined && 'url' in source) {
+    const rule = `these hosts need at least ${needed} partitions, so that rank 0 has one`;
+    const remedy = 'use fewer hosts, or start a new run with more --partitions';
+    throw new SystemError('ERR_CONFIG', `${rule}, got ${partitions}\n${remedy}`);
   }
   if (partitions > limits.partitionsMax) {
     const rule = `--partitions must be at most ${limits.partitionsMax}`;
@@ -464,15 +479,15 @@ function allocatePlan(
   const { options, data, seed } = request;
   const workers = topology === undefined ? (request.workers ?? threads) : threads;
   const total = topology?.threads.reduce((sum, each) => sum + each, 0) ?? workers;
-  const hosts = numberWorkers(topology?.threads ?? [workers]);
+  const hosts = numberWorkers(topology?.threads ?? [workers], topology && request.shares);
   const requested = { options, data, workers: total, hosts, partitions: request.partitions, seed };
   const isDistributed = topology !== undefined;
   const partitions = choosePartitions(program, request, {
     setup: requested,
     isSharded: isDistributed,
   });
-  checkPartitions(program, partitions, total);
   const setup: Setup<unknown> = { ...requested, partitions };
+  checkPartitions(program, request.program, setup);
   const call = createProgramCaller(program);
   const specs = [...call('tables', () => requireList(program.tables(setup), 'tables'))];
   if (request.audit && program.schedule === undefined)

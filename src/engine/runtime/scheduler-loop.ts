@@ -6,6 +6,7 @@
 //
 // With a pipeline pushes run while the scheduler folds: folds then take the writer's side of the
 // lock, and pushes read copies.
+import { openPausing } from './pausing.ts';
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { ProgramActorContext } from './context.ts';
@@ -96,12 +97,13 @@ export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerS
   const workers = (plan.cluster ? createClusterWorkerChannels : createLocalWorkerChannels)(actor);
 
   const account = createIdleAccount(actor);
+  const { isPaused } = openPausing(actor.arena, plan.workers);
   /** Schedules and sends the next clock's work. Returns false if there is none. */
   const schedule = (): boolean => {
     clock = pulled + inFlight.length;
     const works = program.schedule();
     program.foldLocal();
-    if (works === undefined) return false;
+    if (works === undefined || (plan.pauseBytesMax !== undefined && isPaused())) return false;
     checkWorks(works, program.workers);
     idle = countIdleClocks(idle, works);
     workers.send(works, clock, program.shared());

@@ -25,7 +25,7 @@ export function createStagedPush(actor: ProgramActorContext, pusher: Pusher) {
   function* waitForWorkers(): Generator<Step, void> {
     if (replayLog?.isReplaying) yield { kind: 'ready' };
     else {
-      const isReady = control.reachStageBarrier(thread);
+      const isReady = control.reachStageBarrier();
       if (!isReady()) yield { kind: 'wait', activity: 'waitingForClocks', isReady };
     }
     // A replay follows the order in which threads took the table lock, so each recorded stage takes it once.

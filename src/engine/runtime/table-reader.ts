@@ -13,7 +13,8 @@ import { findStalenessViolation, countLag, formatViolation, computeLag } from '.
 import type { BoundsChecker } from './bounds.ts';
 import { createFoldContext, type ProgramActorContext, type Views } from './context.ts';
 import type { Gate } from './freshness-gate.ts';
-import { ledgerTable, toGlobalWorker } from './plan.ts';
+import { hasPartitions, ledgerTable, toGlobalWorker } from './plan.ts';
+import { firstClock } from './checkpoint/between-passes.ts';
 
 type TableReader = {
   /** Histogram of reads by lag, in clocks. */
@@ -74,9 +75,14 @@ export function createTableReader(
     countLag(lags, lag);
     actor.gauge?.lag(lag);
   };
+  const resumedClocks = plan.audit && !plan.scheduled ? firstClock(actor) : 0;
   const auditRead = (clock: number) => {
     const ledger = views.table(ledgerTable);
-    const seen = Array.from({ length: workers }, (_, w) => ledger.get(w)[0] ?? 0);
+    const seen = Array.from({ length: workers }, (_, w) =>
+      hasPartitions(plan, w - toGlobalWorker(plan, 0))
+        ? resumedClocks + (ledger.get(w)[0] ?? 0)
+        : clock,
+    );
     countRead(clock, Math.min(...seen));
     const policy = resolveReadPolicy(readPolicy(plan.tables, plan.policy), gate.isBarrier(clock));
     const violation = findStalenessViolation(policy, { worker, clock, ledger: seen });

@@ -3,7 +3,7 @@
 // requested it, and then executes on virtual time (simulated-runs.ts) or from a recording (replayed-runs.ts).
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
-import type { World } from '../../base/world.ts';
+import { selectMessage, type World } from '../../base/world.ts';
 import type { Arena } from '../memory/arena.ts';
 import { instantiateKernels } from '../memory/kernels.ts';
 import type { RunRequest } from '../runtime/plan.ts';
@@ -37,7 +37,12 @@ export type HostsOptions = {
   readonly runAll: (runs: readonly HostRun[]) => Promise<readonly RunResult[]>;
   /** Carries out a run of one host, if it needs special treatment. */
   readonly runOne?: (run: HostRun) => Promise<RunResult>;
+  /** Receives the size of each message that is sent between runs. */
+  readonly onMessage?: (from: number, to: number, bytes: number) => void;
 };
+
+/** A host's part in a gather: returns its message for a rank. */
+type Sender = (to: number) => Uint8Array;
 
 /** A barrier: the last host to arrive completes it for all. */
 type BarrierState<T, R> = {
@@ -111,7 +116,7 @@ export function runSingleHost(
 export function createJobHosts(options: HostsOptions): readonly JobHost[] {
   const { threads, module, memories } = options;
   const size = threads.length;
-  const gathers = new Barriers<Uint8Array, Uint8Array>(size, (all) => Promise.resolve(all));
+  const gathers = new Barriers<Sender, Sender>(size, (all) => Promise.resolve(all));
   const runs = new Barriers<HostRun, RunResult>(size, (all) => options.runAll(all));
   return threads.map((workers, rank): JobHost => {
     const memory = memories[rank];
@@ -121,9 +126,16 @@ export function createJobHosts(options: HostsOptions): readonly JobHost[] {
       rank,
       size,
       threads,
-      allGather: async (name, bytes) => {
-        const all = await gathers.arrive(name, rank, bytes.slice());
-        return all.map((each) => each.slice());
+      allGather: async (name, bytes, gatherOptions) => {
+        const copy = bytes.slice();
+        const senders = await gathers.arrive(name, rank, (to) =>
+          selectMessage(copy, to, gatherOptions),
+        );
+        return senders.map((send, from) => {
+          const message = send(rank).slice();
+          if (from !== rank) options.onMessage?.(from, rank, message.length);
+          return message;
+        });
       },
       readRemote: () =>
         Promise.reject(new SystemError('ERR_INTERNAL', 'hosts of one process have the same files')),

@@ -9,7 +9,7 @@ import type { NodeTuning } from '../mailbox/create-node.ts';
 import { parsePeerFault, createParticipant, type Participant } from '../mailbox/participant.ts';
 import { openArena, type Arena } from '../memory/arena.ts';
 import { planLayout } from '../memory/layout.ts';
-import type { NetworkListener } from '../transport/network.ts';
+import type { Network, NetworkListener } from '../transport/network.ts';
 import type { ProgramActorContext } from '../runtime/context.ts';
 import type { WorkerSummary } from '../runtime/data-parallel.ts';
 import type { Loop } from '../runtime/loop.ts';
@@ -25,7 +25,6 @@ import { createInlineContext, type ActorEnvironment } from '../supervisor/inline
 import { openControl } from '../parameter-server/control.ts';
 import type { Slowdown } from './faults.ts';
 import { Processor } from './processor.ts';
-import type { VirtualHost } from './virtual-host.ts';
 import type { VirtualEvent, VirtualTime } from './virtual-time.ts';
 
 export type SimulatedHostOptions = ActorEnvironment & {
@@ -131,13 +130,13 @@ export class SimulatedHost implements NetworkListener {
   }
 
   /** Starts the run on this host's endpoint of the network. */
-  start(network: VirtualHost): void {
+  start(network: Network): void {
     const { cluster } = this.plan;
     if (cluster !== undefined) this.#join(network, cluster);
     this.#pump();
   }
 
-  #join(network: VirtualHost, cluster: ClusterPlan): void {
+  #join(network: Network, cluster: ClusterPlan): void {
     const dispatcher = new PacketDispatcher(network, () =>
       Promise.reject(new Error('simulated hosts have no files')),
     );

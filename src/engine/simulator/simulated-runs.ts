@@ -6,7 +6,7 @@ import type { Event } from '../runtime/messages.ts';
 import { adoptTables } from '../runtime/created-tables.ts';
 import type { SendOptions } from '../runtime/plan.ts';
 import type { AnyProgram } from '../program/program.ts';
-import type { LinkStatistics } from '../transport/network.ts';
+import type { LinkStatistics, Network, NetworkListener } from '../transport/network.ts';
 import { drawTransientStragglers, type FaultPlan, type Slowdown } from './faults.ts';
 import type { TransientStraggler } from './options.ts';
 import { SimulatedHost } from './simulated-host.ts';
@@ -53,6 +53,8 @@ export type SimulatedRunOptions = Cluster & {
   readonly measures?: boolean;
   /** True if the model is copied during the run. */
   readonly observes?: boolean;
+  /** Replaces the simulated network, with its sessions, faults and statistics. */
+  readonly connect?: (hosts: readonly NetworkListener[], time: VirtualTime) => readonly Network[];
   /** Receives reports of workers, with their virtual time. */
   onEvent(event: Event, nowMs: number): void;
 };
@@ -176,7 +178,8 @@ export async function simulateRun(
   const pushesMs: number[] = [];
   const state: RunState = { time, slowdowns, pushesMs };
   const hosts = runs.map((run) => createHost(options, run, state));
-  const endpoints = hosts.map((host, rank) => network.open(rank, host));
+  const endpoints =
+    options.connect?.(hosts, time) ?? hosts.map((host, rank) => network.open(rank, host));
   hosts.forEach((host, rank) => {
     const endpoint = endpoints[rank];
     if (endpoint !== undefined) host.start(endpoint);

@@ -27,8 +27,8 @@ export type PassCount = { readonly passes: number; readonly planned: number | un
 export class TimeAccount {
   readonly timer: PhaseTimer;
   readonly sums = { runMs: 0, bytes: 0, packets: 0, clocks: 0 };
-  /** Bytes that each host has sent outside runs. */
-  readonly gatheredBytes: number[];
+  /** Bytes that each host has sent and received outside runs. */
+  readonly gatheredBytes: Readonly<Record<'sent' | 'received', Float64Array>>;
   /** Known when the first run starts. */
   loadMs: number | undefined;
   /** The job's last report. */
@@ -39,7 +39,7 @@ export class TimeAccount {
 
   constructor(hosts: number) {
     this.timer = new PhaseTimer(hosts, () => performance.now());
-    this.gatheredBytes = new Array<number>(hosts).fill(0);
+    this.gatheredBytes = { sent: new Float64Array(hosts), received: new Float64Array(hosts) };
   }
 }
 
@@ -99,8 +99,6 @@ function instrumentHost(host: JobHost, account: TimeAccount, tracker: EarlyEndTr
     world: {
       ...host.world,
       allGather(name, bytes, options) {
-        const only = options?.only;
-        account.gatheredBytes[only ?? rank]! += bytes.length * (only === undefined ? size - 1 : 1);
         return timer.synchronize(rank, () => host.world.allGather(name, bytes, options));
       },
     },
@@ -134,6 +132,10 @@ export function createTimedHosts(
     threads: memories.map(() => threads),
     module,
     memories,
+    onMessage(from, to, bytes) {
+      account.gatheredBytes.sent[from]! += bytes;
+      account.gatheredBytes.received[to]! += bytes;
+    },
     async runAll(runs) {
       const { results, ms } = await measure(runs);
       account.sums.runMs += ms;

@@ -3,12 +3,17 @@ import { parentPort, type MessagePort } from 'node:worker_threads';
 import { expose } from 'comlink';
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';
 import { assert } from '../../base/assert.ts';
+import { toFault } from '../../base/errors.ts';
 import type { FileRequest, Snapshot } from '../program/passes.ts';
-import type { Boot } from '../runtime/actor.ts';
+import type { Boot, Outcome, TaskRunner } from '../runtime/actor.ts';
 import type { MeterConfig, ThreadMeter } from '../runtime/meter/thread-meter.ts';
 
 /** A snapshot or a file request. It is posted directly: the thread is too busy during a run to reply via comlink. */
 export type CheckpointMessage = { readonly kept: Snapshot } | { readonly filing: FileRequest };
+
+/** A task and its outcome. They bypass comlink, whose calls are too slow for the thousands of tasks of a large file. */
+export type TaskMessage = { readonly task: unknown };
+export type OutcomeMessage = { readonly outcome: Outcome<unknown> };
 
 /** The first message of the supervisor. */
 export type BootMessage = Omit<Boot, 'meter' | 'keep' | 'file'> & {
@@ -35,6 +40,18 @@ function withCodeCaching(actor: object, saveCode: () => void): object {
   return { ...actor, run: runThenSave };
 }
 
+function serveTasks(port: MessagePort, runner: TaskRunner): void {
+  const answer = (outcome: Outcome<unknown>) =>
+    port.postMessage({ outcome } satisfies OutcomeMessage);
+  port.on('message', (message: TaskMessage | object) => {
+    if (!('task' in message)) return;
+    runner
+      .runTask(message.task)
+      .then(answer)
+      .catch((thrown: unknown) => answer({ ok: false, fault: toFault(thrown) }));
+  });
+}
+
 /** Serves the calls of the supervisor. A thread may start, and load its code, before its boot message. */
 export function serveActor(create: (boot: Boot) => object, saveCode?: () => void): void {
   const port = parentPort;
@@ -51,6 +68,7 @@ export function serveActor(create: (boot: Boot) => object, saveCode?: () => void
         ),
       file: (request) => post({ filing: request }),
     });
+    if ('runTask' in actor) serveTasks(port, actor as TaskRunner);
     // Only the first worker saves compiled code, since all workers run the same code.
     const savesCode =
       saveCode !== undefined && !(boot.name.startsWith('worker') && boot.thread > 0);

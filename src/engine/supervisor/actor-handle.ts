@@ -8,7 +8,7 @@ import { compileFrozenKernels } from '../memory/public-kernels.ts';
 import type { Actor, Outcome } from '../runtime/actor.ts';
 import type { RunPlan } from '../runtime/plan.ts';
 import type { FileRequest, Snapshot } from '../program/passes.ts';
-import type { CheckpointMessage, BootMessage } from './actor-entry.ts';
+import type { CheckpointMessage, BootMessage, OutcomeMessage, TaskMessage } from './actor-entry.ts';
 import { toThreadFault } from './thread-fault.ts';
 
 /** The methods of an actor at the other end of the control port. */
@@ -23,6 +23,7 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
   #ended: Fault | undefined;
   /** Calls without an answer yet. */
   readonly #pending = new Set<(fault: Fault) => void>();
+  #onOutcome: ((outcome: Outcome<unknown>) => void) | undefined;
 
   /** Receives the saved states of the actor's run. */
   onSnapshot: ((snapshot: Snapshot) => void) | undefined;
@@ -36,11 +37,15 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
     this.#thread = thread;
     this.#thread.postMessage(boot);
     this.#remote = wrap<A>(nodeEndpoint(this.#thread)) as unknown as Remote<A>;
-    this.#thread.on('message', (message: CheckpointMessage | object | undefined) => {
-      if (message === undefined) return;
-      if ('kept' in message) this.onSnapshot?.(message.kept);
-      else if ('filing' in message) this.onFileRequest?.(message.filing);
-    });
+    this.#thread.on(
+      'message',
+      (message: CheckpointMessage | OutcomeMessage | object | undefined) => {
+        if (message === undefined) return;
+        if ('outcome' in message) this.#onOutcome?.(message.outcome);
+        else if ('kept' in message) this.onSnapshot?.(message.kept);
+        else if ('filing' in message) this.onFileRequest?.(message.filing);
+      },
+    );
     this.#thread.on('error', (error: unknown) => {
       this.#end(toThreadFault(error, this.name, clock()));
     });
@@ -61,6 +66,17 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
   run(plan: RunPlan, userModule: WebAssembly.Module | undefined): Promise<Outcome<Summary>> {
     const frozenModule = 'builtIn' in plan.program ? undefined : compileFrozenKernels();
     return this.call((actor) => actor.run(plan, userModule, frozenModule));
+  }
+
+  /** Runs a task on a worker. Never rejects. One task at a time. */
+  runTask(task: unknown): Promise<Outcome<unknown>> {
+    return this.call(
+      () =>
+        new Promise<Outcome<unknown>>((resolve) => {
+          this.#onOutcome = resolve;
+          this.#thread.postMessage({ task } satisfies TaskMessage);
+        }),
+    );
   }
 
   /** Calls a method of the actor. Never rejects: the end of the thread becomes a fault, too. */

@@ -7,9 +7,12 @@ import type { World } from '../../base/world.ts';
 import type { LocalSlice, Snapshot } from '../program/passes.ts';
 import type { Parts } from '../program/pass-state.ts';
 import type { AnyProgram } from '../program/program.ts';
-import { describeSavedState, needsPauseToSave } from '../runtime/checkpoint/between-passes.ts';
 import {
-  copyParts,
+  copyLocalState,
+  describeSavedState,
+  needsPauseToSave,
+} from '../runtime/checkpoint/between-passes.ts';
+import {
   resolvePartNames,
   rankedPartName,
   listStateRegions,
@@ -88,7 +91,15 @@ function createBufferCache() {
 
 /** Runs a program to its end, saving and restarting it at every checkpoint barrier. */
 export async function runWithCheckpoints(
-  { host, world }: { readonly host: JobHost; readonly world: World },
+  {
+    host,
+    world,
+    runProgram = host.run.bind(host),
+  }: {
+    readonly host: JobHost;
+    readonly world: World;
+    readonly runProgram?: JobHost['run'] | undefined;
+  },
   program: AnyProgram,
   request: RunRequest,
   hooks: RunHooks,
@@ -101,7 +112,7 @@ export async function runWithCheckpoints(
     const goesOn = before !== undefined;
     const result = mergeRunResults(
       before,
-      await host.run(program, { ...request, resume, goesOn }, hooks),
+      await runProgram(program, { ...request, resume, goesOn, shares: world.shares }, hooks),
     );
     const { plan } = result;
     if (!needsPauseToSave({ plan, program })) return result;
@@ -113,18 +124,10 @@ export async function runWithCheckpoints(
         isEarly,
       });
       if (!first?.rests && !first?.isEarly) return undefined;
-      const { parts, pass } = describeSavedState({ plan, program })!;
+      const { parts } = describeSavedState({ plan, program })!;
       const { arena } = host;
       const regions = listStateRegions(plan);
-      const localParts = copyParts(arena, regions, parts, allocate);
-      const last = Math.floor(first.clocks / pass);
-      const snapshot = {
-        clock: last * pass,
-        pass: last,
-        partitions: plan.partitions,
-        hosts: world.size,
-        state: null,
-      };
+      const snapshot = copyLocalState(arena, { plan, program }, first.clocks, allocate);
       const { rank } = world;
       const slices = listLocalSlices(parts, regions, rank);
       const headers = await comm.allGather<readonly SliceHeader[]>(
@@ -139,7 +142,7 @@ export async function runWithCheckpoints(
         const whole = await gatherParts({ comm, rank }, slices, { headers, u8: arena.u8 });
         if (rank === 0) hooks.onKept?.({ ...snapshot, parts: whole });
       }
-      return first.rests ? { ...snapshot, parts: localParts } : undefined;
+      return first.rests ? snapshot : undefined;
     });
     if (next === undefined) return result;
     host.arena.release(mark);

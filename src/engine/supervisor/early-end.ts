@@ -65,6 +65,10 @@ export class EarlyEndTracker {
     this.#hasModel = true;
   }
 
+  get isRequested(): boolean {
+    return this.#requested !== undefined;
+  }
+
   /** The request that has ended a run early, if any. */
   get reason(): EarlyEnd | undefined {
     return this.#by;

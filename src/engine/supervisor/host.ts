@@ -48,6 +48,8 @@ import { startOrThrow } from './thread-fault.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { loadUserKernels } from './user-kernels.ts';
 
+export { copyLocalState } from '../runtime/checkpoint/between-passes.ts';
+export { openPausing } from '../runtime/pausing.ts';
 export type { Event } from '../runtime/messages.ts';
 export type { Policy } from '../parameter-server/freshness.ts';
 export type { CreateTaskRunner } from './task-pool.ts';
@@ -270,12 +272,13 @@ export class Host {
     resetRings(this.arena);
     const handles = this.#selectActors(plan, membership);
     this.#earlyEnd.begin(program, request);
-    const summaries = await this.#supervise(plan, { handles, others: membership, hooks }).finally(
-      () => {
-        this.#running = false;
-        this.#earlyEnd.end(!this.#broken);
-      },
-    );
+    let summaries: readonly Summary[] | undefined;
+    try {
+      summaries = await this.#supervise(plan, { handles, others: membership, hooks });
+    } finally {
+      this.#running = false;
+      this.#earlyEnd.end(summaries !== undefined);
+    }
     adoptTables({ arena: this.arena, plan }, Infinity);
     if (this.#options.recording === true) {
       this.#recordings.push(toRunRecording(this.arena, plan, summaries));
@@ -319,7 +322,7 @@ export class Host {
     return membership === undefined ? handles : [...handles, membership.mailbox];
   }
 
-  /** @throws the first fault of the run; the host is then broken */
+  /** @throws the first fault of the run; the host is then broken, unless a local run has only filled its memory */
   async #supervise(
     plan: RunPlan,
     run: { handles: readonly Handle[]; others: Membership | undefined; hooks: RunHooks },
@@ -340,8 +343,15 @@ export class Host {
       onTick: (nowMs) => this.#reporter?.tick(nowMs),
     });
     if (fault === undefined) return summaries;
-    this.#broken = true;
-    this.#fault ??= fault;
+    if (fault.wantedBytes !== undefined && membership === undefined) {
+      // The next run starts new threads: some of these may have been terminated.
+      const stopped = [...this.#workers, this.#scheduler];
+      [this.#workers, this.#scheduler, this.#taskPool] = [[], undefined, undefined];
+      await Promise.all(stopped.map(async (handle) => handle?.terminate()));
+    } else {
+      this.#broken = true;
+      this.#fault ??= fault;
+    }
     throw fromFault(fault);
   }
 
@@ -373,6 +383,11 @@ export class Host {
   /** The source of the request that ended a run early, if there was one. */
   get endedBy(): EarlyEnd | undefined {
     return this.#earlyEnd.reason;
+  }
+
+  /** True once an early end was requested here, or has happened. */
+  get isEnding(): boolean {
+    return this.#earlyEnd.isRequested || this.endedBy !== undefined;
   }
 
   get #handles(): readonly Handle[] {

@@ -47,7 +47,8 @@ export class Membership {
         const all = await this.#call((actor) =>
           actor.gather(name, transfer(bytes, [bytes.buffer]), receivers),
         );
-        this.addIdleTime({ communicationMs: 0, waitingMs: performance.now() - startMs });
+        if (!receivers?.isBackground)
+          this.addIdleTime({ communicationMs: 0, waitingMs: performance.now() - startMs });
         return all;
       },
       readRemote: (path, from, bytes) => this.#call((actor) => actor.read(path, from, bytes)),

@@ -15,7 +15,7 @@ export type TaskPool = {
 export type CreateTaskRunner = (arena: Arena, module: WebAssembly.Module) => TaskPool;
 
 /** The part of a worker's handle that the pool uses. */
-export type TaskRunnerHandle = {
+export type TaskRunnerHandle = Pick<TaskRunner, 'runTask'> & {
   call<T>(method: (actor: TaskRunner) => Promise<Outcome<T>>): Promise<Outcome<T>>;
 };
 
@@ -38,7 +38,7 @@ export function createTaskPool(workers: readonly TaskRunnerHandle[]): TaskPool {
       pending += 1;
       const worker =
         idle.shift() ?? (await new Promise<TaskRunnerHandle>((resolve) => waiting.push(resolve)));
-      const outcome = await worker.call((actor) => actor.runTask(task));
+      const outcome = await worker.runTask(task);
       release(worker);
       pending -= 1;
       return outcome;

@@ -1,5 +1,6 @@
 // Starts the threads of actors. A worker's thread takes 30 ms to start, so the host process starts one while it
 // loads its own code; the first spawned worker gets it.
+import { cachedDataVersionTag } from 'node:v8';
 import { Worker as Thread, type WorkerOptions } from 'node:worker_threads';
 import { threadEntry } from '../../base/package-files.ts';
 
@@ -9,7 +10,15 @@ let spare: Thread | undefined;
 
 export function startThread(role: Role, options: WorkerOptions = {}): Thread {
   const { entry, ...entryOptions } = threadEntry(`./${role}-actor.cjs`);
-  return new Thread(entry, { ...entryOptions, ...options, stdout: false, stderr: false });
+  // The name of the thread's code cache. Passing it saves each thread from loading node:v8.
+  const workerData = cachedDataVersionTag();
+  return new Thread(entry, {
+    ...entryOptions,
+    ...options,
+    workerData,
+    stdout: false,
+    stderr: false,
+  });
 }
 
 /** Keeps a pre-started thread for the next worker that is spawned. It does not keep the process alive. */

@@ -7,16 +7,17 @@
 //        8   u32  bytes of the payload                         56  u32  0
 //       12   u32  0                                           60  u32  CRC-32 of bytes 0…59, header
 //       16   u64  incarnation of the sender
-//       64   header (MessagePack), zeros to a multiple of 8; then the payload, if any, and its
+//       64   header (MessagePack, or packed), zeros to a multiple of 8; then the payload, if any, and its
 //            tail: zeros and a u32 (CRC-32 of the payload, or 0), ending at a multiple of 8
 //
 // Little-endian; a u64 is at most 2^53 − 1. The payload's checksum comes last, so that a sender can compute it
 // incrementally while writing to the socket. It is omitted under TLS, which has a stronger check. On any input, the
-// parser returns frames or an error message, and buffers at most one head and one payload of legal size.
+// parser returns frames or an error message, and buffers at most one frame of legal size and its read-ahead.
 import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { packMessage, unpackMessage } from './packed-messages.ts';
 import { createValueDecoder, createValueEncoder } from './values.ts';
 import { align } from '../memory/address.ts';
 
@@ -54,12 +55,9 @@ const MAGIC = 0x31545050; // "PPT1"
 const PREFIX_BYTES = 64;
 const WITH_CHECKSUM = 1;
 const TWO_32 = 2 ** 32;
-const TAIL_BYTES_MAX = 11;
-const HEAD_BYTES_MAX = PREFIX_BYTES + limits.frameHeaderBytesMax;
 assert(limits.frameHeaderBytesMax < 65536, 'the length of a header fits its field');
 assert(limits.frameHeaderBytesMax % 8 === 0, 'a padded header keeps the limit');
 
-const empty = new Uint8Array(0);
 const encoder = createValueEncoder();
 const decoder = createValueDecoder();
 
@@ -75,7 +73,7 @@ const countTailBytes = (payloadBytes: number): number =>
 
 /** Plain data as the header of a frame. @throws ERR_LIMIT when it is too long. */
 export function encodeHeader(header: unknown): Uint8Array {
-  const bytes = encoder.encode(header);
+  const bytes = packMessage(header) ?? encoder.encode(header);
   if (bytes.length <= limits.frameHeaderBytesMax) return bytes;
   const rule = `a header is at most ${limits.frameHeaderBytesMax} bytes`;
   throw new SystemError('ERR_LIMIT', `${rule}, got ${bytes.length}: put arrays into the payload`);
@@ -86,7 +84,7 @@ type Decoded = { readonly value: unknown } | { readonly problem: string };
 /** Decodes the data of a header. Byte strings in it are copies, not views of `bytes`. */
 export function decodeHeader(bytes: Uint8Array): Decoded {
   try {
-    return { value: decoder.decode(new Uint8Array(bytes)) };
+    return { value: unpackMessage(bytes) ?? decoder.decode(new Uint8Array(bytes)) };
   } catch (error) {
     return { problem: error instanceof Error ? error.message : String(error) };
   }
@@ -104,17 +102,18 @@ export function encodeTail(frame: Frame, crc: number): Buffer {
   return tail;
 }
 
-/** Views of a prefix at the start of `bytes`. Its words are read and written directly: Buffer's methods cost far more. */
-const viewPrefix = ({ buffer }: Uint8Array) => ({
-  words: new Uint32Array(buffer, 0, PREFIX_BYTES / 4),
-  checked: new Uint8Array(buffer, 0, PREFIX_BYTES - 4),
-});
-
+/** The prefix that is being written. Its words are set directly: Buffer's methods cost far more. */
 const outgoing = new Uint8Array(PREFIX_BYTES);
-const outgoingViews = viewPrefix(outgoing);
+const outgoingWords = new Uint32Array(outgoing.buffer);
 
-const computeHeadCrc = (checked: Uint8Array, header: Uint8Array): number =>
-  header.length > 0 ? crc32(header, crc32(checked)) : crc32(checked);
+const checked = new Uint8Array(PREFIX_BYTES + limits.frameHeaderBytesMax);
+
+/** Joins prefix and header first, which is cheaper than a second call into zlib. */
+function computeHeadCrc(prefix: Uint8Array, header: Uint8Array): number {
+  checked.set(prefix);
+  checked.set(header, PREFIX_BYTES - 4);
+  return crc32(checked.subarray(0, PREFIX_BYTES - 4 + header.length));
+}
 
 /** Copies `bytes` to `at`, followed by zeros up to `end`. */
 function writePadded(target: Uint8Array, bytes: Uint8Array, at: number, end: number): number {
@@ -126,7 +125,7 @@ function writePadded(target: Uint8Array, bytes: Uint8Array, at: number, end: num
 /** Writes prefix and header at `at`, with padding, and returns where the payload goes. */
 export function writeHead(target: Buffer, at: number, frame: Frame, checksum: boolean): number {
   const { header, payload } = frame;
-  const { words, checked } = outgoingViews;
+  const words = outgoingWords;
   const flags = checksum && payload.length > 0 ? WITH_CHECKSUM : 0;
   words[0] = MAGIC;
   words[1] = (kinds.indexOf(frame.kind) + 1) | (flags << 8) | (header.length << 16);
@@ -136,7 +135,7 @@ export function writeHead(target: Buffer, at: number, frame: Frame, checksum: bo
   writeUint64(words, 8, frame.seq);
   writeUint64(words, 10, frame.ack);
   writeUint64(words, 12, frame.credit);
-  words[15] = computeHeadCrc(checked, header);
+  words[15] = computeHeadCrc(outgoing, header);
   target.set(outgoing, at);
   return writePadded(target, header, at + PREFIX_BYTES, at + headBytes(frame));
 }
@@ -171,24 +170,22 @@ type ParserOptions = {
   readonly onFrame: (frame: Frame) => void;
 };
 
-type ParserState = 'prefix' | 'header' | 'payload' | 'tail';
+/** Bytes that one read may take beyond the current frame. Those of an incomplete frame are moved once. */
+const READ_AHEAD_BYTES = 128 * 1024;
 
-/** Parses a byte stream, in chunks of any size, into frames. Each payload byte is copied once. */
+/**
+ * Parses a byte stream, in chunks of any size, into frames. It parses them in place, so a socket that reads into
+ * `reserve()` delivers payloads without a copy.
+ */
 export class FrameParser {
   readonly #options: ParserOptions;
-  readonly #head = new Uint8Array(HEAD_BYTES_MAX);
-  readonly #prefix = viewPrefix(this.#head);
-  #header = empty;
-  #payloadBytesMax = 0;
-  readonly #tail = Buffer.alloc(TAIL_BYTES_MAX);
-  #state: ParserState = 'prefix';
-  /** Bytes of the current part of the frame: `#filled` have arrived, out of `#expected`. */
+  /** Grows to the largest frame. Between calls, the current frame starts at byte 0. */
+  #bytes = new Uint8Array(16 * 1024);
+  #words = new Uint32Array(this.#bytes.buffer);
   #filled = 0;
-  #expected = PREFIX_BYTES;
-  /** Grows to the largest payload, and is reused for every frame. */
-  #payload = empty;
-  #payloadBytes = 0;
-  #crc = 0;
+  /** Bytes of the current frame that must arrive before it is parsed again. */
+  #needed = 0;
+  #payloadBytesMax = 0;
   #problem: string | undefined;
 
   constructor(options: ParserOptions) {
@@ -200,129 +197,121 @@ export class FrameParser {
     this.#payloadBytesMax = payloadBytesMax;
   }
 
-  /** Parses a chunk. Returns an error message if the stream is invalid; after that it stays invalid. */
-  feed(chunk: Uint8Array): string | undefined {
+  /** Where the next bytes of the stream go; never empty. Call `commit` when some have been written. */
+  reserve(): Uint8Array {
+    return this.#bytes.subarray(this.#filled, this.#needed + READ_AHEAD_BYTES);
+  }
+
+  /** Parses `count` more bytes. Returns an error message if the stream is invalid; after that it stays invalid. */
+  commit(count: number): string | undefined {
+    if (this.#problem !== undefined) return this.#problem;
+    const end = this.#filled + count;
     let at = 0;
-    while (this.#problem === undefined) {
-      const take = Math.min(chunk.length - at, this.#expected - this.#filled);
-      if (take > 0) this.#take(chunk, at, take);
-      at += take;
-      if (this.#filled < this.#expected || this.#problem !== undefined) break;
-      this.#problem = this.#next();
+    while (this.#needed <= end - at) {
+      const size = this.#parse(at, end - at);
+      if (typeof size === 'string') return (this.#problem = size);
+      if (at + size > end) this.#needed = size;
+      else {
+        at += size;
+        this.#needed = 1;
+      }
+    }
+    this.#filled = end - at;
+    if (this.#needed > this.#bytes.length) {
+      const grown = new Uint8Array(this.#needed + Math.min(this.#needed, READ_AHEAD_BYTES));
+      grown.set(this.#bytes.subarray(at, end));
+      this.#bytes = grown;
+      this.#words = new Uint32Array(grown.buffer);
+    } else if (at > 0 && at < end) this.#bytes.copyWithin(0, at, end);
+    return undefined;
+  }
+
+  /** Copies a chunk and parses it, like `commit`. */
+  feed(chunk: Uint8Array): string | undefined {
+    for (let at = 0; at < chunk.length && this.#problem === undefined;) {
+      const count = Math.min(chunk.length - at, this.#bytes.length - this.#filled);
+      this.#bytes.set(count < chunk.length ? chunk.subarray(at, at + count) : chunk, this.#filled);
+      this.commit(count);
+      at += count;
     }
     return this.#problem;
   }
 
-  get #headerBytes(): number {
-    return this.#prefix.words[1]! >>> 16;
-  }
-
-  #take(chunk: Uint8Array, at: number, bytes: number): void {
-    const part = chunk.subarray(at, at + bytes);
-    if (this.#state === 'prefix') {
-      this.#head.set(part, this.#filled);
-      const enough = this.#filled + bytes >= 4; // check early: a TLS alert is shorter than a prefix
-      if (enough && this.#prefix.words[0] !== MAGIC) this.#problem = this.#describeBadMagic();
-    } else if (this.#state === 'header') this.#head.set(part, PREFIX_BYTES + this.#filled);
-    else if (this.#state === 'payload') {
-      this.#payload.set(part, this.#filled);
-      if ((this.#head[5] ?? 0) === WITH_CHECKSUM) this.#crc = crc32(part, this.#crc);
-    } else this.#tail.set(part, this.#filled);
-    this.#filled += bytes;
-  }
-
-  /** Checks a part of the frame that is complete, and goes on to the next. */
-  #next(): string | undefined {
-    switch (this.#state) {
-      case 'prefix':
-        return this.#checkPrefix() ?? this.#enter('header', padded(this.#headerBytes));
-      case 'header':
-        return this.#checkHead() ?? this.#enter('payload', this.#payloadBytes);
-      case 'payload':
-        return this.#enter('tail', countTailBytes(this.#payloadBytes));
-      case 'tail': {
-        const problem = this.#checkTail();
-        if (problem !== undefined) return problem;
-        this.#enter('prefix', PREFIX_BYTES);
-        this.#options.onFrame(this.#frame());
-        return undefined;
-      }
-    }
-  }
-
-  #enter(state: ParserState, bytes: number): undefined {
-    this.#state = state;
-    this.#filled = 0;
-    this.#expected = bytes;
-  }
-
-  #describeBadMagic(): string {
-    const [first = 0] = this.#head;
-    if (first === 0x15 || first === 0x16) return 'the peer uses TLS, but this host does not';
-    return `no frame of this version starts with ${hex(this.#prefix.words[0]!)}`;
-  }
-
-  #checkPrefix(): string | undefined {
-    const head = this.#head;
-    if (kinds[(head[4] ?? 0) - 1] === undefined) return `no frame has the kind ${head[4]}`;
-    const headerBytes = this.#headerBytes;
+  /** Delivers the frame at `at` if it is complete. Returns its size as far as that is known, or an error message. */
+  #parse(at: number, available: number): number | string {
+    const bytes = this.#bytes;
+    const words = this.#words;
+    const word = at / 4;
+    if (available < 4) return 4;
+    // Checked early: a TLS alert is shorter than a prefix.
+    if (words[word] !== MAGIC) return describeBadMagic(words[word]!);
+    if (available < PREFIX_BYTES) return PREFIX_BYTES;
+    const kind = kinds[bytes[at + 4]! - 1];
+    if (kind === undefined) return `no frame has the kind ${bytes[at + 4]}`;
+    const headerBytes = words[word + 1]! >>> 16;
     if (headerBytes > limits.frameHeaderBytesMax)
       return `a header has at most ${limits.frameHeaderBytesMax} bytes, got ${headerBytes}`;
-    return undefined;
+    const head = PREFIX_BYTES + padded(headerBytes);
+    if (available < head) return head;
+    const header = bytes.subarray(at + PREFIX_BYTES, at + PREFIX_BYTES + headerBytes);
+    // The parser waits for more than the head only after it has checked it.
+    const problem = this.#needed > head ? undefined : this.#checkHead(at, header);
+    if (problem !== undefined) return problem;
+    const payloadBytes = words[word + 2]!;
+    const size = head + payloadBytes + countTailBytes(payloadBytes);
+    if (available < size) return size;
+    const payload = bytes.subarray(at + head, at + head + payloadBytes);
+    if (payloadBytes > 0) {
+      if (!this.#isZero(at + head + payloadBytes, at + size - 4)) return 'the padding is not zero';
+      const crc = bytes[at + 5] === WITH_CHECKSUM ? crc32(payload) : 0;
+      if (crc !== words[word + size / 4 - 1]) return 'the checksum of the payload does not match';
+    }
+    this.#options.onFrame({
+      kind,
+      fromIncarnation: readUint64(words, word + 4),
+      toIncarnation: readUint64(words, word + 6),
+      seq: readUint64(words, word + 8),
+      ack: readUint64(words, word + 10),
+      credit: readUint64(words, word + 12),
+      header,
+      payload,
+    });
+    return size;
   }
 
-  /** Verifies the head's checksum before trusting its lengths and numbers, then allocates the payload buffer. */
-  #checkHead(): string | undefined {
-    const head = this.#head;
-    const { words, checked } = this.#prefix;
-    const headerEnd = PREFIX_BYTES + this.#headerBytes;
-    this.#header = head.subarray(PREFIX_BYTES, headerEnd);
-    if (computeHeadCrc(checked, this.#header) !== words[15])
+  /** Verifies the head's checksum before trusting its lengths and numbers. */
+  #checkHead(at: number, header: Uint8Array): string | undefined {
+    const words = this.#words;
+    const word = at / 4;
+    if (computeHeadCrc(this.#bytes.subarray(at, at + PREFIX_BYTES), header) !== words[word + 15])
       return 'the checksum of the head does not match';
-    for (let i = headerEnd; i % 8 !== 0; i++) {
-      if (head[i] !== 0) return 'the padding is not zero';
-    }
-    const bytes = words[2]!;
-    const flags = head[5] ?? 0;
-    const unused = words[3]! | words[14]!;
+    const headerEnd = at + PREFIX_BYTES + header.length;
+    if (!this.#isZero(headerEnd, padded(headerEnd))) return 'the padding is not zero';
+    const bytes = words[word + 2]!;
+    const flags = this.#bytes[at + 5]!;
+    const unused = words[word + 3]! | words[word + 14]!;
     if (flags > WITH_CHECKSUM || unused !== 0) return 'unknown flags are set';
     if (this.#options.checksum && bytes > 0 && flags !== WITH_CHECKSUM)
       return 'the payload has no checksum';
     if (bytes > this.#payloadBytesMax)
       return `a payload has at most ${this.#payloadBytesMax} bytes here, got ${bytes}`;
-    for (let at = 16; at < 56; at += 8) {
-      if (words[at / 4 + 1]! >= 2 ** 21) return `the number at byte ${at} is too large`;
-    }
-    this.#payloadBytes = bytes;
-    this.#crc = 0;
-    if (this.#payload.length < bytes) {
-      const capacity = 2 ** Math.ceil(Math.log2(bytes)); // powers of two, so that it rarely grows
-      this.#payload = new Uint8Array(Math.min(Math.max(capacity, 4096), this.#payloadBytesMax));
+    for (let field = 16; field < 56; field += 8) {
+      if (words[word + field / 4 + 1]! >= 2 ** 21)
+        return `the number at byte ${field} is too large`;
     }
     return undefined;
   }
 
-  #checkTail(): string | undefined {
-    const zeros = this.#expected - 4;
-    if (zeros < 0) return undefined; // no payload, no tail
-    for (let i = 0; i < zeros; i++) if (this.#tail[i] !== 0) return 'the padding is not zero';
-    const sum = this.#tail.readUInt32LE(zeros);
-    return sum === this.#crc ? undefined : 'the checksum of the payload does not match';
+  #isZero(from: number, to: number): boolean {
+    for (let i = from; i < to; i++) if (this.#bytes[i] !== 0) return false;
+    return true;
   }
+}
 
-  #frame(): Frame {
-    const { words } = this.#prefix;
-    return {
-      kind: kinds[(this.#head[4] ?? 1) - 1] ?? 'refuse',
-      fromIncarnation: readUint64(words, 4),
-      toIncarnation: readUint64(words, 6),
-      seq: readUint64(words, 8),
-      ack: readUint64(words, 10),
-      credit: readUint64(words, 12),
-      header: this.#header,
-      payload: this.#payload.subarray(0, this.#payloadBytes),
-    };
-  }
+function describeBadMagic(magic: number): string {
+  const first = magic & 0xff;
+  if (first === 0x15 || first === 0x16) return 'the peer uses TLS, but this host does not';
+  return `no frame of this version starts with ${hex(magic)}`;
 }
 
 const hex = (value: number): string => `0x${value.toString(16).padStart(8, '0')}`;

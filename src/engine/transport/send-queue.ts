@@ -57,8 +57,15 @@ export class SendQueue {
     this.#bytes += bytes;
     this.#endBytes += bytes;
     this.#lastSeq += 1;
-    const position = { seq: this.#lastSeq, bytes, endBytes: this.#endBytes, sentAtMs: 0 };
-    this.#entries.push({ kind, header, payload, ...position });
+    this.#entries.push({
+      kind,
+      header,
+      payload,
+      seq: this.#lastSeq,
+      bytes,
+      endBytes: this.#endBytes,
+      sentAtMs: 0,
+    });
   }
 
   /** The next packet to send, if `credit` covers it. */

@@ -4,7 +4,7 @@
 //
 //   extension 1   u8 number of the type, then the bytes of the array
 //   extension 2   u8 0 Map, 1 Set, 2 BigInt, then its entries or its text as MessagePack
-import { Decoder, Encoder, ExtensionCodec } from '@msgpack/msgpack';
+import { Decoder, Encoder, ExtensionCodec, type ExtensionCodecType } from '@msgpack/msgpack';
 import { SystemError } from '../../base/errors.ts';
 
 /** Uint8Array is not in the list: it is sent as bytes, and arrives as a Uint8Array. */
@@ -23,7 +23,15 @@ const arrays = [
 const buffer = arrays.length;
 
 const codec = new ExtensionCodec();
-const options = { extensionCodec: codec, ignoreUndefined: true };
+/** Plain objects and arrays, which are nearly all values, need not be offered to each extension. */
+const extensionCodec: ExtensionCodecType<undefined> = {
+  tryToEncode: (value) =>
+    Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype
+      ? null
+      : codec.tryToEncode(value, undefined),
+  decode: (data, type) => codec.decode(data, type, undefined),
+};
+const options = { extensionCodec, ignoreUndefined: true };
 /** The encoder omits `undefined` fields: reading a missing field gives `undefined` anyway. */
 export const createValueEncoder = () => new Encoder(options);
 export const createValueDecoder = () => new Decoder(options);

@@ -29,17 +29,20 @@ import {
 } from './files.ts';
 import { claimStates, createPartsFolder, withPartsDestination, withStates } from './storage.ts';
 import {
-  verifyStateFiles,
+  withSharedVerification,
+  type verifyStateFiles,
   readStateFiles,
   writeStateFiles,
   type StateFile,
 } from './state-files.ts';
-import { extractDefaults, diffIdentities, computeIdentity, type Identity } from './identity.ts';
+import { extractDefaults, diffIdentities, prepareIdentity, type Identity } from './identity.ts';
 
 export type Checkpoint = {
   readonly checkpointer: Checkpointer;
   /** Requests a message to the user when the next state has been saved. */
   announce(): void;
+  /** Finishes the writes but keeps the folder's lock, for a job that opens its checkpoint again. */
+  suspend(): Promise<void>;
   /** `isComplete`: the training has finished, so its states can be removed. */
   end(isComplete: boolean): Promise<void>;
 };
@@ -116,7 +119,7 @@ const locateParts = (directory: string, folder: string) =>
   isS3(directory) ? `${directory.replace(/\/+$/, '')}/${basename(folder)}` : folder;
 
 /** On rank 0: locks the folder, and reads its usable states. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
-async function openStates(job: CheckpointedJob, hooks: JobHooks) {
+async function openStates(job: CheckpointedJob, hooks: JobHooks, verify: typeof verifyStateFiles) {
   const { directory, fresh } = job.checkpoint;
   const launchId = job.launch?.id;
   const read = async (folder: string) => {
@@ -125,7 +128,7 @@ async function openStates(job: CheckpointedJob, hooks: JobHooks) {
     const states = await readStates(folder, {
       onSkip: (text) => hooks.onEvent({ kind: 'warning', text }),
       check: async ({ files, folder: parts }) =>
-        files && verifyStateFiles({ folder: locateParts(directory, parts), files }),
+        files && verify({ folder: locateParts(directory, parts), files }),
       // Not for a bucket: its local folder is temporary, so a copy of the model would be lost.
       replace: async (state) =>
         !isS3(directory) && (await copyStoppedModel(job, { directory: folder, state })),
@@ -150,7 +153,9 @@ export function loadResumeInfo(
   const { checkpoint, partitions } = job;
   const { directory } = checkpoint;
   return collective(world, 'checkpoint', async (comm) => {
-    const opened = world.rank === 0 ? await openStates(job, hooks) : undefined;
+    const opened = await withSharedVerification(world, comm, (verify) =>
+      openStates(job, hooks, verify),
+    );
     const localStates = opened?.states ?? [];
     const model = join(resolve(directory), modelCopyName);
     const [from = null] = await comm.allGather(existsSync(model) ? model : null);
@@ -318,6 +323,10 @@ function createCheckpointer(
     get next() {
       return states.find(({ run }) => run === runs);
     },
+    mark() {
+      const marked = runs;
+      return () => void (runs = marked);
+    },
     peek(ahead) {
       const saved = states.find(({ run }) => run === runs + ahead);
       return (
@@ -348,6 +357,7 @@ const createFollowerCheckpoint = (
     saveSnapshot: () => undefined,
   }),
   announce: () => undefined,
+  suspend: () => Promise.resolve(),
   end: () => Promise.resolve(),
 });
 
@@ -355,15 +365,13 @@ type CheckpointContext = {
   /** The host's kernel variant. */
   readonly kernels: string;
   readonly hooks: JobHooks;
-  /** The model's minimum number of partitions. */
-  readonly partitions: number | undefined;
   readonly arena: Arena;
 };
 
 /** Checks the states' identity, and warns if other kernels computed them. @throws ERR_CONFIG on all hosts */
 function verifySameTraining(
   resumed: ResumeInfo,
-  identity: () => Promise<Identity>,
+  identity: (saved: Identity) => Promise<Identity>,
   {
     directory,
     kernels,
@@ -372,7 +380,7 @@ function verifySameTraining(
 ): Promise<void> {
   return collective(resumed.world, 'identity', async () => {
     if (resumed.identity === undefined) return;
-    checkIdentity(directory, resumed.identity, await identity());
+    checkIdentity(directory, resumed.identity, await identity(resumed.identity));
     if (resumed.identity.kernels === kernels) return;
     const text = `the checkpoint was computed with ${resumed.identity.kernels} kernels, but this machine has ${kernels} ones`;
     hooks.onEvent({ kind: 'warning', text: `${text}: the model may differ slightly` });
@@ -383,12 +391,11 @@ function verifySameTraining(
 export async function openCheckpoint(
   job: CheckpointedJob,
   resumed: ResumeInfo,
-  { kernels, hooks, partitions: minPartitions, arena }: CheckpointContext,
+  { kernels, hooks, arena }: CheckpointContext,
 ): Promise<Checkpoint> {
   const { directory, everyMs } = job.checkpoint;
   const { world, states } = resumed;
-  let measured: Promise<Identity> | undefined;
-  const identity = () => (measured ??= computeIdentity(job, kernels, hooks));
+  const identity = await prepareIdentity(job, { world, kernels }, hooks);
   await verifySameTraining(resumed, identity, { directory, kernels, hooks });
   let [failed, shouldAnnounce] = [false, false];
   const fail = (thrown: unknown) => {
@@ -413,7 +420,7 @@ export async function openCheckpoint(
   });
   const files = createStateFiles(directory, { world, arena }, { idle: writer.idle, fail });
   if (world.rank > 0) return createFollowerCheckpoint(resumed, files);
-  const partitions = defaultPartitionCount(world, minPartitions);
+  const partitions = defaultPartitionCount(world);
   const cancelWarning = warnIfNeverSaved(job, everyMs, hooks);
   return {
     checkpointer: createCheckpointer(resumed, files, {
@@ -433,6 +440,10 @@ export async function openCheckpoint(
     }),
     announce() {
       shouldAnnounce = true;
+    },
+    suspend() {
+      cancelWarning();
+      return writer.end(false);
     },
     async end(isComplete) {
       cancelWarning();

@@ -1,6 +1,8 @@
 // Identity of a training: options, data and kernels. A state fits only a training with the same identity.
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { collective } from '../../base/collective.ts';
+import type { World } from '../../base/world.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { fingerprintFiles, type DataFile } from '../../data/data-files.ts';
 import { toLocalPath } from '../../base/files/address.ts';
@@ -8,6 +10,7 @@ import { catalogue } from '../../models/catalogue.ts';
 import { listDefaults, kebabCase, type ModelOptions } from '../../models/core/options.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 import { toPortableJob, listOptionPaths, mapJobPaths, listValidationFiles } from '../job-files.ts';
+import { hashData, type DataHash } from './data-hash.ts';
 
 /** Identifies files by content, not by path. */
 type Content = readonly Pick<DataFile, 'bytes' | 'sha256'>[];
@@ -21,7 +24,8 @@ export type Identity = {
   readonly given?: readonly string[];
   /** The kernel variant. Other variants round differently, which changes the last bits of a model. */
   readonly kernels: string;
-  readonly data: Content;
+  /** States of earlier versions have the SHA-256 of whole files. */
+  readonly data: readonly DataHash[] | Content;
   /** Files of a user's own program; none for a built-in model. */
   readonly program: Content;
   /** Hashes of the files named by options. States of earlier versions have only the file names. */
@@ -69,27 +73,33 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
 /** A JSON round trip, so that a live job compares equal to a saved one. */
 const normalizeJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value)) as unknown;
 
+type Access = Pick<JobHooks, 'signal' | 'remote'>;
+
 /** @throws the reason of `signal` if it stops the run meanwhile */
-export async function computeIdentity(
+async function hashFiles(paths: readonly string[], { signal, remote }: Access): Promise<Content> {
+  for (const path of paths) {
+    const file = remote?.get(path);
+    await file?.fetchRange(0, file.bytes);
+  }
+  const localPaths = paths.map((path) => toLocalPath(remote, path));
+  const files = await fingerprintFiles(localPaths, signal);
+  // After a stop the hashes may be incomplete, and the files would seem to have changed.
+  signal.throwIfAborted();
+  return files.map(({ bytes, sha256 }) => ({ bytes, sha256 }));
+}
+
+async function describeJob(
   job: TrainJob,
   kernels: string,
-  { signal, remote }: Pick<JobHooks, 'signal' | 'remote'>,
-): Promise<Identity> {
-  const hashFiles = async (paths: readonly string[]): Promise<Content> => {
-    for (const path of paths) {
-      const file = remote?.get(path);
-      await file?.fetchRange(0, file.bytes);
-    }
-    const localPaths = paths.map((path) => toLocalPath(remote, path));
-    const files = await fingerprintFiles(localPaths, signal);
-    // After a stop the hashes may be incomplete, and the files would seem to have changed.
-    signal.throwIfAborted();
-    return files.map(({ bytes, sha256 }) => ({ bytes, sha256 }));
-  };
+  access: Access,
+): Promise<Omit<Identity, 'data'>> {
   const fields = Object.entries(toPortableJob(job)).filter(([name]) => !ignoredFields.has(name));
   const validation = listValidationFiles(job.options);
   const named = [...listOptionPaths(job)].filter(([, path]) => !validation.includes(path));
-  const hashes = await hashFiles(named.map(([, path]) => path));
+  const hashes = await hashFiles(
+    named.map(([, path]) => path),
+    access,
+  );
   return {
     job: normalizeJson(Object.fromEntries(fields)) as Identity['job'],
     ...(job.typed && { given: job.typed }),
@@ -99,8 +109,7 @@ export async function computeIdentity(
     ...(job.fewCategories === undefined && { manyCategories: true }),
     ...(job.positionalLists === undefined && { integerTags: true }),
     kernels,
-    data: await hashFiles([...job.data, ...validation]),
-    program: await hashFiles(isProgramPath(job.model) ? [job.model] : []),
+    program: await hashFiles(isProgramPath(job.model) ? [job.model] : [], access),
     named: {
       ...Object.fromEntries(
         named.flatMap(([option], i) => (hashes[i] ? [[option, hashes[i].sha256]] : [])),
@@ -108,6 +117,37 @@ export async function computeIdentity(
       ...(validation.length > 0 && { validation: 'in data' }),
     },
   };
+}
+
+/**
+ * Hashes this host's share of the data. Returns a function that gives rank 0 the identity; given that of a saved state,
+ * in a form that can be compared with it. All hosts must call this.
+ */
+export async function prepareIdentity(
+  job: TrainJob,
+  { world, kernels }: { readonly world: World; readonly kernels: string },
+  access: Access,
+): Promise<(saved?: Identity) => Promise<Identity>> {
+  const validation = listValidationFiles(job.options);
+  const [hashTraining, hashValidation] = await collective(
+    world,
+    'data hash',
+    async (comm) =>
+      [
+        await hashData(job.data, { world, comm }, access),
+        await hashData(validation, { world, comm }, access),
+      ] as const,
+  );
+  const complete = async (data: Identity['data']) => ({
+    ...(await describeJob(job, kernels, access)),
+    data,
+  });
+  const compute = async () => complete([...(await hashTraining()), ...(await hashValidation())]);
+  let identity: Promise<Identity> | undefined;
+  return async (saved) =>
+    saved?.data.some((file) => 'sha256' in file)
+      ? complete(await hashFiles([...job.data, ...validation], access))
+      : (identity ??= compute());
 }
 
 const formatValue = (value: unknown) => (value === undefined ? 'not given' : JSON.stringify(value));

@@ -7,7 +7,13 @@ import { SystemError } from '../../base/errors.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { Plain } from '../../engine/program/pass-state.ts';
 
-type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json };
+export type Json =
+  | string
+  | number
+  | boolean
+  | null
+  | readonly Json[]
+  | { readonly [name: string]: Json };
 
 const special = new Map<string, number | undefined>([
   ['Infinity', Infinity],
@@ -19,7 +25,7 @@ const special = new Map<string, number | undefined>([
 
 const formatSpecial = (value: number | undefined) => (Object.is(value, -0) ? '-0' : String(value));
 
-function toJson(value: Plain): Json {
+export function toJson(value: Plain): Json {
   if (value === undefined || typeof value === 'number') {
     const name = formatSpecial(value);
     return special.has(name) ? { $: name } : (value as number);
@@ -35,7 +41,7 @@ function toJson(value: Plain): Json {
   );
 }
 
-function fromJson(json: Json): Plain {
+export function fromJson(json: Json): Plain {
   if (json === null || typeof json !== 'object') return json;
   if (Array.isArray(json)) return json.map(fromJson);
   const { $: tagged, ...rest } = json as Readonly<Record<string, Json>>;

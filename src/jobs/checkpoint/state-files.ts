@@ -9,6 +9,7 @@
 import { open, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert } from '../../base/assert.ts';
+import type { Communicator } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
@@ -164,7 +165,7 @@ export async function readStateFiles(
   assert(remaining === 0, 'the files of a state have all of its parts');
 }
 
-/** On rank 0: verifies all part files of a state. Returns the reason if one of them is unusable. */
+/** Verifies part files of a state. Returns the reason if one of them is unusable. */
 export async function verifyStateFiles({
   folder,
   files,
@@ -188,4 +189,38 @@ export async function verifyStateFiles({
     }
   }
   return undefined;
+}
+
+/**
+ * Calls `use` on rank 0, with a `verifyStateFiles` that divides the files among the hosts. Rank 0 reads a share again if
+ * its host reports a problem, since that host may not see the folder. All hosts must call this.
+ */
+export async function withSharedVerification<T>(
+  { rank, size }: World,
+  comm: Communicator,
+  use: (verify: typeof verifyStateFiles) => Promise<T>,
+): Promise<T | undefined> {
+  const selectShares = ({ folder, files }: StateOnDisk, isSelected: (host: number) => boolean) => ({
+    folder,
+    files: files.filter((_, i) => isSelected(i % size)),
+  });
+  /** By rank, whether a host's share is intact. Undefined once rank 0 has no more requests. */
+  const verifyShares = async (request: StateOnDisk | null) => {
+    const [state] = await comm.allGather(request);
+    if (!state) return undefined;
+    const problem = await verifyStateFiles(selectShares(state, (host) => host === rank)).catch(
+      String,
+    );
+    return comm.allGather(problem === undefined);
+  };
+  if (rank > 0) {
+    while (await verifyShares(null));
+    return undefined;
+  }
+  const result = await use(async (state) => {
+    const isIntact = await verifyShares(state);
+    return verifyStateFiles(selectShares(state, (host) => !isIntact![host]));
+  });
+  await verifyShares(null);
+  return result;
 }

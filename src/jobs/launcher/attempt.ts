@@ -20,6 +20,7 @@ export type AttemptSettings = {
   readonly secret: Uint8Array;
   readonly insecure: boolean;
   readonly joinTimeoutMs: number;
+  readonly getThreadsMax: () => number;
   readonly renderer: Renderer;
   readonly err: NodeJS.WriteStream;
 };
@@ -146,8 +147,8 @@ export class Attempt {
   }
 
   #createJob(rank: RankPlan, cores: number, port: number): TrainJob {
-    const { secret, insecure, joinTimeoutMs } = this.#settings;
-    const threads = countRankThreads(rank, cores);
+    const { secret, insecure, joinTimeoutMs, getThreadsMax } = this.#settings;
+    const threads = Math.min(countRankThreads(rank, cores), getThreadsMax());
     const size = this.#plan.ranks.length;
     if (size === 1) return { ...this.#job, threads };
     const rankZero = { host: this.#plan.rankZeroHost, port };

@@ -66,7 +66,7 @@ function createMachine({ plan, job, isCustomProgram, deadlineMs, restartsMax }: 
 }
 
 /** Settings shared by all attempts. */
-function createSettings(options: LaunchOptions): AttemptSettings {
+function createSettings(options: LaunchOptions, machine: RestartMachine): AttemptSettings {
   const { plan, secret, insecure, joinTimeoutMs, renderer } = options;
   // Links within this machine need no encryption, but processes are still authenticated.
   const all = [...plan.ranks, ...plan.spares];
@@ -76,6 +76,7 @@ function createSettings(options: LaunchOptions): AttemptSettings {
     secret: secret ?? generateSecret(),
     insecure: insecure || (secret === undefined && isLocal),
     joinTimeoutMs,
+    getThreadsMax: () => machine.threadsMax,
     renderer,
     err: options.streams.err,
   };
@@ -92,8 +93,8 @@ const listenForInput = (
  */
 export function launch(options: LaunchOptions): Promise<number> {
   const { plan, renderer, job, spread } = options;
-  const settings = createSettings(options);
   const machine = createMachine(options);
+  const settings = createSettings(options, machine);
   const notifier = new WatcherNotifier(options.watcher);
   const audience = { notifier, renderer, job, isReporter: true, prefix: () => '', spread };
 

@@ -170,6 +170,11 @@ export class LauncherMachine {
     return this.#isCancelled ? undefined : this.#loss;
   }
 
+  /** True if the user or the deadline has ended the run. */
+  get isCancelled(): boolean {
+    return this.#isCancelled;
+  }
+
   /** One line for tests and traces. */
   toString(): string {
     const states = this.#ranks.map(({ state }) => state).join(' ');
@@ -247,6 +252,7 @@ export class LauncherMachine {
         host.loading = event.bytesDone < event.bytesTotal;
         break;
       case 'facts':
+      case 'rebalance':
       case 'schedule':
       case 'output':
         break;

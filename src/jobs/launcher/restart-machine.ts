@@ -6,7 +6,8 @@
 //
 // If a host does not come back, a spare host replaces it; without a spare, the others continue alone. Each restart
 // tries the absent hosts again, up to the original number of hosts. If a process fails by itself twice, on the same
-// host at the same clock, a restart will not help, and the run ends.
+// host at the same clock, a restart will not help, and the run ends. Hosts that fill their memory restart on fewer
+// threads, which does not count as a restart.
 import { assert } from '../../base/assert.ts';
 import type { Fault } from '../../base/errors.ts';
 import type { JobEvent } from '../job.ts';
@@ -50,7 +51,8 @@ export function restartEvent({
   const number = isFirst
     ? 'a spare replaces it'
     : `restart ${numbers.restart} of ${numbers.restartsMax}`;
-  const text = `${what}\n${number}, on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
+  const step = fault.threads === undefined ? number : `restarting with --threads ${fault.threads}`;
+  const text = `${what}\n${step}, on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
   return { kind: 'restart', ...numbers, hosts, text };
 }
 
@@ -65,6 +67,7 @@ export class RestartMachine {
   #unreachable: readonly number[] = [];
   #attempt: LauncherMachine;
   #restarts = 0;
+  #threadsMax = Infinity;
   #lastFault: FaultLocation | undefined;
 
   constructor(config: RestartConfig) {
@@ -101,6 +104,11 @@ export class RestartMachine {
     return new LauncherMachine({ ...this.#config, hosts: names });
   }
 
+  /** Threads that a host of the current attempt may use. */
+  get threadsMax(): number {
+    return this.#threadsMax;
+  }
+
   /** One line for tests and traces. */
   toString(): string {
     return `restart ${this.#restarts} hosts ${this.#members.join()}: ${this.#attempt.toString()}`;
@@ -117,7 +125,12 @@ export class RestartMachine {
   /** Returns the outputs that start the next attempt or, if the run ends, a text to append to its error message. */
   #next(fault: Fault): readonly RestartOutput[] | string {
     const { restartsMax } = this.#config;
-    const { loss } = this.#attempt;
+    const { loss, isCancelled } = this.#attempt;
+    const { threads = Infinity } = fault;
+    if (threads < this.#threadsMax && !isCancelled) {
+      this.#threadsMax = threads;
+      return this.#restart(fault);
+    }
     if (loss === undefined) return '';
     // A lost machine's DNS name or ssh key may be gone, too. That counts as a loss, not as a configuration error.
     if (fault.code !== 'ERR_PEER_LOST' && loss.unreachable !== 'refused') return '';
@@ -138,6 +151,11 @@ export class RestartMachine {
       this.#unreachable = [];
       this.#members = this.#availableMembers();
     }
+    return this.#restart(fault);
+  }
+
+  #restart(fault: Fault): readonly RestartOutput[] {
+    const { restartsMax } = this.#config;
     this.#attempt = this.#createAttempt();
     const restart = { members: this.#members, restart: this.#restarts, restartsMax, fault };
     return [{ kind: 'restart', ...restart }, ...this.#attempt.step({ kind: 'begin' })];

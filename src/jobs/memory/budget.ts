@@ -40,25 +40,43 @@ export function computeMemoryBudget(
   return { allowed, addresses, budgetBytes: Math.min(addresses, allowed), most };
 }
 
-/** Bytes of the budget that are not allocated yet. */
+/** The budget of rows and solver. Only the rows must fit beside all loaders, whose memory the solver takes over. */
+export function computeTrainingBudget(
+  host: Parameters<typeof computeMemoryBudget>[0],
+  job: Pick<TrainJob, 'memory'>,
+  sizes: SizeEstimate,
+) {
+  const [loading, { numbers, others }] = [computeMemoryBudget(host, job), estimateRowBytes(sizes)];
+  if (numbers + others > loading.addresses) return loading;
+  return computeMemoryBudget(
+    { arena: host.arena, threads: host.threads, loaders: Math.min(1, host.loaders) },
+    job,
+  );
+}
+
+/** Bytes of the budget that are not allocated yet, once the data is loaded and the loaders have freed their scratch. */
 export function countFreeBytes(
   host: Parameters<typeof computeMemoryBudget>[0],
   job: Pick<TrainJob, 'memory'>,
 ): number {
-  const { addresses, allowed } = computeMemoryBudget(host, job);
+  const { arena, threads } = host;
+  const { addresses, allowed } = computeMemoryBudget({ arena, threads, loaders: 0 }, job);
   return Math.min(addresses, allowed - (host.arena.mark() - host.arena.layout.arenaAt));
 }
 
-/**
- * Files of at least this size may not fit in memory, so their rows are counted before loading. The divisor is 8
- * because no training needs more than eight times the size of its text.
- */
+/** No training needs more than this multiple of the size of its text. */
+export const textExpansion = 8;
+
+/** Files of at least this size may not fit in memory, so their rows are counted before loading. */
 export const computePrescanThreshold = (
   host: Parameters<typeof computeMemoryBudget>[0],
   job: Pick<TrainJob, 'memory'>,
 ) =>
   job.memory === undefined
-    ? Math.min(limits.rowCountThresholdBytes, computeMemoryBudget(host, job).budgetBytes / 8)
+    ? Math.min(
+        limits.rowCountThresholdBytes,
+        computeMemoryBudget(host, job).budgetBytes / textExpansion,
+      )
     : 0;
 
 /** Bytes available for data on an empty host. */

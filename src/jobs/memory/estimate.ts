@@ -1,4 +1,5 @@
 // The memory that a training takes, computed from the sizes of its data.
+import { sumBy } from '../../base/lists.ts';
 import type { World } from '../../base/world.ts';
 import type { Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import type { SizeEstimate } from '../../data/load/spill-policy.ts';
@@ -61,7 +62,8 @@ export function computeParallelism(training: Training): Parallelism {
 /** The sizes of this host's share of the data. */
 export function estimateLocalShare({ world, model }: Training, sizes: SizeEstimate): SizeEstimate {
   if (model.whole === true || sizes.kind === 'ratings') return sizes;
-  const share = world.threads[world.rank]! / countWorkers(world);
+  const { threads, shares = threads, rank } = world;
+  const share = shares[rank]! / sumBy(shares);
   const { rows, nonzeros } = sizes;
   return { ...sizes, rows: Math.ceil(rows * share), nonzeros: Math.ceil(nonzeros * share) };
 }

@@ -9,6 +9,7 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { formatBytes, formatSeconds } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
+import { countFittingThreads } from '../../base/threads.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { SpillLocation, SpillPolicy, SizeEstimate } from '../../data/load/spill-policy.ts';
 import {
@@ -23,6 +24,7 @@ import {
   estimatedShare,
   computePrescanThreshold,
   computeMemoryBudget,
+  computeTrainingBudget,
   uselessOptionError,
 } from './budget.ts';
 import {
@@ -117,6 +119,26 @@ function shouldTryAnyway(
 }
 
 /**
+ * The estimate for the threads that the training will use: see models/core/fit-threads.ts. Rows go to disk to make room for
+ * threads only if that more than doubles their number.
+ */
+function estimateForFittingThreads(
+  training: Training,
+  sizes: SizeEstimate,
+  capacity: number,
+): MemoryEstimate {
+  const { job, model, host, world } = training;
+  const estimate = (threads: number) =>
+    estimateMemory(model, job.options, sizes, { ...computeParallelism(training), threads });
+  if (world.size > 1) return estimate(host.threads);
+  const count = (place: 'inMemory' | 'onDisk') =>
+    countFittingThreads(host.threads, (threads) => estimate(threads)[place] <= capacity);
+  const inMemory = count('inMemory');
+  const onDisk = findNoSpillReason(training) === undefined ? count('onDisk') : 0;
+  return estimate(onDisk > 2 * inMemory ? onDisk : Math.max(1, inMemory));
+}
+
+/**
  * Chooses memory or disk once the sizes of the data are known. With several hosts, which may share a machine, only this
  * host's address space and the user's per-host limit count.
  */
@@ -125,12 +147,13 @@ async function chooseStorage(
   totalSizes: SizeEstimate,
 ): Promise<SpillLocation | undefined> {
   const { job, model, host, hooks, world } = training;
+  hooks.onSizes?.(totalSizes);
   const sizes = estimateLocalShare(training, totalSizes);
-  const need = estimateMemory(model, job.options, sizes, computeParallelism(training));
-  const { inMemory, onDisk } = need;
-  const available = computeMemoryBudget(host, job);
+  const available = computeTrainingBudget(host, job, sizes);
   const capacity =
     world.size > 1 ? Math.min(available.addresses, job.memory ?? Infinity) : available.budgetBytes;
+  const need = estimateForFittingThreads(training, sizes, capacity);
+  const { inMemory, onDisk } = need;
   const fits = inMemory <= capacity;
   // A host needs the ratings that it has parsed or received only until its own are sorted.
   const isSorted = world.size > 1 && model.input === 'ratings';

@@ -64,7 +64,7 @@ export async function calibrate(calibration: Calibration): Promise<CalibrationRe
     // A simulated host parses on one thread, a real one on all.
     loadMs: loadMs / threads,
     computeMs: timer.elapsedMs - loadMs + runMs,
-    bytes: bytes + Math.max(...account.gatheredBytes),
+    bytes: bytes + Math.max(...account.gatheredBytes.sent, ...account.gatheredBytes.received),
     packets,
     clocks,
     cut,

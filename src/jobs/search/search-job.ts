@@ -1,6 +1,6 @@
 // `train --search`: finds the best hyperparameters, and continues the job as if they had been requested.
 //
-//   every host   reads all the data once, and runs its share of the trials
+//   every host   reads all the data once, and runs the trials that rank 0 hands it
 //   rank 0       trains the best candidate on all rows, as a single host would
 import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -15,7 +15,12 @@ import { explainOrigin } from '../../models/core/origin.ts';
 import { createSplitUnits } from '../../models/core/subset.ts';
 import { listSearchCandidates } from '../../models/search/space.ts';
 import { runTrial } from '../../models/search/trial.ts';
-import { tune, type CandidateResult, type SearchSummary } from '../../models/search/tune.ts';
+import {
+  tune,
+  type CandidateResult,
+  type SearchSummary,
+  type TrialResult,
+} from '../../models/search/tune.ts';
 import { choosePrimaryMetric } from '../../models/metrics/compare.ts';
 import { formatMetric } from '../../base/format.ts';
 import { metricName } from '../../models/metrics/progress.ts';
@@ -24,6 +29,9 @@ import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
 import { runOnRankZero } from '../rank-zero.ts';
 import type { LoadedTraining } from '../train-result.ts';
 import { selectTableOptions } from '../training-data.ts';
+import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
+import { openSearchCheckpoint, type SearchCheckpoint } from './checkpoint.ts';
+import { poolLanes, type LanePool } from './lane-pool.ts';
 import { openLanes } from './lanes.ts';
 import type { SearchSpec } from './spec.ts';
 import { createCrossValidationSplits, createHoldoutSplit } from '../../models/splits/splitter.ts';
@@ -34,6 +42,7 @@ export type SearchContext = {
   readonly model: LooseModel;
   readonly world: World;
   readonly hooks: JobHooks;
+  readonly resumed: ResumeInfo | undefined;
   /** Reads all the data on this host alone. */
   load(job: TrainJob): Promise<LoadedTraining>;
   createRequest(loaded: LoadedTraining): TrainRequest<never>;
@@ -52,7 +61,7 @@ function applyCandidate(job: TrainJob, { passes, tolerance, ...options }: ModelO
 
 /** @throws ERR_CONFIG for options that a search cannot honour */
 function checkSearchJob({ job, model }: SearchContext, candidates: readonly ModelOptions[]): void {
-  const conflicts = { checkpoint: job.checkpoint, 'warm-start': job.warmStart, record: job.record };
+  const conflicts = { 'warm-start': job.warmStart, record: job.record };
   const [conflict] = Object.entries(conflicts).find(([, value]) => value !== undefined) ?? [];
   if (conflict !== undefined) {
     const remedy = 'search first, then train with the best values';
@@ -98,11 +107,20 @@ function formatProgress(result: CandidateResult<ModelOptions>, by: string | unde
   return `${score} (${count})  ${formatOptionFlags(params)}`;
 }
 
+type Trial = { readonly candidate: ModelOptions; readonly fold: number };
+
+/** Only rank 0 gets the summary. */
 async function searchLoaded(
   { job: { search }, world, createRequest }: SearchContext,
   loaded: LoadedTraining,
-  candidates: readonly ModelOptions[],
-): Promise<SearchSummary<ModelOptions>> {
+  {
+    candidates,
+    checkpoint,
+  }: {
+    readonly candidates: readonly ModelOptions[];
+    readonly checkpoint: SearchCheckpoint | undefined;
+  },
+): Promise<SearchSummary<ModelOptions> | undefined> {
   const { job, host, hooks, data } = loaded;
   const session = { ...createSession(host, hooks, loaded.world), byWork: job.byWork };
   const splits = createFolds(loaded, search.folds);
@@ -114,26 +132,30 @@ async function searchLoaded(
     data.kind === 'ratings' &&
     ((job.options['implicit'] ?? data.areEvents) === true || data.minimum === data.maximum);
   const { by = isImplicit ? 'ndcg10' : undefined } = search;
-  try {
-    return await tune(candidates, {
+  const run = ({ candidate, fold }: Trial, lane: number, signal: AbortSignal) =>
+    lanes.run(lane, async (laneSession) => {
+      const request = createRequest({ ...loaded, job: applyCandidate(job, candidate) });
+      const take = (rows: ArrayLike<number>) =>
+        createDivision(laneSession.host.arena, data).take(rows);
+      const split = { ...splits[fold]!, take };
+      return (await runTrial({ ...laneSession, signal }, { model, request }, split)).metrics;
+    });
+  const coordinate = (pool: LanePool<Trial, TrialResult>) =>
+    tune(candidates, {
       ...search,
       by,
       byOption: '--search-by',
-      world,
-      lanes: lanes.count,
-      runTrial: (candidate, fold, lane) =>
-        lanes.run(lane, async (laneSession) => {
-          const request = createRequest({ ...loaded, job: applyCandidate(job, candidate) });
-          const { arena } = laneSession.host;
-          const take = (rows: ArrayLike<number>) => createDivision(arena, data).take(rows);
-          return (await runTrial(laneSession, { model, request }, { ...splits[fold]!, take }))
-            .metrics;
-        }),
+      lanes: pool.count,
+      resume: checkpoint?.resume,
+      onState: checkpoint?.save,
+      runTrial: (candidate, fold, lane) => pool.run({ candidate, fold }, lane),
       onResult(result) {
         const isDone = result.error !== undefined || result.folds.length === splits.length;
         if (isDone || search.method === 'halving') session.say?.(formatProgress(result, by));
       },
     });
+  try {
+    return await poolLanes(world, { count: lanes.count, run, signal: hooks.signal }, coordinate);
   } finally {
     await lanes.close();
   }
@@ -141,7 +163,9 @@ async function searchLoaded(
 
 /** Runs a train job that has a search. All hosts of `world` must call this, and all get the result. */
 export async function trainWithSearch(host: JobHost, context: SearchContext): Promise<TrainDone> {
-  const { job, model, world, hooks, load, train } = context;
+  const { model, world, hooks, load, train } = context;
+  // The checkpoint holds finished trials. No single training is saved, including the refit.
+  const { checkpoint: _checkpoint, ...job } = context.job;
   const candidates = listSearchCandidates(job.search.space, { ...job.search, seed: job.seed });
   checkSearchJob(context, candidates);
   const needsOrigin = candidates
@@ -151,19 +175,34 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
     model.takesManyCategories?.(applyCandidate(job, candidate).options),
   );
   const reading = { needsOrigin, ...(!takesMany && { fewCategories: true as const }) };
-  const search = async () => {
-    const first = { ...applyCandidate(job, candidates[0]!), ...reading };
-    const loaded = await collective(world, 'search data', () => load(first));
-    return { loaded, summary: await searchLoaded(context, loaded, candidates) };
-  };
-  const { loaded, summary } = await (world.size === 1 ? search() : host.workAlone!(search));
-  const refit = async (): Promise<TrainDone> => {
-    // The shares of the time would describe the refit alone.
-    const { timeShares: _, ...done } = await train({
-      ...loaded,
-      job: applyCandidate(loaded.job, summary.params),
-    });
-    return { ...done, search: summary };
-  };
-  return world.size === 1 ? refit() : runOnRankZero(host, { world, hooks }, refit);
+  const workAlone = <T>(body: () => Promise<T>) =>
+    world.size === 1 ? body() : host.workAlone!(body);
+  const [loaded, checkpoint] = await collective(world, 'search data', async () => {
+    const read = await workAlone(() =>
+      load({ ...applyCandidate(job, candidates[0]!), ...reading }),
+    );
+    return [
+      read,
+      world.rank === 0 && context.resumed ? await openSearchCheckpoint(context, read) : undefined,
+    ] as const;
+  });
+  let isComplete = false;
+  try {
+    const summary = await workAlone(() =>
+      searchLoaded(context, loaded, { candidates, checkpoint }),
+    );
+    const refit = async (): Promise<TrainDone> => {
+      // The shares of the time would describe the refit alone.
+      const { timeShares: _, ...done } = await train({
+        ...loaded,
+        job: applyCandidate(loaded.job, summary!.params),
+      });
+      return { ...done, search: summary! };
+    };
+    const done = await (world.size === 1 ? refit() : runOnRankZero(host, { world, hooks }, refit));
+    isComplete = done.stoppedEarly === undefined;
+    return done;
+  } finally {
+    await checkpoint?.end(isComplete);
+  }
 }

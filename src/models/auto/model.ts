@@ -178,11 +178,10 @@ async function runTrials(
 
 /** Evaluates candidates fold by fold while there is time; after each fold only the better half continues. */
 function compare(search: Search, entries: readonly Entry[], splits: readonly Split[]) {
-  const { by, session, request } = search;
+  const { by, request } = search;
   return runRounds(orderCandidates(entries, search.secondsLeft()), {
     folds: splits.length,
     halveBy: () => by,
-    world: session.world,
     // The time estimates are those of trainings on all threads.
     lanes: 1,
     canStart(entry) {

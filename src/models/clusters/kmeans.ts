@@ -46,6 +46,7 @@ import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
 import { lockStepUnusedOptions } from '../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../core/sample-weights.ts';
+import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 300, tolerance: 1e-5 };
 /** Word counts with at least `minTextColumns` columns get `textRestarts` runs by default. */
@@ -192,6 +193,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
 export const kmeans = defineModel({
   name: 'kmeans',
   summary: 'k-means clustering',
+  rebalancing: 'exact',
   formula: [
     'Σ_i w_i min_k ‖s (x_i − c_k)‖²',
     'c_k: centers; s = 1, or 1/std of numeric features with --standardize; w_i: sample weight',
@@ -218,6 +220,7 @@ export const kmeans = defineModel({
     if (weights !== undefined) return weightsInMemory;
     return batchSize > 0 ? '--batch-size keeps rows' : undefined;
   },
+  countPartitions: countRowPartitions,
   cutBy: chooseRowPartitions,
   needs(estimate, values) {
     const clusters = values.clusters === 'auto' ? maxAutoClusters : values.clusters;
@@ -229,7 +232,7 @@ export const kmeans = defineModel({
       density: 1,
       places: [0, 0, 0],
     };
-    const partitions = defaultPartitionCount({ threads: [estimate.threads] });
+    const partitions = estimateRowPartitions(estimate);
     return (
       momentBytes(estimate) + estimateBufferBytes(kmeansProgram, estimate, { options, partitions })
     );

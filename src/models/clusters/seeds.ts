@@ -3,7 +3,13 @@
 import { drawIndex, type Prng } from '../../base/prng.ts';
 import { storageCode, weightsAddress } from '../../engine/dataset/rows/row-index.ts';
 import { allocateArray, callKernel, i32, viewRecord } from '../core/solver/buffers.ts';
-import { copyDrawnRows, pickDraws, type Draws, type RowMasses } from '../core/solver/draw-rows.ts';
+import {
+  copyDrawnRows,
+  pickDraws,
+  selectDraws,
+  type Draws,
+  type RowMasses,
+} from '../core/solver/draw-rows.ts';
 import { defineState, type Steps } from '../core/solver/solver.ts';
 import { copy } from '../core/solver/vectors.ts';
 import { assignRows, seedingRounds, solver, type Driver } from './assignment.ts';
@@ -11,7 +17,7 @@ import { assignRows, seedingRounds, solver, type Driver } from './assignment.ts'
 /** Number of candidates for each centre; the candidate with the smallest resulting inertia is taken. */
 const candidatesPerCentre = 3;
 
-const drawCandidates = solver.task('draw', {}, (ctx, rows, draws: Draws) =>
+const drawCandidates = solver.task('draw', { narrow: selectDraws }, (ctx, rows, draws: Draws) =>
   copyDrawnRows(ctx, rows, { draws, values: ctx.buffers.near, into: ctx.buffers.candidates }),
 );
 

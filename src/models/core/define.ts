@@ -26,7 +26,10 @@ import { noMetrics, withSharedMetrics } from './shared-metrics.ts';
 import { withFeatureStats } from './feature-stats.ts';
 import { withSampleWeights, weightsOption, type SampleWeights } from './sample-weights.ts';
 import type { FitMetrics, FitResult, RunField } from './fit-result.ts';
+import { withFittingScorers, withFittingThreads } from './fit-threads.ts';
 import { withLabelScaling } from './label-scaling.ts';
+import type { DataSize } from '../../base/world.ts';
+import { withDataPartitions } from './parallel/partition-count.ts';
 
 type DataOf<Kind> = Extract<Dataset, { readonly kind: Kind }>;
 
@@ -53,6 +56,7 @@ type ModelDefinition<
   | 'train'
   | 'evaluate'
   | 'cutBy'
+  | 'countPartitions'
   | 'mustNotSpill'
   | 'needs'
   | 'writes'
@@ -67,6 +71,8 @@ type ModelDefinition<
   readonly everyday: readonly (keyof NoInfer<O> | 'passes')[];
   /** `train` learns several targets together; otherwise each target gets a model of its own. */
   readonly multiTarget?: boolean;
+  /** `train` overwrites its data. Any other model restores its data however the training ends. */
+  readonly consumesData?: boolean;
   /**
    * Set by models with weights per column, where an all-zero column gets weight 0. Training then sees only the columns
    * that occur, and the statistics of all columns are saved with the model.
@@ -81,6 +87,7 @@ type ModelDefinition<
   readonly evaluate?: Model<Data>['evaluate'];
   /** Replaces `evaluate` for the test data after training. `false`: `train` evaluates the test data itself. */
   readonly test?: Model<Data>['evaluate'] | false;
+  countPartitions?(size: DataSize, options: OptionValues<O>): number | undefined;
   readonly cutBy?: PartitionCountRule<Data, OptionValues<O>>;
   mustNotSpill?(options: OptionValues<O>): string | undefined;
   needs?(sizes: SizeEstimate<Data>, options: OptionValues<O>): number;
@@ -147,15 +154,17 @@ function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
     needs: baseNeeds,
     writes,
     cutBy,
+    countPartitions,
     perColumn,
   }: {
     readonly mustNotSpill: ((options: OptionValues<O>) => string | undefined) | undefined;
     readonly needs: ((sizes: SizeEstimate<Data>, options: OptionValues<O>) => number) | undefined;
     readonly writes: ((data: Data, options: OptionValues<O>) => number) | undefined;
     readonly cutBy: PartitionCountRule<Data, OptionValues<O>> | undefined;
+    readonly countPartitions: ModelDefinition<'samples', O, Samples>['countPartitions'];
     readonly perColumn: unknown;
   },
-): Pick<Model<Data>, 'mustNotSpill' | 'needs' | 'writes' | 'cutBy'> {
+): Pick<Model<Data>, 'mustNotSpill' | 'needs' | 'writes' | 'cutBy' | 'countPartitions'> {
   const needs =
     baseNeeds && perColumn
       ? (withNonEmptyEstimate(baseNeeds as never) as typeof baseNeeds)
@@ -168,6 +177,7 @@ function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
     ...(cutBy && {
       cutBy: (data, options, hosts) => cutBy(data, resolveOptions(table, options), hosts),
     }),
+    countPartitions: (size, options) => countPartitions?.(size, resolveOptions(table, options)),
     ...(writes && { writes: (data, options) => writes(data, resolveOptions(table, options)) }),
   };
 }
@@ -261,11 +271,12 @@ async function finishTraining<Data extends Dataset>(
 const wrapSamples = (model: Model<Samples>) =>
   withSharedMetrics(withLabelScaling(addShuffling(model)));
 
-export function defineModel<Kind extends Dataset['kind'], const O extends OptionTable>({
+function assembleDefinition<Kind extends Dataset['kind'], const O extends OptionTable>({
   options: table,
   train,
   state,
   cutBy,
+  countPartitions,
   mustNotSpill,
   needs,
   writes,
@@ -300,10 +311,10 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     ...(table['weights'] === weightsOption.weights && { weightRules: sampleWeights }),
     // The cast is needed because TypeScript cannot infer the data type from `Kind`.
     input: input as DataOf<Kind>['kind'],
-    async train(session, rawRequest) {
+    async train(outer, rawRequest) {
+      const session = withDataPartitions(outer, defined, rawRequest);
       const options = resolveOptions(table, rawRequest.options);
-      const { name } = model;
-      const named = { name, ...warmStartRule };
+      const named = { name: model.name, ...warmStartRule };
       const warm = await prepareWarmStart(session, named, rawRequest, (from) =>
         axes?.(from, options),
       );
@@ -313,14 +324,14 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
       // TypeScript cannot relate a kind to its data: only samples have targets.
       const fitEach = multiTarget
         ? undefined
-        : each?.fitEachTarget(fit as never, { model: name, state });
+        : each?.fitEachTarget(fit as never, { model: model.name, state });
       const fitRequest = { ...request, options };
       const fitResult = await ((fitEach as typeof train | undefined) ?? fit)(session, fitRequest);
       const score = test ?? model.evaluate;
-      const context = { model: { name, state }, request, warm, score };
+      const context = { model: { ...named, state }, request, warm, score };
       return finishTraining<DataOf<Kind>>(session, fitResult, context);
     },
-    ...wrapMemoryRules(table, { mustNotSpill, needs, writes, cutBy, perColumn }),
+    ...wrapMemoryRules(table, { mustNotSpill, needs, writes, cutBy, countPartitions, perColumn }),
     ...warmStartRule,
     ...(unused && {
       unused: (options, data) => toCommandLineKeys(unused(resolveOptions(table, options), data)),
@@ -328,4 +339,19 @@ export function defineModel<Kind extends Dataset['kind'], const O extends Option
     ...(takesPairs && { takesPairs: (options) => takesPairs(resolveOptions(table, options)) }),
   };
   return input === 'samples' ? (wrapSamples(defined as never) as never) : defined;
+}
+
+export function defineModel<Kind extends Dataset['kind'], const O extends OptionTable>({
+  consumesData,
+  ...definition
+}: ModelDefinition<Kind, O, DataOf<Kind>>): Defined<DataOf<Kind>, O> {
+  const { needs, test } = definition;
+  return assembleDefinition<Kind, O>({
+    ...withFittingScorers(definition),
+    ...(test && { test: withFittingThreads(test) }),
+    train: withFittingThreads(definition.train, {
+      estimate: needs && ((threads, { data, options }) => needs({ data, threads }, options)),
+      consumesInput: consumesData,
+    }),
+  });
 }

@@ -90,32 +90,20 @@ export function warnOfCopiesInFolds({ host, world, warn }: Session, data: Sample
   );
 }
 
-/** The hash of the cells of each row, and its label. */
-export type HashedRows = { readonly keys: Float64Array; readonly labels: ArrayLike<number> };
+/** The hash of the cells of each row on this host, and its label. `rows`: those of all hosts. */
+export type HashedRows = {
+  readonly keys: Float64Array;
+  readonly labels: ArrayLike<number>;
+  readonly rows: number;
+};
 
-/** Hashes the rows of all hosts. Only rank 0 gets them; all hosts must call this. */
-export async function hashRows(
-  { host: { arena }, world }: Pick<Session, 'host' | 'world'>,
-  data: Samples,
-): Promise<HashedRows> {
-  const local = { keys: hashLocalRows(arena, data), labels: readTrueLabels(arena, data) };
-  if (world.size === 1) return local;
-  const { streamRows } = await import('./stream-rows.ts');
-  const length = world.rank === 0 ? data.rows : 0;
-  const [keys, labels] = [new Float64Array(length), new Float64Array(length)];
-  await streamRows(world, {
-    localRows: local.keys.length,
-    totalRows: data.rows,
-    batches: [{ ...local, rows: local.keys.length }],
-    receive(batch, first) {
-      keys.set(batch.keys, first);
-      labels.set(batch.labels, first);
-    },
-  });
-  return { keys, labels };
-}
+export const hashRows = (arena: Arena, data: Samples): HashedRows => ({
+  keys: hashLocalRows(arena, data),
+  labels: readTrueLabels(arena, data),
+  rows: data.rows,
+});
 
-/** Number of rows of `data` that have an equal row in `train`, and the number to expect by chance. */
+/** Counts the rows of `data` that have an equal row in `train`. `duplicated`: the rows of `train` that have one there. */
 export function countOverlap(data: HashedRows, train: HashedRows) {
   const { firsts, find } = indexKeys(train.keys);
   const hasCopies = new Uint8Array(firsts.length);
@@ -131,5 +119,5 @@ export function countOverlap(data: HashedRows, train: HashedRows) {
     const first = find(data.keys[row]!);
     if (first >= 0) copies[train.labels[first] === data.labels[row] ? 'same' : 'other'] += 1;
   }
-  return { copies, byChance: (duplicated / Math.max(1, train.keys.length)) * data.keys.length };
+  return { ...copies, duplicated };
 }

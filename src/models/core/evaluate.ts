@@ -3,7 +3,6 @@
 import { assert } from '../../base/assert.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { runToCompletion, type Steps } from '../../base/steps.ts';
-import { broadcast } from '../../base/collective.ts';
 import type { Corpus, Dataset, Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import { predictsDates } from '../../engine/dataset/schema.ts';
 import { withTarget } from '../../engine/dataset/targets.ts';
@@ -29,9 +28,9 @@ import type { Model, Session, TrainedModel } from './model.ts';
 import type { Metrics } from './options.ts';
 import type { Predictions } from './predictions.ts';
 import { readTrueLabels, type TrueLabels } from './read-labels.ts';
-import { normalizeWeights, type RowWeights } from '../metrics/weights.ts';
+import type { Reducer } from '../metrics/reducer.ts';
+import { summarizeWeights, type RowWeights } from '../metrics/weights.ts';
 import { countWeights, weightOf } from './sample-weights.ts';
-import { concatHosts } from './parallel/host-scan.ts';
 import { limitResample, resampleSamples } from '../resample.ts';
 
 export type ReportWithCurves =
@@ -42,7 +41,9 @@ type Evaluator = {
   /** Adds the predictions for a batch that starts at row `first`. The caller may reuse the arrays afterwards. */
   add(predictions: Predictions, first: number): void;
   /** Undefined if the predictions are neither classes nor numbers, or if no row has a label. */
-  end(): Steps<
+  end(
+    reducer?: Reducer,
+  ): Steps<
     | { readonly report: Report; readonly isUnranked: boolean; withCurves(): ReportWithCurves }
     | undefined
   >;
@@ -50,6 +51,8 @@ type Evaluator = {
 
 type EvaluatorOptions = {
   readonly weights?: RowWeights;
+  /** If the rows are one host's share: the number and the total weight of all rows. */
+  readonly whole?: Readonly<Record<'rows' | 'total', number>>;
   readonly maxBytes?: number | undefined;
   readonly unknownClasses?: readonly string[] | undefined;
 };
@@ -60,9 +63,12 @@ type EvaluatorOptions = {
  */
 export function createEvaluator(
   truth: TrueLabels,
-  { maxBytes, unknownClasses, weights: given }: EvaluatorOptions = {},
+  { maxBytes, unknownClasses, weights: given, whole }: EvaluatorOptions = {},
 ): Evaluator {
-  const weights = normalizeWeights(given);
+  const rows = whole?.rows ?? truth.length;
+  const meanWeight = (whole ?? summarizeWeights(given, rows)).total / rows;
+  // With a mean weight of 1, the weighted counts of a report add up to its number of rows.
+  const weights = given?.map((weight) => weight / meanWeight);
   let classes: ClassEvaluator | undefined;
   let numbers: NumberEvaluator | undefined;
   return {
@@ -71,26 +77,21 @@ export function createEvaluator(
         if (predictions.kind !== 'numbers') return;
         numbers ??= createNumberEvaluator(predictions, truth, weights);
         numbers.add(predictions, first);
-      } else if (
-        predictions.kind === 'classes' &&
-        truth.length > 0 &&
-        predictions.classes.length > 0
-      ) {
-        classes ??= createClassEvaluator(
-          { ...predictions, unknownClasses, weights },
-          truth,
+      } else if (predictions.kind === 'classes' && rows > 0 && predictions.classes.length > 0) {
+        classes ??= createClassEvaluator({ ...predictions, unknownClasses, weights }, truth, {
           maxBytes,
-        );
+          rows,
+        });
         classes.add(predictions, first);
       }
     },
-    *end() {
+    *end(reducer) {
       if (classes !== undefined) {
-        const { report, scored } = yield* classes.end();
+        const { report, scored } = yield* classes.end(reducer);
         const withCurves = () => ({ report, curves: computeClassCurves(scored, report) });
         return { report, isUnranked: classes.isUnranked, withCurves };
       }
-      const report = numbers && (yield* numbers.end());
+      const report = numbers && (yield* numbers.end(reducer));
       if (numbers === undefined || report === undefined) return undefined;
       const { values } = numbers;
       const withCurves = () => ({ report, curves: computeNumberCurves(truth, values, report) });
@@ -176,7 +177,7 @@ export type Evaluation = {
   readonly targets?: readonly TargetEvaluation[];
 };
 type EvaluationHooks = {
-  /** Receives the report and curves for an HTML page, if the predictions are classes or numbers. */
+  /** Only on a single host. Receives the report and curves for an HTML page, if the predictions are classes or numbers. */
   readonly onCurves?: (result: ReportWithCurves) => void;
   /** Memory limit in bytes for ranking the rows (AUC, average precision). */
   readonly maxBytes?: number;
@@ -199,26 +200,24 @@ async function computeReport(
 ): Promise<Report | undefined> {
   const { host, world } = session;
   const truth = readTrueLabels(host.arena, data);
-  const localWeights = data.kind === 'samples' ? countWeights(host.arena, data) : undefined;
-  const weights = localWeights && (await concatHosts(world, localWeights));
-  let evaluator: Evaluator | undefined;
-  const open = (all: TrueLabels) =>
-    (evaluator = createEvaluator(all, { maxBytes, weights, unknownClasses: data.unknownClasses }));
+  const weights = data.kind === 'samples' ? countWeights(host.arena, data) : undefined;
+  let result;
   if (world.size > 1) {
-    const { gatherPredictions } = await import('./evaluate-hosts.ts');
-    await gatherPredictions(session, data, { truth, predict, createEvaluator: open });
+    const { evaluateShards } = await import('./evaluate-hosts.ts');
+    result = await evaluateShards(session, data, { truth, weights, predict });
   } else {
-    const { add } = open(truth);
+    const { add, end } = createEvaluator(truth, {
+      maxBytes,
+      weights,
+      unknownClasses: data.unknownClasses,
+    });
     const parts = data.kind === 'samples' ? iterateParts(host, data) : [[0, data] as const];
     for (const [first, part] of parts) add(await predict(session, part), first);
-  }
-  const { report } = await broadcast(world, async () => {
-    const result = evaluator && (await runCooperatively(evaluator.end(), undefined));
-    if (result?.isUnranked === true) session.say?.(unrankedNotice);
+    result = await runCooperatively(end(), undefined);
     if (result !== undefined) onCurves?.(result.withCurves());
-    return { report: result?.report };
-  });
-  return report;
+  }
+  if (result?.isUnranked === true && world.rank === 0) session.say?.(unrankedNotice);
+  return result?.report;
 }
 
 /** A model's own metrics, such as the inertia, count all rows alike. They get each row as often as it weighs. */

@@ -58,6 +58,25 @@ export async function gatherTensorRows(
   return merged;
 }
 
+export type TensorSlice = { readonly tensor: Tensor; readonly rows: Range };
+
+/** Gathers a slice of a sharded tensor on each host that wants one, in one all-to-all. `wanted` is by rank. */
+export async function exchangeSlices(
+  { arena, rank, comm }: HostGroup,
+  wanted: readonly (TensorSlice | undefined)[],
+): Promise<Uint8Array> {
+  const read = ({ tensor, rows }: TensorSlice) => readLocalRows(arena, tensor, rows);
+  const sent = wanted.map((slice, to) => (slice && to !== rank ? encodeRows(read(slice)) : none));
+  const received = await comm.allToAll(sent);
+  sent.forEach(freeBuffer);
+  const own = wanted[rank];
+  if (own === undefined) return none;
+  const parts = received.map((message, from) => (from === rank ? read(own) : decodeRows(message)));
+  const merged = assembleRows(parts, own.tensor, own.rows);
+  received.forEach(freeBuffer);
+  return merged;
+}
+
 async function copyToAll({ arena, comm }: HostGroup, from: Tensor): Promise<Tensor> {
   const { own: _, lay: __, ...tensor } = from;
   const at = arena.allocate(tensorBytes(tensor));

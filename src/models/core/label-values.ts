@@ -32,22 +32,32 @@ function parseLabelNumber(label: string): number {
   return Number(`${stripSeparators(digits.slice(0, separator))}.${digits.slice(separator + 1)}`);
 }
 
+/** A small function of its own, which V8 optimizes early. */
+function addLabels(
+  sums: Float64Array,
+  labels: Int32Array,
+  weights: Float64Array | undefined,
+): void {
+  for (let row = 0; row < labels.length; row++) {
+    const label = labels[row]!;
+    if (label >= 0) sums[label]! += weights === undefined ? 1 : weights[row]!;
+  }
+}
+
 /** Number of rows or documents of each class, over all hosts. */
 export async function countClassRows(
   { classes, blocks }: Pick<Samples | Corpus, 'classes' | 'blocks'>,
   { arena, world }: { readonly arena: Arena; readonly world?: World | undefined },
   weights?: Float64Array,
 ): Promise<readonly number[]> {
-  const counts = new Array<number>(classes.length).fill(0);
+  const sums = new Float64Array(classes.length);
   let row = 0;
   for (const block of blocks) {
     const [first, rows] = [block.target / 4, 'rows' in block ? block.rows : block.documents];
-    // An index loop, because this code runs only once, and an iterator is slow until V8 has optimised it.
-    for (let at = first; at < first + rows; at++, row++) {
-      const label = arena.i32[at]!;
-      if (label >= 0) counts[label]! += weights === undefined ? 1 : weights[row]!;
-    }
+    addLabels(sums, arena.i32.subarray(first, first + rows), weights?.subarray(row));
+    row += rows;
   }
+  const counts = [...sums];
   if (world === undefined) return counts;
   const all = await collective(world, 'labels', (comm) => comm.allGather(counts));
   return counts.map((_, label) => all.reduce((sum, host) => sum + (host[label] ?? 0), 0));

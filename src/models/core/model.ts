@@ -18,7 +18,7 @@ import type { SizeEstimate } from './size-estimate.ts';
 import type { Unused } from './unused.ts';
 import type { Explainer } from '../explain/explanation.ts';
 import type { Range } from '../../base/ranges.ts';
-import type { World } from '../../base/world.ts';
+import type { DataSize, World } from '../../base/world.ts';
 import type { Snapshot, LocalSlice } from '../../engine/program/passes.ts';
 import type { Event, JobHost, Policy, RunResult } from '../../engine/supervisor/host.ts';
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
@@ -111,6 +111,8 @@ export type Checkpointer = {
   readonly hasShortWindows?: boolean | undefined;
   /** True if the state is of a version whose trees had other bins, encodings and defaults. It keeps them. */
   readonly hasLegacyTrees?: boolean | undefined;
+  /** Returns a function that undoes all later calls of `begin`, for a training that starts over. */
+  mark?(): () => void;
   /** For migrations: the state of the next run (0) or a later one, whatever its program is. */
   peek?(ahead: number): SavedRun | undefined;
   /**
@@ -139,6 +141,8 @@ export type Session = {
   readonly byWork?: boolean | undefined;
   /** Present if the job's state is saved during the training. */
   readonly keeping?: Checkpointer | undefined;
+  /** Replaces `host.run` in a training whose partitions may change hosts. */
+  readonly runProgram?: JobHost['run'] | undefined;
   /**
    * Called after training and before slow metrics are computed, so that a run that was asked to end can save the model
    * at once. Absent if the trained model is not the job's final model.
@@ -320,15 +324,20 @@ export type Model<Data extends Dataset> = {
   spreads?(data: Data, options: ModelOptions): boolean;
   /** True if the training needs the names (ids) of the rows, too. */
   readonly ids?: boolean;
-  /** Minimum number of partitions, unless the user sets the number: see `partitionsFor`. */
-  readonly partitions?: number;
+  /** Default number of partitions: see parallel/partition-count.ts. Undefined: one for each worker, and at least 16. */
+  countPartitions?(size: DataSize, options: ModelOptions): number | undefined;
   /**
-   * Number of partitions for this data and host count, unless the user sets it. Undefined: use the default. With 1,
-   * rank 0 trains alone if it has the memory (src/jobs/partition-count.ts).
+   * Overrides `countPartitions` on several hosts, unless undefined. With 1, rank 0 trains alone if it has the memory
+   * (src/jobs/partition-count.ts).
    */
   cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
   /** True if hosts should load one partition per worker, unless the run is bulk-synchronous or checkpointed. */
   readonly prefersPartitionPerWorker?: boolean;
+  /**
+   * Set if the model works with any `World.shares`, so that partitions can move away from a slow host. `rounded`: that
+   * changes its last digits, so the user must ask for it.
+   */
+  readonly rebalancing?: 'exact' | 'rounded';
   /** Caps the default staleness on several hosts, for a model whose clocks are long. */
   readonly defaultStalenessMax?: number;
   /** True if the solver needs shuffled rows, because it depends on their order (shuffling.ts). Options may be absent. */

@@ -6,7 +6,7 @@
 //   columns of the solver    0     1 2            entries of the rows are renumbered in place, and back in the end
 import { assert } from '../../base/assert.ts';
 import { splitRange } from '../../base/ranges.ts';
-import { collective } from '../../base/collective.ts';
+import { allReduceBits, collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { createBlockCopier } from '../../engine/dataset/rows/file-blocks.ts';
 import { tensorBytes } from '../store/tensors.ts';
@@ -152,11 +152,7 @@ async function renumberColumns(
       data,
       options: { kind: 'mark', marks, before, list: 0 } satisfies Task,
     });
-    const localMarks = arena.u32.subarray(marks / 4, marks / 4 + words);
-    for (const bytes of await comm.gather(arena.u8.subarray(marks, marks + words * 4))) {
-      const other = new Uint32Array(bytes.buffer, bytes.byteOffset, words);
-      for (let i = 0; i < words; i++) localMarks[i]! |= other[i]!;
-    }
+    await allReduceBits(world, comm, arena.u8.subarray(marks, marks + words * 4));
   });
   const widths = from ? findPerColumnWidths(state, from.facts) : new Map<string, number>();
   for (const { name, at } of from?.tensors ?? []) {

@@ -123,7 +123,9 @@ async function start(
       audit,
       policy,
       local,
-      workers: request.workers ?? countRunWorkers(session, stepNs),
+      workers:
+        request.workers ??
+        Math.min(countRunWorkers(session, stepNs), local ? partitions : Infinity),
       ...checkpoint.request,
     },
     {

@@ -4,6 +4,7 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../core/model.ts';
 import { chooseRowPartitions, countSumPartitions } from '../core/parallel/single-host.ts';
 import type { SizeEstimate } from '../core/size-estimate.ts';
+import { estimateRowPartitions } from '../core/parallel/partition-count.ts';
 
 const countPartitions = (data: Samples) => countSumPartitions(data, 8);
 
@@ -22,5 +23,5 @@ export const resolvePartitions = (
   (world.size === 1 ? countPartitions(data) : undefined) ??
   defaultPartitionCount(world);
 
-export const estimatePartitions = ({ data, threads }: SizeEstimate): number =>
-  countPartitions(data) ?? defaultPartitionCount({ threads: [threads] });
+export const estimatePartitions = (estimate: SizeEstimate): number =>
+  countPartitions(estimate.data) ?? estimateRowPartitions(estimate);

@@ -9,10 +9,13 @@
 import { forEachRange, runToCompletion, type Steps } from '../../base/steps.ts';
 import { unknownClassIndex } from '../../base/unknown-classes.ts';
 import { proportionMargin } from './margins.ts';
-import { rankInSteps, type ScoreList } from './ranking.ts';
+import { addExactly, mergeSums, roundSum, type ExactSum } from './exact-sum.ts';
+import { rankClasses, type Ranking } from './ranking.ts';
+import { localReducer, reduceSums, type Reducer } from './reducer.ts';
+import type { ScoreList } from './sorted-scores.ts';
 import type { ClassReport, Mistake, ClassMetrics } from './report.ts';
 import { choosePositiveClass } from './positive-class.ts';
-import { summarizeWeights, type RowWeights } from './weights.ts';
+import { reduceWeights, type RowWeights } from './weights.ts';
 
 /** Models predict in single precision. Scores that users pass keep all their digits. */
 type Floats = Float32Array | Float64Array;
@@ -115,12 +118,11 @@ type PredictionBatch = Pick<ScoredRows, 'probabilities' | 'scores'> & { readonly
 /** Sums over all batches so far. */
 type Sums = {
   /** Row counts, keyed by true class × number of the model's classes + predicted class. */
-  readonly counts: Map<number, number>;
+  readonly counts: Map<number, ExactSum>;
   /** `known`: rows whose label the model knows. `withProbabilities`: labelled rows that have probabilities. */
-  known: number;
-  withProbabilities: number;
-  logLossSum: number;
-  brierSum: number;
+  readonly totals: Readonly<
+    Record<'rows' | 'known' | 'withProbabilities' | 'logLossSum' | 'brierSum', ExactSum>
+  >;
 };
 
 /** Predictions of some rows, with their true classes. */
@@ -128,7 +130,7 @@ export type PredictedRows = ScoredRows & PredictionBatch;
 
 /** Adds a batch of predictions to the sums. The batch starts at row `first` of `truth`. */
 function addRows(
-  sums: Sums,
+  { counts, totals }: Sums,
   { classes: { length: K }, truth, weights }: ScoredRows,
   { best, probabilities }: PredictionBatch,
   first: number,
@@ -140,17 +142,32 @@ function addRows(
     const label = isKnown ? target : K + unknownClassIndex(target);
     const cell = label * K + predicted;
     const weight = weights?.[first + row] ?? 1;
-    sums.counts.set(cell, (sums.counts.get(cell) ?? 0) + weight);
-    if (isKnown) sums.known += 1;
+    const count = counts.get(cell);
+    if (count === undefined) counts.set(cell, [weight]);
+    else addExactly(count, weight);
+    if (isKnown) addExactly(totals.known, 1);
     if (probabilities === undefined) return;
-    sums.withProbabilities += weight;
+    addExactly(totals.withProbabilities, weight);
     const probability = isKnown ? probabilities[row * K + label]! : 0;
-    sums.logLossSum += weight * computeRowLogLoss(probability);
-    if (!isKnown) sums.brierSum += weight;
-    for (let k = 0; k < K; k++) {
-      sums.brierSum += weight * (probabilities[row * K + k]! - (k === label ? 1 : 0)) ** 2;
-    }
+    addExactly(totals.logLossSum, weight * computeRowLogLoss(probability));
+    let squares = isKnown ? 0 : 1;
+    for (let k = 0; k < K; k++)
+      squares += (probabilities[row * K + k]! - (k === label ? 1 : 0)) ** 2;
+    addExactly(totals.brierSum, weight * squares);
   });
+}
+
+/** The cells of the confusion matrix that have rows on any host, in order. */
+function* reduceCells({ gather }: Reducer, { counts }: Sums, classes: number): Steps<Cells> {
+  const merged = new Map<number, ExactSum>();
+  for (const host of yield* gather(counts)) {
+    for (const [cell, count] of host) merged.set(cell, mergeSums([merged.get(cell) ?? [], count]));
+  }
+  return [...merged]
+    .sort(([a], [b]) => a - b)
+    .map(([cell, count]) => {
+      return { from: Math.floor(cell / classes), to: cell % classes, rows: roundSum(count) };
+    });
 }
 
 function buildConfusionMatrix(classes: number, cells: readonly Mistake[]): number[][] {
@@ -173,21 +190,30 @@ export const averageClassMetrics = (classes: readonly Pick<ClassMetrics, 'recall
 
 type Cells = readonly Mistake[];
 
-/** AUC and average precision of a class against all others. `rows`, `total`: its rows, and all labelled rows. */
-function* rankClass(ranked: ScoredRows, index: number, rows: number, total: number) {
-  if (index < ranked.classes.length) {
-    const sides = yield* splitScores(ranked, index);
-    return sides && (yield* rankInSteps(...sides));
+type Rankings = readonly (Ranking | undefined)[];
+
+/** Ranks each class against all others. N hosts rank N classes at a time, in the memory that one host needs for one. */
+function* rankAllClasses(reducer: Reducer, scored: ScoredRows): Steps<Rankings> {
+  const rankings: (Ranking | undefined)[] = [];
+  const { length } = scored.classes;
+  for (let first = 0; first < length; first += reducer.hosts) {
+    const batch = [];
+    for (let k = first; k < Math.min(length, first + reducer.hosts); k++)
+      batch.push((yield* splitScores(scored, k))!);
+    rankings.push(...(yield* rankClasses(reducer, batch)));
   }
-  // All rows have the same score for an unknown class.
-  return rows > 0 && rows < total ? { auc: 0.5, averagePrecision: rows / total } : undefined;
+  return rankings;
 }
 
-/** Precision, recall and ranking of each class. `ranked`: the rows with their scores, unless they are too many. */
-function* computeClassMetrics(
+/** All rows have the same score for an unknown class. `rows`, `total`: its rows, and all labelled rows. */
+const rankUnknownClass = (rows: number, total: number) =>
+  rows > 0 && rows < total ? { auc: 0.5, averagePrecision: rows / total } : undefined;
+
+/** Precision, recall and ranking of each class. `rankings`: those of the model's classes, unless the rows are too many. */
+function computeClassMetrics(
   labels: readonly string[],
   cells: Cells,
-  ranked: ScoredRows | undefined,
+  rankings: Rankings | undefined,
 ) {
   const actual = new Float64Array(labels.length);
   const predicted = new Float64Array(labels.length);
@@ -198,11 +224,9 @@ function* computeClassMetrics(
     if (from === to) right[from]! += count;
   }
   const total = actual.reduce((sum, count) => sum + count, 0);
-  const rankings: ({ readonly auc: number; readonly averagePrecision: number } | undefined)[] = [];
-  for (const k of labels.keys())
-    rankings.push(ranked && (yield* rankClass(ranked, k, actual[k]!, total)));
   return labels.map((label, k): ClassMetrics => {
-    const ranking = rankings[k];
+    const ranking =
+      rankings && (k < rankings.length ? rankings[k] : rankUnknownClass(actual[k]!, total));
     return {
       label,
       rows: actual[k]!,
@@ -215,26 +239,24 @@ function* computeClassMetrics(
   });
 }
 
-function* buildClassReport(
-  {
+function* buildClassReport(scored: ScoredRows, sums: Sums, reducer: Reducer): Steps<ClassReport> {
+  const {
     classes: labels,
     unknownClasses = [],
     wanted = choosePositiveClass(labels),
-    truth: { length: rows },
     weights,
-  }: ScoredRows,
-  { counts, known, withProbabilities, logLossSum, brierSum }: Sums,
-  scored: ScoredRows | undefined,
-): Steps<ClassReport> {
-  const cells = [...counts].map(([cell, count]): Mistake => {
-    return { from: Math.floor(cell / labels.length), to: cell % labels.length, rows: count };
-  });
+  } = scored;
+  const [totals] = yield* reduceSums(reducer, [sums.totals]);
+  const { rows, known, withProbabilities, logLossSum, brierSum } = totals!;
+  const cells = yield* reduceCells(reducer, sums, labels.length);
   const length = cells.reduce((count, { from }) => Math.max(count, from + 1), labels.length);
   const names = Array.from(
     { length },
     (_, k) => labels[k] ?? unknownClasses[k - labels.length] ?? unnamedClass,
   );
-  const classes = yield* computeClassMetrics(names, cells, scored);
+  const rankings =
+    (scored.probabilities ?? scored.scores) && (yield* rankAllClasses(reducer, scored));
+  const classes = computeClassMetrics(names, cells, rankings);
   const present = classes.filter((entry) => entry.rows > 0);
   const majority = classes
     .slice(0, labels.length)
@@ -243,7 +265,7 @@ function* buildClassReport(
   const auc = meanOfDefined(ranked.map((entry) => entry.auc));
   const averagePrecision = meanOfDefined(ranked.map((entry) => entry.averagePrecision));
   const right = classes.reduce((sum, entry) => sum + entry.right, 0);
-  const { total, effectiveRows } = summarizeWeights(weights, rows);
+  const { total, effectiveRows } = yield* reduceWeights(reducer, weights, rows);
   // Weights that are summed in different orders may differ by rounding.
   const accuracy = Math.min(1, right / total);
   return {
@@ -277,25 +299,35 @@ export type ClassEvaluator = {
   /** Adds a batch of predictions that starts at row `first`. */
   add(batch: PredictionBatch, first: number): void;
   /** The report, and the scores that curves are drawn from. With too many rows to rank there are no scores. */
-  end(): Steps<{ readonly report: ClassReport; readonly scored: ScoredRows }>;
+  end(reducer?: Reducer): Steps<{ readonly report: ClassReport; readonly scored: ScoredRows }>;
 };
 
-/** Evaluates predictions batch by batch, and keeps scores only for ranking. `maxBytes`: memory limit for that, in bytes. */
+/**
+ * Evaluates predictions batch by batch, and keeps scores only for ranking. `maxBytes`: memory limit for that. `rows`: those
+ * of all hosts.
+ */
 export function createClassEvaluator(
   { classes, unknownClasses, wanted, weights }: Omit<ScoredRows, 'truth'>,
   truth: Int32Array,
-  maxBytes = Infinity,
+  {
+    maxBytes = Infinity,
+    rows = truth.length,
+  }: { readonly maxBytes?: number | undefined; readonly rows?: number } = {},
 ): ClassEvaluator {
   const base = { classes, unknownClasses, truth, weights, ...(wanted !== undefined && { wanted }) };
   const sums: Sums = {
     counts: new Map(),
-    known: 0,
-    withProbabilities: 0,
-    logLossSum: 0,
-    brierSum: 0,
+    totals: {
+      rows: [truth.length],
+      known: [],
+      withProbabilities: [],
+      logLossSum: [],
+      brierSum: [],
+    },
   };
   const cells = truth.length * classes.length;
-  const isUnranked = cells > rankedMax || truth.length * rankedBytes(classes.length) > maxBytes;
+  const isUnranked =
+    rows * classes.length > rankedMax || rows * rankedBytes(classes.length) > maxBytes;
   const scores: { probabilities?: Floats; scores?: Floats } = {};
   return {
     isUnranked,
@@ -308,10 +340,9 @@ export function createClassEvaluator(
         values instanceof Float64Array ? new Float64Array(cells) : new Float32Array(cells);
       scores[name].set(values, first * classes.length);
     },
-    *end() {
+    *end(reducer = localReducer) {
       const scored = { ...base, ...scores };
-      const isScored = Object.keys(scores).length > 0;
-      return { report: yield* buildClassReport(base, sums, isScored ? scored : undefined), scored };
+      return { report: yield* buildClassReport(scored, sums, reducer), scored };
     },
   };
 }

@@ -1,25 +1,29 @@
 // Sums and order statistics over the rows whose true value is not NaN. The values are not copied, because there may be
 // too many rows for a copy to fit in memory.
 //
-// Order statistics use radix selection on the 64 bits of a number, with digits of 16 bits:
+// Weighted or sharded values are sorted. Others use radix selection on the 64 bits of a number, with digits of 16 bits:
 //
 //   count the first digits ─▶ find the bucket of the wanted rank ─▶ sort that bucket or, if it is large, repeat
 //                                                                   with the next digit
 import { forEachRange, sortInSteps, type Steps } from '../../base/steps.ts';
-import { sortWeighted } from '../../base/weighted-quantile.ts';
-import { summarizeWeights, type RowWeights } from './weights.ts';
+import { addExactly, type ExactSum } from './exact-sum.ts';
+import { localReducer, reduceSum, type Reducer } from './reducer.ts';
+import type { ScoreList } from './sorted-scores.ts';
+import { reduceWeights, type RowWeights } from './weights.ts';
 
 /** Returns a value for a row. */
 export type RowValue = (row: number) => number;
 
 export type LabelledRows = {
+  readonly reducer: Reducer;
   readonly count: number;
   /** See `summarizeWeights`. */
   readonly total: number;
   readonly effectiveRows: number;
   readonly getWeight: RowValue;
+  /** Visits this host's rows. Counts, sums and order statistics are those of all hosts. */
   each(call: (row: number) => void): Steps;
-  /** Σ weight · getValue(row), in the order of the rows. */
+  /** Σ weight · getValue(row). */
   sum(getValue: RowValue): Steps<number>;
   /** The values at these indices of the sorted order. `ranks` must be ascending. Ignores the weights. */
   sortedAt(getValue: RowValue, ranks: readonly number[]): Steps<readonly number[]>;
@@ -32,6 +36,8 @@ const sortedMax = 2 ** 20;
 const digits = 4;
 /** A fraction of the total weight that exceeds its rounding error, and little else. */
 const justBelow = 1e-11;
+/** Rescaled weights are inexact: a sum that should be 3 must not reach beyond rank 3. */
+const rounding = 1e-12;
 
 const cell = new Float64Array(1);
 const words = new Uint32Array(cell.buffer);
@@ -101,10 +107,26 @@ function* select(
   return selected;
 }
 
+/** For each rank, the largest value that has at most that much weight below it. `ranks` must be ascending. */
+function* selectBySorting(reducer: Reducer, list: ScoreList, ranks: readonly number[]) {
+  const { scores, total, sumFrom } = (yield* reducer.sort([[list]]))[0]![0]!;
+  const found: number[] = [];
+  yield* forEachRange(scores.length, ranks.length, (first, last) => {
+    for (let i = first; i < last; i++) {
+      if (i > 0 && scores[i] === scores[i - 1]) continue;
+      const below = total - sumFrom(i) - rounding * total;
+      for (let k = ranks.length - 1; k >= 0 && below <= ranks[k]!; k--) found[k] = scores[i]!;
+    }
+  });
+  const hosts = yield* reducer.gather(found);
+  return ranks.map((_, k) => hosts.findLast((host) => host[k] !== undefined)?.[k] ?? NaN);
+}
+
 /** `numbers`: the true value of each row, or NaN. */
 export function* createLabelledRows(
   numbers: ArrayLike<number>,
   allWeights: RowWeights,
+  reducer = localReducer,
 ): Steps<LabelledRows> {
   const weights = allWeights?.map((weight, row) => (Number.isNaN(numbers[row]!) ? 0 : weight));
   const getWeight: RowValue = weights ? (row) => weights[row]! : () => 1;
@@ -113,34 +135,33 @@ export function* createLabelledRows(
       for (let row = first; row < last; row++) if (!Number.isNaN(numbers[row]!)) call(row);
     });
   function* sum(getValue: RowValue) {
-    let all = 0;
-    yield* each((row) => (all += getWeight(row) * getValue(row)));
-    return all;
+    const all: ExactSum = [];
+    yield* each((row) => addExactly(all, getWeight(row) * getValue(row)));
+    return yield* reduceSum(reducer, all);
   }
-  let count = 0;
-  yield* each(() => count++);
-  function* bracket(getValue: RowValue, level: number) {
+  let localCount = 0;
+  yield* each(() => localCount++);
+  const count = yield* reduceSum(reducer, [localCount]);
+  const { total, effectiveRows } = yield* reduceWeights(reducer, weights, count);
+  function* sortedAt(getValue: RowValue, ranks: readonly number[]) {
+    if (reducer.hosts === 1) return yield* select({ each }, getValue, ranks);
+    const scores = new Float64Array(localCount);
+    let at = 0;
+    yield* each((row) => (scores[at++] = getValue(row)));
+    return yield* selectBySorting(reducer, { scores }, ranks);
+  }
+  function bracket(getValue: RowValue, level: number) {
     if (weights === undefined) {
       const ranks = [Math.ceil(level * count) - 1, Math.floor(level * count)];
-      return yield* select(
-        { each },
+      return sortedAt(
         getValue,
         ranks.map((rank) => Math.max(0, Math.min(count - 1, rank))),
       );
     }
-    const { count: total, at } = sortWeighted(
-      weights.map((_, row) => getValue(row)),
-      weights,
-    );
-    return [at((level - justBelow) * total), at(level * total)];
+    const hasWeight = (_: number, row: number) => weights[row]! > 0;
+    const scores = weights.map((_, row) => getValue(row)).filter(hasWeight);
+    const ranks = [Math.max(0, level - justBelow) * total, level * total];
+    return selectBySorting(reducer, { scores, weights: weights.filter(hasWeight) }, ranks);
   }
-  return {
-    count,
-    ...summarizeWeights(weights, count),
-    getWeight,
-    bracket,
-    each,
-    sum,
-    sortedAt: (getValue, ranks) => select({ each }, getValue, ranks),
-  };
+  return { reducer, count, total, effectiveRows, getWeight, bracket, each, sum, sortedAt };
 }

@@ -2,9 +2,11 @@
 //
 //   rmse   √(mean of the squared errors)      r2   1 − Σ squared errors / Σ squared distances from the mean
 import { runToCompletion, type Steps } from '../../base/steps.ts';
+import { addExactly } from './exact-sum.ts';
 import { createLabelledRows, type LabelledRows, type RowValue } from './labelled-rows.ts';
 import { evaluateLoss, type RegressionLoss } from './losses.ts';
 import { meanMargin } from './margins.ts';
+import { reduceSums, type Reducer } from './reducer.ts';
 import type { Decile, IntervalReport, NumberReport } from './report.ts';
 import type { RowWeights } from './weights.ts';
 
@@ -19,7 +21,7 @@ function* computeMedian({ bracket }: LabelledRows, getValue: RowValue): Steps<nu
 
 /** Divides the rows into deciles of their true values. Equal values stay together. */
 function* computeDeciles(
-  { count, each, sortedAt, getWeight }: LabelledRows,
+  { count, each, sortedAt, getWeight, reducer }: LabelledRows,
   truth: RowValue,
   error: RowValue,
 ): Steps<Decile[]> {
@@ -31,28 +33,25 @@ function* computeDeciles(
     ranks.filter((rank) => rank >= 0),
   );
   const ends = Float64Array.from(new Set(last));
-  const deciles = Array.from(ends, (to) => ({
-    from: to,
-    to,
-    rows: 0,
-    weight: 0,
-    sum: 0,
-    absolute: 0,
-  }));
+  const starts = ends.slice();
+  const deciles = Array.from(ends, () => ({ rows: [], weight: [], sum: [], absolute: [] }));
   yield* each((row) => {
     const [number, residual] = [truth(row), error(row)];
     let part = 0;
     while (number > ends[part]!) part += 1;
     const decile = deciles[part]!;
-    decile.from = Math.min(decile.from, number);
-    decile.rows += 1;
-    decile.weight += getWeight(row);
-    decile.sum += getWeight(row) * residual;
-    decile.absolute += getWeight(row) * Math.abs(residual);
+    starts[part] = Math.min(starts[part]!, number);
+    addExactly(decile.rows, 1);
+    addExactly(decile.weight, getWeight(row));
+    addExactly(decile.sum, getWeight(row) * residual);
+    addExactly(decile.absolute, getWeight(row) * Math.abs(residual));
   });
-  return deciles.map(({ weight, sum, absolute, ...decile }) => {
+  const hosts = yield* reducer.gather(starts);
+  return (yield* reduceSums(reducer, deciles)).map(({ rows, weight, sum, absolute }, part) => {
     return {
-      ...decile,
+      from: Math.min(...hosts.map((host) => host[part]!)),
+      to: ends[part]!,
+      rows,
       meanError: sum / (weight || 1),
       meanAbsoluteError: absolute / (weight || 1),
     };
@@ -93,9 +92,16 @@ function* evaluateIntervals(
 function* buildNumberReport(
   numbers: ArrayLike<number>,
   predicted: ArrayLike<number>,
-  { loss, exposures, weights, ends, dated }: EvaluationExtras = {},
+  {
+    loss,
+    exposures,
+    weights,
+    ends,
+    dated,
+    reducer,
+  }: EvaluationExtras & { readonly reducer?: Reducer | undefined } = {},
 ): Steps<NumberReport | undefined> {
-  const labelled = yield* createLabelledRows(numbers, weights);
+  const labelled = yield* createLabelledRows(numbers, weights, reducer);
   const { count: rows, total, effectiveRows, sum } = labelled;
   if (total === 0) return undefined;
   const truth = (row: number) => numbers[row]!;
@@ -141,7 +147,7 @@ export type NumberEvaluator = {
   /** Adds a batch of predictions that starts at row `first`. */
   add(batch: PredictionBatch, first: number): void;
   /** Undefined if no row has a true value. */
-  end(): Steps<NumberReport | undefined>;
+  end(reducer?: Reducer): Steps<NumberReport | undefined>;
   /** The predictions for all rows. */
   readonly values: Float32Array | Float64Array;
 };
@@ -175,6 +181,6 @@ export function createNumberEvaluator(
       all.ends?.low.set(batch.ends?.low ?? [], first);
       all.ends?.high.set(batch.ends?.high ?? [], first);
     },
-    end: () => buildNumberReport(truth, values, all),
+    end: (reducer) => buildNumberReport(truth, values, { ...all, reducer }),
   };
 }

@@ -3,11 +3,12 @@
 //   auc                the area under the ROC curve: the share of pairs of a positive and a negative row that are
 //                      in the right order; ties count half
 //   averagePrecision   Σ (recall − recall before) · precision, over the distinct scores from the largest down
-import { runToCompletion, sortInSteps, type Steps, forEachRange } from '../../base/steps.ts';
-import type { RowWeights } from './weights.ts';
-import { lowerBound } from '../../base/lists.ts';
+import { runToCompletion, type Steps } from '../../base/steps.ts';
+import { addExactly, roundSum, type ExactSum } from './exact-sum.ts';
+import { localReducer, reduceSums, type Reducer } from './reducer.ts';
+import { sortScores, type ScoreList, type SortedScores } from './sorted-scores.ts';
 
-type Ranking = { readonly auc: number; readonly averagePrecision: number };
+export type Ranking = { readonly auc: number; readonly averagePrecision: number };
 
 /** Total weights of the positive and negative rows that have at least this score. */
 export type ThresholdStep = {
@@ -15,27 +16,6 @@ export type ThresholdStep = {
   readonly positives: number;
   readonly negatives: number;
 };
-
-/** The scores of the positive or of the negative rows. Functions that take them sort `scores` in place. */
-export type ScoreList = { readonly scores: Float64Array; readonly weights?: RowWeights };
-
-/** Ascending scores, and the total weight from the first occurrence of a score to the end. */
-type SortedScores = { readonly scores: Float64Array; sumFrom(index: number): number };
-
-function* sortScores({ scores, weights }: ScoreList): Steps<SortedScores> {
-  const { length } = scores;
-  if (weights === undefined) {
-    return { scores: yield* sortInSteps(scores), sumFrom: (index) => length - index };
-  }
-  const sorted = yield* sortInSteps(scores.slice());
-  const sums = new Float64Array(length + 1);
-  yield* forEachRange(length, 16, (first, last) => {
-    for (let row = first; row < last; row++)
-      sums[lowerBound(sorted, scores[row]!)]! += weights[row]!;
-  });
-  for (let i = length - 1; i >= 0; i--) sums[i]! += sums[i + 1]!;
-  return { scores: sorted, sumFrom: (index) => sums[index]! };
-}
 
 /** Yields a step for each distinct score, the largest first. Stops at NaN. */
 export const sweepThresholds = (positives: ScoreList, negatives: ScoreList) =>
@@ -55,37 +35,71 @@ function* sweepSorted(positives: SortedScores, negatives: SortedScores): Generat
   }
 }
 
-/** Undefined if one side has no rows, or if scores are NaN. */
+type Counts = Omit<ThresholdStep, 'score'>;
+
+/** The areas under both curves, unscaled. `above`: the rows before the first step. `negatives`: all negative rows. */
+function* sumAreas(steps: Iterable<ThresholdStep>, above: Counts, negatives: number) {
+  const areas: Record<'ordered' | 'precisions', ExactSum> = { ordered: [], precisions: [] };
+  let [before, count] = [above, 0];
+  for (const step of steps) {
+    if (++count % 8192 === 0) yield;
+    const added = step.positives - before.positives;
+    if (added > 0) {
+      addExactly(areas.ordered, added * (negatives - (before.negatives + step.negatives) / 2));
+      addExactly(areas.precisions, added * (step.positives / (step.positives + step.negatives)));
+    }
+    before = step;
+  }
+  return areas;
+}
+
+function scaleAreas(
+  ordered: number,
+  precisions: number,
+  { positives, negatives }: Counts,
+): Ranking | undefined {
+  if (positives === 0 || negatives === 0 || Number.isNaN(ordered)) return undefined;
+  return { auc: ordered / (positives * negatives), averagePrecision: precisions / positives };
+}
+
+/** Ranks several classes at once. A result is undefined if one side has no rows, or if scores are NaN. */
+export function* rankClasses(
+  reducer: Reducer,
+  classes: readonly (readonly [positives: ScoreList, negatives: ScoreList])[],
+): Steps<readonly (Ranking | undefined)[]> {
+  const sorted = (yield* reducer.sort(classes)) as readonly (readonly [
+    SortedScores,
+    SortedScores,
+  ])[];
+  const areas = [];
+  for (const sides of sorted) {
+    const [positives = 0, negatives = 0] = sides.map(({ scores, sumFrom }) =>
+      sumFrom(scores.length),
+    );
+    const local = yield* sumAreas(sweepSorted(...sides), { positives, negatives }, sides[1].total);
+    if (sides.some(({ scores }) => Number.isNaN(scores.at(-1)))) addExactly(local.ordered, NaN);
+    areas.push(local);
+  }
+  return (yield* reduceSums(reducer, areas)).map(({ ordered, precisions }, i) => {
+    const [{ total: positives }, { total: negatives }] = sorted[i]!;
+    return scaleAreas(ordered, precisions, { positives, negatives });
+  });
+}
+
+/** Ranks one class on one host. */
 export function* rankInSteps(
   positives: ScoreList,
   negatives: ScoreList,
 ): Steps<Ranking | undefined> {
-  if (positives.scores.length === 0 || negatives.scores.length === 0) return undefined;
-  const sides = [yield* sortScores(positives), yield* sortScores(negatives)] as const;
-  return yield* integrateThresholds(
-    sweepSorted(...sides),
-    sides[0].sumFrom(0),
-    sides[1].sumFrom(0),
-  );
+  return (yield* rankClasses(localReducer, [[positives, negatives]]))[0];
 }
 
-/** `positives` and `negatives` count all rows. Undefined if one of them is 0, or if the steps end early. */
+/** `positives` and `negatives` count all rows. Undefined if one of them is 0. */
 export function* integrateThresholds(
   steps: Iterable<ThresholdStep>,
   positives: number,
   negatives: number,
 ): Steps<Ranking | undefined> {
-  if (positives === 0 || negatives === 0) return undefined;
-  let [truePositives, falsePositives, ordered, precisions] = [0, 0, 0, 0];
-  let count = 0;
-  for (const step of steps) {
-    if (++count % 8192 === 0) yield;
-    const added = step.positives - truePositives;
-    ordered += added * (negatives - (falsePositives + step.negatives) / 2);
-    if (added > 0) precisions += added * (step.positives / (step.positives + step.negatives));
-    truePositives = step.positives;
-    falsePositives = step.negatives;
-  }
-  if (truePositives < positives) return undefined;
-  return { auc: ordered / (positives * negatives), averagePrecision: precisions / positives };
+  const { ordered, precisions } = yield* sumAreas(steps, { positives: 0, negatives: 0 }, negatives);
+  return scaleAreas(roundSum(ordered), roundSum(precisions), { positives, negatives });
 }

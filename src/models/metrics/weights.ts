@@ -1,22 +1,25 @@
 // Sample weights in metrics. A row of weight 2 counts as two rows, except in confidence intervals.
+import { forEachRange, runToCompletion } from '../../base/steps.ts';
+import { addExactly } from './exact-sum.ts';
+import { localReducer, reduceSums, type Reducer } from './reducer.ts';
 
 /** A weight for each row; undefined if all rows count the same. */
 export type RowWeights = Float64Array | undefined;
 
-/** Scales the weights to a mean of 1, so that the weighted counts of a report add up to its number of rows. */
-export function normalizeWeights(weights: RowWeights): RowWeights {
-  if (weights === undefined) return undefined;
-  const mean = weights.reduce((sum, weight) => sum + weight, 0) / weights.length;
-  return weights.map((weight) => weight / mean);
-}
-
 /** The total weight, and Kish's effective sample size (Σ w)² / Σ w², on which confidence intervals are based. */
-export function summarizeWeights(weights: RowWeights, rows: number) {
+export const summarizeWeights = (weights: RowWeights, rows: number) =>
+  runToCompletion(reduceWeights(localReducer, weights, rows));
+
+/** `summarizeWeights` over all hosts, which have `rows` rows together. */
+export function* reduceWeights(reducer: Reducer, weights: RowWeights, rows: number) {
   if (weights === undefined) return { total: rows, effectiveRows: rows };
-  let [total, squares] = [0, 0];
-  for (const weight of weights) {
-    total += weight;
-    squares += weight * weight;
-  }
+  const sums = { total: [], squares: [] };
+  yield* forEachRange(weights.length, 2, (first, last) => {
+    for (const weight of weights.subarray(first, last)) {
+      addExactly(sums.total, weight);
+      addExactly(sums.squares, weight * weight);
+    }
+  });
+  const { total, squares } = (yield* reduceSums(reducer, [sums]))[0]!;
   return { total, effectiveRows: (total * total) / squares };
 }

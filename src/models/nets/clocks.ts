@@ -9,7 +9,12 @@ import { computeLoss } from './loss.ts';
 import { augmentImages } from './augmentation.ts';
 import { tableBytes, tableRows } from './network.ts';
 import { backward, forward } from './pass.ts';
-import { countRowGroups, splitIntoChunks, type BatchPart } from './activations.ts';
+import {
+  activationAddress,
+  countRowGroups,
+  splitIntoChunks,
+  type BatchPart,
+} from './activations.ts';
 import {
   findBestPass,
   findPlateauPass,
@@ -20,6 +25,7 @@ import {
 } from './pass-loss.ts';
 import {
   getBatch,
+  gradientPanelsAddress,
   clearBuffers,
   rowWeightsAddress,
   cooldownPasses,
@@ -206,6 +212,19 @@ function forwardBackward(worker: WorkerContext, batch: Batch, part: BatchPart): 
     backward(tools, net, weights, chunk);
     ctx.poll();
   }
+  net.layers.forEach(({ units, rowBytes }, l) => {
+    const panels = gradientPanelsAddress(worker, l);
+    if (panels === 0) return;
+    const z = activationAddress(net, part, 'z', l);
+    ctx.kernels.gemm_pack_rows(
+      part.count,
+      batch.count,
+      units,
+      rowBytes,
+      z,
+      panels + 32 * part.first,
+    );
+  });
   state.seen.rows += part.count;
 }
 

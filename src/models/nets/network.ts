@@ -60,7 +60,7 @@ export const tableBytes = ({ layers }: Net, before = layers.length): number =>
 
 /** Bytes of a layer's outputs for a sample; index −1 stands for the input columns. */
 export function sampleBytes({ layers, features }: Net, l: number): number {
-  const layer = layers[l];
+  const layer = l < 0 ? undefined : layers[l];
   return layer === undefined ? paddedRowBytes(features) : layer.pixels * layer.rowBytes;
 }
 

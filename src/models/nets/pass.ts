@@ -71,8 +71,10 @@ const feedsOnlyNext = ({ layers }: Net, l: number): boolean =>
  * image has a quarter of the pixels. Pooling then reads the layer's z, and replaces it by its gradient.
  */
 function defersActivation(net: Net, l: number): boolean {
-  const [layer, next] = [net.layers[l], net.layers[l + 1]];
-  if (layer?.activation !== 'relu' || layer.keep < 1 || next?.kind !== 'max') return false;
+  const next = net.layers[l + 1];
+  if (next?.kind !== 'max') return false;
+  const layer = net.layers[l];
+  if (layer?.activation !== 'relu' || layer.keep < 1) return false;
   const { across, down, stride } = next.window!;
   return across === 2 && down === 2 && stride === 2 && feedsOnlyNext(net, l);
 }

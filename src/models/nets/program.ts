@@ -8,9 +8,10 @@
 //   two a window       for rows in a file (spill.ts): reads its part of the window, and shuffles it
 //   last               computes the loss of its held-out rows; with --stop-by there is another phase, for the metric
 //
-// Several hosts take local steps, and a clock has many phases as its stages (rounds.ts). On one host, with --partitions
-// and with AdaRevision each phase is a clock. A gradient is bit-identical for any number of threads: each of its sums
-// goes over the batch in the order of the rows.
+// Several hosts take local steps, and a clock has many phases as its stages (rounds.ts). On one host it has several steps.
+// With --partitions and with AdaRevision each phase is a clock. A gradient is bit-identical for any number of threads: each
+// of its sums goes over the batch in the order of the rows.
+import { upTo } from '../../base/lists.ts';
 import { defineProgram, type PartitionWork, type TableSpec } from '../../engine/program/program.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { resolveSlot } from '../../engine/dataset/rows/windows.ts';
@@ -62,14 +63,31 @@ function describePass(setup: NetSetup): PassShape | undefined {
   return localSteps && { ...localSteps, slots: countSlots(setup), phases: countPhases(setup) };
 }
 
+/** Steps that write no deltas need only a barrier between their phases, which costs less than a clock. */
+const ownedPhasesPerClock = 32;
+
+/** Without local steps: the phases of the steps of a pass, how many of them a clock has, and the number of these clocks. */
+function groupStepPhases(setup: NetSetup) {
+  const phases = 2 * countSlots(setup);
+  const size = ownsTables(setup.options) ? ownedPhasesPerClock : 1;
+  return { phases, size, clocks: Math.ceil(phases / size) };
+}
+
 export function passClocks(setup: NetSetup): number {
   const shape = describePass(setup);
-  return shape ? countLocalClocks(shape) : countPhases(setup);
+  if (shape) return countLocalClocks(shape);
+  const { phases, clocks } = groupStepPhases(setup);
+  return countPhases(setup) - phases + clocks;
 }
 
 function listClockStages(clock: number, setup: NetSetup): readonly Stage[] {
   const [shape, at] = [describePass(setup), clock % passClocks(setup)];
-  return shape ? listStages(shape, at) : [at];
+  if (shape) return listStages(shape, at);
+  if (at === 0) return [0];
+  const { phases, size, clocks } = groupStepPhases(setup);
+  if (at > clocks) return [at - clocks + phases];
+  const done = (at - 1) * size;
+  return upTo(Math.min(size, phases - done)).map((i) => 1 + done + i);
 }
 
 function runPhase(worker: WorkerContext, pass: number, phase: number): void {
@@ -146,7 +164,7 @@ export const netTrain = defineProgram<NetOptions, PartitionWork, TrainState>({
   },
 
   push(ctx, { partition, clock, stage: index = 0 }) {
-    const count = passClocks(ctx);
+    const count = (ctx.state.passClocks ??= passClocks(ctx));
     const [pass, at] = [Math.floor(clock / count), clock % count];
     const worker = createWorkerContext(ctx, partition);
     if (index === 0) ctx.state.stages = listClockStages(clock, ctx);

@@ -114,6 +114,18 @@ export function countPhases(setup: NetSetup): number {
 const panelsBytes = ({ layers }: Net): number =>
   layers.reduce((sum, layer) => sum + panelSizes(layer)[0] + panelSizes(layer)[1], 0);
 
+/** Offsets of the dense layers' packed gradients of z, for batches of up to `rows` rows. */
+function layOutGradientPanels({ layers, sparse }: Net, rows: number) {
+  let bytes = 0;
+  const offsets = layers.map(({ kind, units }, l) => {
+    if (kind !== 'dense' || (l === 0 && sparse)) return undefined;
+    const offset = bytes;
+    bytes += panelBytes(rows, units);
+    return offset;
+  });
+  return { offsets, bytes };
+}
+
 /** Bytes of all worker groups' row indexes. They list all rows, or one window per group if the rows are in a file. */
 function orderBytes({ data, options, partitions }: Setup<NetOptions>): number {
   const samples = data as Samples;
@@ -142,13 +154,14 @@ const hasWeights = (data: Dataset): boolean => (data as Samples).weights !== und
 export function netBuffers(setup: Setup<NetOptions>) {
   const { data, options, partitions } = setup;
   const groupCount = options.together ? 1 : partitions;
-  const { rooms } = planActivations({ data, options });
+  const { most, rooms } = planActivations({ data, options });
   const weights = tableBytes(options.net);
   return [
     { name: 'order', bytes: orderBytes(setup) },
     { name: 'costs', bytes: hasWeights(data) ? orderBytes(setup) : 0 },
     { name: 'counts', bytes: groupCount * 64 },
     { name: 'rooms', bytes: groupCount * rooms.bytes },
+    { name: 'gradientPanels', bytes: groupCount * layOutGradientPanels(options.net, most).bytes },
     { name: 'moments', bytes: groupCount * weights * countOptimizerSlots(options) },
     { name: 'panels', bytes: options.inPlace ? panelsBytes(options.net) : 0 },
     { name: 'replica', bytes: options.localSteps ? weights : 0 },
@@ -168,7 +181,6 @@ export function createTrainState(ctx: Context<NetOptions>) {
   const { net, inPlace } = options;
   const { most, rooms: activations } = planActivations({ data, options });
   const allocator = createAllocator(arena);
-  const widest = Math.max(...net.layers.map(({ units }) => units));
   const evaluationSize = evaluationRows(net);
   const evaluationLayout = layOutActivations(net, evaluationSize, 0);
   const { columns, nonzeros } = samples;
@@ -183,8 +195,10 @@ export function createTrainState(ctx: Context<NetOptions>) {
       ...allocateWorkspace(net, Math.max(maxChunkRows(net, most), evaluationSize), allocator),
       row: arena.allocate(Math.max(row, unpackBytes(samples, 0))),
     },
-    /** Memory for the packed gradients of z, and for changes of weights. */
-    panels: arena.allocate(panelBytes(most, widest)),
+    gradientPanels: layOutGradientPanels(net, most),
+    /** The result of `locateWeights`, if steps change the weights in place. */
+    weights: undefined as Weights | undefined,
+    /** Memory for changes of weights. */
     changes: net.layers.map((layer) =>
       inPlace ? allocator.allocate(rowsPerUpdate(layer) * layer.rowBytes) : 0,
     ),
@@ -213,6 +227,8 @@ export function createTrainState(ctx: Context<NetOptions>) {
     },
     /** With local steps: true once this thread has copied its rows of the tables to the replica. */
     hasReplica: false,
+    /** Clocks of a pass, once a push has counted them. */
+    passClocks: undefined as number | undefined,
     /** The stages of the current clock. */
     stages: [] as readonly Stage[],
     /** By worker group: the last pass for which this thread has shuffled the rows. */
@@ -260,6 +276,15 @@ export function createWorkerContext(ctx: PushContext<NetOptions, TrainState>, pa
   };
 }
 
+/** Address of the gradients of z of a dense layer, which the members of a group pack together; 0 for other layers. */
+export function gradientPanelsAddress({ ctx, workerGroup }: WorkerContext, layer: number): number {
+  const { offsets, bytes } = ctx.state.gradientPanels;
+  const offset = offsets[layer];
+  return offset === undefined
+    ? 0
+    : ctx.buffer('gradientPanels') + workerGroup.index * bytes + offset;
+}
+
 /** Address of a layer's optimizer state. */
 export function optimizerStateAddress({ ctx, workerGroup }: WorkerContext, layer: number): number {
   const { net } = ctx.options;
@@ -290,17 +315,20 @@ export function layerAddress(ctx: WorkerContext['ctx'], layer: number): number {
 /** Addresses of the weights and of their packed forms. */
 export function locateWeights({ ctx }: WorkerContext): Weights {
   const { options, state } = ctx;
+  if (state.weights !== undefined) return state.weights;
   let end = options.inPlace ? ctx.buffer('panels') : state.packed;
   const addresses = options.net.layers.map((layer) => {
     const [forwardBytes, back] = panelSizes(layer);
     end += forwardBytes + back;
     return [end - forwardBytes - back, end - back] as const;
   });
-  return {
+  const weights = {
     at: options.net.layers.map((layer, l) => (tableRows(layer) > 0 ? layerAddress(ctx, l) : 0)),
     panels: addresses.map(([panels]) => panels),
     back: addresses.map(([, back], l) => (options.net.layers[l]!.from < 0 ? 0 : back)),
   };
+  if (options.inPlace) state.weights = weights;
+  return weights;
 }
 
 /** Packs weights for matrix products: only this member's rows if threads share the packed copy, otherwise all rows. */

@@ -1,7 +1,7 @@
 // The second phase of a step: each member of a worker group updates its rows of all weights, by the gradients of the whole batch.
 import { splitRange } from '../../base/ranges.ts';
 import { memberWeightRows } from './worker-group.ts';
-import { layerOps, type WeightRange } from './kinds.ts';
+import { layerOps, type LayerArgs, type WeightRange } from './kinds.ts';
 import { sumNormGradients, addRunningMoments } from './batch-norm.ts';
 import { createOptimizerStep, type RowSelection } from './optimizer.ts';
 import { createLayerArgs } from './pass.ts';
@@ -9,6 +9,7 @@ import { countRowGroups, rowsPerChunk, type BatchPart } from './activations.ts';
 import {
   getStepSchedule,
   getBatch,
+  gradientPanelsAddress,
   optimizerStateAddress,
   notFiniteError,
   rowsPerUpdate,
@@ -48,12 +49,15 @@ function createUpdater(worker: WorkerContext, t: number): UpdateRows {
     dutyCycle,
     outerMomentum: options.localSteps?.momentum ?? 0,
   });
+  const { at } = locateWeights(worker);
   return (l, rows, gradient) => {
     const { inputs, rowBytes, own } = net.layers[l]!;
-    const table = ctx.table(layerTableName(l));
     const { first, count, list } = rows;
     let changes = state.changes[l]!;
-    if (!inPlace) changes = list ? table.incRows(list, count) : table.incRange(first, count);
+    if (!inPlace) {
+      const table = ctx.table(layerTableName(l));
+      changes = list ? table.incRows(list, count) : table.incRange(first, count);
+    }
     gradient(changes);
     // Fields are listed one by one because object spread is several times slower in V8.
     const badRow = applyStep({
@@ -61,7 +65,7 @@ function createUpdater(worker: WorkerContext, t: number): UpdateRows {
       count,
       list,
       rowBytes,
-      weights: layerAddress(ctx, l),
+      weights: at[l]!,
       state: optimizerStateAddress(worker, l),
       changes,
       inPlace,
@@ -103,11 +107,11 @@ function createGradientWriter(worker: WorkerContext, batch: Batch, weights: Weig
   const { kind } = net.layers[l]!;
   // Dense layers take the whole batch at once; convolutions take a few images at a time.
   const chunkRows = kind === 'dense' ? batch.count : rowsPerChunk(net, batch.count);
-  const parts = Array.from({ length: Math.ceil(batch.count / chunkRows) }, (_, i) => {
-    const start = i * chunkRows;
+  const parts: LayerArgs[] = [];
+  for (let start = 0; start < batch.count; start += chunkRows) {
     const part = createBatchPart(worker, start, Math.min(chunkRows, batch.count - start));
-    return createLayerArgs(tools, net, weights, part, l);
-  });
+    parts.push(createLayerArgs(tools, net, weights, part, l));
+  }
   return (range: WeightRange, to: number) =>
     parts.forEach((args, i) => {
       layerOps[kind].gradient(args, range, to, i > 0);
@@ -137,9 +141,9 @@ function stepWinograd(worker: WorkerContext, batch: Batch, update: UpdateRows, l
 /** Updates the weights of a layer, one for each input and unit. */
 function stepWeights(worker: WorkerContext, batch: Batch, update: UpdateRows, l: number): void {
   const { ctx, workerGroup } = worker;
-  const { state, options } = ctx;
+  const { options } = ctx;
   const layer = options.net.layers[l]!;
-  const { panels } = state;
+  const panels = gradientPanelsAddress(worker, l);
   const weights = locateWeights(worker);
   const packed = {
     at: weights.at[l]!,
@@ -216,21 +220,18 @@ function stepBiases(worker: WorkerContext, { count }: Batch, update: UpdateRows,
 /** Updates the member's rows of all weights by the gradients of the whole batch. */
 export function updateWeights(worker: WorkerContext, pass: number, step: number): void {
   const { ctx, workerGroup } = worker;
-  const { state, options, kernels } = ctx;
+  const { state, options } = ctx;
   const batch = getBatch(worker, step);
   if (batch.count === 0) return;
   const update = createUpdater(worker, pass * state.steps + step);
   const isLast = workerGroup.member === workerGroup.members - 1;
-  options.net.layers.forEach(({ kind, inputs, units, rowBytes, normed, own }, l) => {
+  options.net.layers.forEach(({ kind, inputs, normed, own }, l) => {
     if (own !== undefined && own.rows > 0 && isLast) stepCustomLayer(worker, batch, update, l);
     if (inputs === 0) return;
     const D = worker.activations + state.activations.z[l]!;
     if (l === 0 && options.net.sparse) stepSparse(worker, batch, update, D);
     else if (kind === 'winograd') stepWinograd(worker, batch, update, l);
-    else {
-      if (kind === 'dense') kernels.gemm_pack(0, batch.count, units, rowBytes, D, state.panels);
-      stepWeights(worker, batch, update, l);
-    }
+    else stepWeights(worker, batch, update, l);
     if (!isLast) return;
     (normed ? stepBatchNorm : stepBiases)(worker, batch, update, l);
   });

@@ -47,7 +47,7 @@ import {
   targetTask,
 } from './multi-target.ts';
 import { loadCustomKernels } from './custom-kernels.ts';
-import { layOutActivations } from './activations.ts';
+import { countRowGroups, layOutActivations } from './activations.ts';
 import { evaluateNet } from './predict.ts';
 import { findBestPass, findPlateauPass, lossTable } from './pass-loss.ts';
 import { dropObsoleteParts } from './obsolete-parts.ts';
@@ -358,7 +358,11 @@ const total = (numbers: readonly number[]) => numbers.reduce((sum, n) => sum + n
 function estimateWork(options: NetOptions, rows: number) {
   const { net, batchSize, passes } = options;
   const stepNs = estimateStepNs(net, batchSize) / 2;
-  return { steps: 2 * passes * countSteps(rows, options), stepNs };
+  return {
+    steps: 2 * passes * countSteps(rows, options),
+    stepNs,
+    groups: countRowGroups(net, batchSize),
+  };
 }
 
 /**

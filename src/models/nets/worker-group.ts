@@ -28,13 +28,16 @@ type Topology = Pick<Setup<unknown>, 'data' | 'hosts' | 'workers' | 'partitions'
 export const hasSeveralWorkerGroups = ({ hosts, partitions = hosts }: Execution): boolean =>
   partitions > 1;
 
-/** Number of this host's threads that train the network together. `work`: number of steps, and time of a step. */
+/** Number of this host's threads that train the network together. `work`: number of steps, and the time and row groups of a step. */
 export function countLocalMembers(
   { host, world, byWork }: Session,
-  work: Readonly<Record<'steps' | 'stepNs', number>>,
+  work: Readonly<Record<'steps' | 'stepNs' | 'groups', number>>,
 ): number {
   if (byWork === undefined || world.size > 1) return host.threads;
-  return chooseWorkersForShortSteps(work, host.threads);
+  const busy = chooseWorkersForShortSteps(work, host.threads);
+  // A step waits for the member with the most groups, so the number is rounded up to one that evens out the shares.
+  const even = Math.ceil(work.groups / Math.floor(work.groups / busy));
+  return even <= host.threads ? even : busy;
 }
 
 /** The host of `partition`, and all partitions of that host. */

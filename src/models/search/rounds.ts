@@ -4,11 +4,9 @@
 //   halving      round r: the remaining candidates on fold r; the better half remains, but at least two
 //                (successive halving with folds as the resource: Jamieson and Talwalkar 2016)
 //
-// The trials of a round are dealt to the hosts, and each host runs its share on several lanes at once. Scores are
-// recorded by candidate and fold, so the result does not depend on who finishes first.
-import { collective } from '../../base/collective.ts';
+// The trials of a round form a queue, and a lane takes the next one whenever it is free. Scores are recorded by
+// candidate and fold, so the result does not depend on who finishes first.
 import { upTo } from '../../base/lists.ts';
-import type { World } from '../../base/world.ts';
 import type { Metrics } from '../core/options.ts';
 import { meanSignedScore } from '../metrics/compare.ts';
 
@@ -31,12 +29,8 @@ export type Rounds<Entry> = {
   readonly folds: number;
   /** For successive halving: returns the metric that ranks the candidates after a round. */
   readonly halveBy?: (() => string) | undefined;
-  /** The hosts that share the trials. All must call `runRounds` with the same candidates. */
-  readonly world: World;
-  /** Number of trials that this host runs at once. */
+  /** Number of trials that run at once. */
   readonly lanes: number;
-  /** Gives all folds of a candidate to one host, so that a slow host leaves no gaps when time runs out. */
-  readonly isTimed?: boolean;
   /** False skips the trial. The candidate then gets no later fold. */
   canStart(entry: Entry, fold: number): boolean;
   runTrial(entry: Entry, fold: number, lane: number): Promise<TrialOutcome>;
@@ -61,18 +55,11 @@ async function runOnLanes<T>(
   if (errors.length > 0) throw errors[0];
 }
 
-/** JSON writes numbers that are not finite as null. */
-function restoreNaN(outcome: TrialOutcome): TrialOutcome {
-  if ('error' in outcome) return outcome;
-  const metrics = Object.entries(outcome.metrics).map(([name, value]) => [name, value ?? NaN]);
-  return { ...outcome, metrics: Object.fromEntries(metrics) as Metrics };
-}
-
 /** Tries each entry on the given folds. */
 async function runRound<Entry extends Standing>(
   entries: readonly Entry[],
   folds: readonly number[],
-  { world, lanes, isTimed, canStart, runTrial, onRecord }: Rounds<Entry>,
+  { lanes, canStart, runTrial, onRecord }: Rounds<Entry>,
 ): Promise<void> {
   const entryIndex = (trial: number) => Math.floor(trial / folds.length);
   const outcomes = new Map<number, TrialOutcome>();
@@ -90,20 +77,11 @@ async function runRound<Entry extends Standing>(
       onRecord?.(entry);
     }
   };
-  const own = upTo(entries.length * folds.length).filter(
-    (trial) => (isTimed === true ? entryIndex(trial) : trial) % world.size === world.rank,
-  );
-  const all = await collective(world, 'trials', async (comm) => {
-    await runOnLanes(own, lanes, async (trial, lane) => {
-      const [entry, fold] = [entries[entryIndex(trial)]!, folds[trial % folds.length]!];
-      if (entry.error !== undefined || !canStart(entry, fold)) return;
-      record(trial, await runTrial(entry, fold, lane));
-    });
-    return comm.allGather([...outcomes]);
+  await runOnLanes(upTo(entries.length * folds.length), lanes, async (trial, lane) => {
+    const [entry, fold] = [entries[entryIndex(trial)]!, folds[trial % folds.length]!];
+    if (entry.error !== undefined || !canStart(entry, fold)) return;
+    record(trial, await runTrial(entry, fold, lane));
   });
-  for (const [trial, outcome] of all.filter((_, rank) => rank !== world.rank).flat()) {
-    record(trial, restoreNaN(outcome));
-  }
 }
 
 /** Cross-validates the entries, and records their scores in them. */

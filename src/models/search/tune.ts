@@ -32,19 +32,33 @@ export type SearchSummary<Params> = {
   readonly results: readonly CandidateResult<Params>[];
 };
 
+/** The metrics of a trial, or the message of `reportDivergence`. */
+export type TrialResult = Metrics | string;
+
+/** What a search needs to resume. */
+export type SearchState = {
+  /** Finished trials, keyed by candidate × folds + fold. */
+  readonly trials: Readonly<Record<number, TrialResult>>;
+  /** Time spent so far, which counts against the budget. */
+  readonly elapsedMs: number;
+};
+
 export type Tuning<Params> = Pick<Sampling, 'method' | 'budgetSeconds'> &
-  Pick<Rounds<unknown>, 'folds' | 'world' | 'lanes'> & {
+  Pick<Rounds<unknown>, 'folds' | 'lanes'> & {
     readonly space: Space;
     readonly by?: string | undefined;
     /** The name of `by` in messages. */
     readonly byOption: string;
-    /** Trains a candidate on a fold. Returns its metrics, or the message of `reportDivergence`. */
-    runTrial(params: Params, fold: number, lane: number): Promise<Metrics | string>;
+    /** Trains a candidate on a fold. */
+    runTrial(params: Params, fold: number, lane: number): Promise<TrialResult>;
+    readonly resume?: SearchState | undefined;
+    /** Called after each new trial. Later trials are added to the same `trials` object. */
+    readonly onState?: ((state: SearchState) => void) | undefined;
     /** Called when a candidate has one more fold, or has failed. */
     onResult?(result: CandidateResult<Params>): void;
   };
 
-type Entry<Params> = Standing & { readonly params: Params };
+type Entry<Params> = Standing & { readonly params: Params; readonly firstTrial: number };
 
 /** For the `catch` of a trial: a diverged training drops its candidate. Any other error ends the search. */
 export function reportDivergence(error: unknown): string {
@@ -93,9 +107,9 @@ export async function tune<Params>(
   candidates: readonly Params[],
   tuning: Tuning<Params>,
 ): Promise<SearchSummary<Params>> {
-  const { method, budgetSeconds = Infinity, by, folds, world, lanes } = tuning;
-  const entries = candidates.map((params): Entry<Params> => {
-    return { params, scores: [], testRowCounts: [] };
+  const { method, budgetSeconds = Infinity, by, folds, lanes, resume } = tuning;
+  const entries = candidates.map((params, index): Entry<Params> => {
+    return { params, firstTrial: index * folds, scores: [], testRowCounts: [] };
   });
   const chooseMetric = (among: readonly Entry<Params>[]) =>
     chooseSearchMetric(
@@ -103,27 +117,32 @@ export async function tune<Params>(
       tuning,
     );
   const isHalving = method === 'halving';
-  const startMs = performance.now();
-  let hasScore = false;
+  const startMs = performance.now() - (resume?.elapsedMs ?? 0);
+  const trials = { ...resume?.trials };
+  let hasScore = Object.values(trials).some((result) => typeof result !== 'string');
   await runRounds(entries, {
     folds,
-    world,
     lanes,
-    isTimed: budgetSeconds < Infinity,
     halveBy: isHalving ? () => by ?? chooseMetric(listFinalists(entries)) : undefined,
     // The first round of halving costs as much as all the later ones together.
-    canStart: (_, fold) =>
+    canStart: ({ firstTrial }, fold) =>
+      firstTrial + fold in trials ||
       !hasScore ||
       performance.now() - startMs < (isHalving && fold === 0 ? 500 : 1000) * budgetSeconds,
-    async runTrial({ params }, fold, lane) {
-      const metrics = await tuning.runTrial(params, fold, lane);
-      if (typeof metrics === 'string') return { error: metrics };
+    async runTrial({ params, firstTrial }, fold, lane) {
+      const trial = firstTrial + fold;
+      const result = trials[trial] ?? (await tuning.runTrial(params, fold, lane));
+      const hasDiverged = typeof result === 'string';
       // A wrong metric is reported after one trial, not after all.
-      if (by !== undefined && !foldDependentMetrics.includes(by)) {
-        chooseSearchMetric([metrics], tuning);
+      if (!hasDiverged && by !== undefined && !foldDependentMetrics.includes(by)) {
+        chooseSearchMetric([result], tuning);
       }
-      hasScore = true;
-      return { metrics, weight: 1 };
+      if (!(trial in trials)) {
+        trials[trial] = result;
+        tuning.onState?.({ trials, elapsedMs: performance.now() - startMs });
+      }
+      hasScore ||= !hasDiverged;
+      return hasDiverged ? { error: result } : { metrics: result, weight: 1 };
     },
     onRecord: (entry) => tuning.onResult?.(toResult(entry)),
   });

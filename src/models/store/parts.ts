@@ -21,11 +21,10 @@ import type { ModelCard, WeightsPart } from './card.ts';
 import { rowsPerBlock, hashBytes, sha256Digest, shardingInfoKey } from './on-disk-rows.ts';
 import type { Tensor } from '../core/model.ts';
 import { pendingWeightsName, type WeightsDestination } from './model-folder.ts';
-import { gatherTensorRows } from '../core/exchange.ts';
+import { exchangeSlices, gatherTensorRows, type TensorSlice as Slice } from '../core/exchange.ts';
 import { isShardedTensor } from './windows.ts';
 import type { HostGroup } from './host-group.ts';
 
-type Slice = { readonly tensor: Tensor; readonly rows: Range };
 type PlannedPart = {
   readonly slices: readonly Slice[];
   /** `writer`: rank of the host that writes the part. `isCollected`: other hosts send the rows to that host. */
@@ -107,7 +106,7 @@ async function gatherBoundaryBlocks(
     parts,
   }: { readonly members: readonly HostInfo[]; readonly parts: readonly PlannedPart[] },
 ): Promise<ReadonlyMap<Slice, Uint8Array>> {
-  const ends = new Map<Slice, Uint8Array>();
+  const queues = hosts.map((): (Slice & { readonly of: Slice })[] => []);
   for (const { writer, isCollected, slices } of parts) {
     for (const slice of isCollected ? [] : slices) {
       const { tensor, rows } = slice;
@@ -115,9 +114,12 @@ async function gatherBoundaryBlocks(
       if (!local || rows.last <= local.last) continue;
       const step = rowsPerBlock(tensorSize(tensor).rowBytes);
       const first = Math.floor((rows.last - 1) / step) * step;
-      ends.set(slice, await gatherTensorRows(group, tensor, { first, last: rows.last }, writer));
+      queues[writer]!.push({ tensor, rows: { first, last: rows.last }, of: slice });
     }
   }
+  const ends = new Map<Slice, Uint8Array>();
+  for await (const block of gatherWindows(group, queues))
+    ends.set(queues[group.rank]![ends.size]!.of, block);
   return ends;
 }
 
@@ -136,27 +138,24 @@ function splitIntoWindows({ tensor, rows }: Slice, { isCollected }: PlannedPart)
 /**
  * Gathers the rows that this host writes for other hosts, and yields them in order, one window (row range) at a time.
  * Every host must run this generator to its end. In each round every writing host receives a window before any host
- * writes, so that they hash and write in parallel.
+ * writes, so that they hash and write in parallel. `queues`: the windows of each host.
  */
 async function* gatherWindows(
   group: HostGroup,
-  parts: readonly PlannedPart[],
+  queues: readonly (readonly Slice[])[],
 ): AsyncGenerator<Uint8Array> {
-  const queues = new Map<number, readonly Slice[]>();
-  for (const part of parts.filter(({ isCollected }) => isCollected)) {
-    const windows = part.slices.flatMap((slice) => splitIntoWindows(slice, part));
-    queues.set(part.writer, [...(queues.get(part.writer) ?? []), ...windows]);
-  }
-  const rounds = Math.max(0, ...[...queues.values()].map(({ length }) => length));
-  for (let round = 0; round < rounds; round++) {
-    let received: Uint8Array | undefined;
-    for (const [host, { [round]: window }] of queues) {
-      const bytes = window && (await gatherTensorRows(group, window.tensor, window.rows, host));
-      if (host === group.rank) received = bytes;
-    }
-    if (received !== undefined) yield received;
+  for (let round = 0; queues.some(({ length }) => round < length); round++) {
+    const windows = queues.map((queue) => queue[round]);
+    const received = await exchangeSlices(group, windows);
+    if (windows[group.rank] !== undefined) yield received;
   }
 }
+
+/** The windows that other hosts send to `writer`. */
+const listCollectedWindows = (parts: readonly PlannedPart[], writer: number) =>
+  parts
+    .filter((part) => part.isCollected && part.writer === writer)
+    .flatMap((part) => part.slices.flatMap((slice) => splitIntoWindows(slice, part)));
 
 /** Where a host gets the rows of its parts, besides its own memory. */
 type Sources = {
@@ -273,7 +272,10 @@ export async function writeParts(
     members: hosts,
     parts: planned,
   });
-  const collected = gatherWindows(group, planned);
+  const collected = gatherWindows(
+    group,
+    hosts.map((_, writer) => listCollectedWindows(planned, writer)),
+  );
   const written: (readonly [number, WeightsPart])[] = [];
   // Parts made of this host's own rows are written first, because they need no waiting for other hosts.
   const order = [...planned.entries()].sort(([, a], [, b]) => +a.isCollected - +b.isCollected);

@@ -70,8 +70,9 @@ export async function writeSafetensors(
 ): Promise<string> {
   const hash = createHash('sha256');
   const write = async (chunk: Uint8Array) => {
+    const written = file.write(chunk);
     hash.update(chunk);
-    await file.write(chunk);
+    await written;
   };
   await write(encodeSafetensorsHeader(tensors));
   for (const { chunks } of tensors) for await (const chunk of chunks) await write(chunk);

@@ -3,7 +3,7 @@
 import { collective, type Communicator } from '../../base/collective.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { limits } from '../../base/limits.ts';
-import { sumBy } from '../../base/lists.ts';
+import { lowerBound, sumBy } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import { allocateRowValues } from '../../engine/dataset/rows/row-values.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
@@ -50,55 +50,59 @@ type Exchange = {
   readonly numbers: Batch['numbers'];
 };
 
-/** Sends some rows to host `to`, and returns the batches that this host has received. */
-async function sendRows(
-  { arena, comm, rank, data, numbers }: Exchange,
-  rows: Int32Array,
-  to: number,
-): Promise<Batch[]> {
-  // The copy is contiguous in memory, so it travels as one array.
+/** A block, and the address at which its memory began on the sender. */
+type Header = { readonly block: SampleBlock | null; readonly mark: number };
+
+/** The messages that carry some rows. Their copy is contiguous in memory, so it travels as one array. */
+function packRows({ arena, data, numbers }: Exchange, rows: Int32Array) {
   const mark = arena.mark();
   const block = rows.length === 0 ? null : takeSamples(arena, data, rows).blocks[0]!;
   const copy = arena.u8.slice(mark, arena.mark());
   arena.release(mark);
-  const headers = await comm.allGather({ block, mark });
-  const copies = await comm.gather(copy, to);
   const picked = concatArrays(
     numbers.map((all) => pickNumbers(all, rows)),
     Float64Array,
   );
-  const values = await comm.gather(new Uint8Array(picked.buffer), to);
+  const header = new TextEncoder().encode(JSON.stringify({ block, mark } satisfies Header));
+  return { header, copy, values: new Uint8Array(picked.buffer) };
+}
+
+/** Sends each host its list of rows, and returns the batches that this host has received. */
+async function sendRows(exchange: Exchange, lists: readonly number[][]): Promise<Batch[]> {
+  const { arena, comm, data, numbers } = exchange;
+  const packed = lists.map((rows) => packRows(exchange, Int32Array.from(rows)));
+  const send = (part: keyof (typeof packed)[0]) => comm.allToAll(packed.map((each) => each[part]));
+  const [headers, copies, values] = [
+    await send('header'),
+    await send('copy'),
+    await send('values'),
+  ];
   return headers.flatMap((header, from) => {
-    if (rank !== to || header.block === null) return [];
+    const { block, mark } = JSON.parse(new TextDecoder().decode(header)) as Header;
+    if (block === null) return [];
     const at = arena.allocate(copies[from]!.length);
     arena.u8.set(copies[from]!, at);
-    const [all, count] = [
-      new Float64Array(new Uint8Array(values[from]!).buffer),
-      header.block.rows,
-    ];
+    const all = new Float64Array(new Uint8Array(values[from]!).buffer);
     return {
-      blocks: [relocateBlock(data, header.block, at - header.mark)],
-      numbers: numbers.map((_, i) => all.subarray(i * count, (i + 1) * count)),
+      blocks: [relocateBlock(data, block, at - mark)],
+      numbers: numbers.map((_, i) => all.subarray(i * block.rows, (i + 1) * block.rows)),
     };
   });
 }
 
-/** Sends every row that leaves this host, in messages of bounded size. Returns the rows that have arrived. */
+/** Sends every row that leaves this host, `step` of them in a round. Returns the rows that have arrived. */
 async function exchangeRows(exchange: Exchange, shards: readonly Range[], step: number) {
-  const {
-    comm,
-    rank,
-    numbers: [positions],
-  } = exchange;
+  const { comm, rank, numbers } = exchange;
+  const [positions, ends] = [numbers[0]!, shards.map(({ last }) => last)];
+  const findHost = (row: number) => lowerBound(ends, positions[row]! + 1);
+  const leaving: number[] = [];
+  for (let row = 0; row < positions.length; row++) if (findHost(row) !== rank) leaving.push(row);
+  const maxRows = Math.max(...(await comm.allGather(leaving.length)));
   const received: Batch[] = [];
-  for (const [to, { first, last }] of shards.entries()) {
-    const leaving: number[] = [];
-    if (to !== rank) positions!.forEach((at, row) => at >= first && at < last && leaving.push(row));
-    const maxRows = Math.max(...(await comm.allGather(leaving.length)));
-    for (let from = 0; from < maxRows; from += step) {
-      const rows = Int32Array.from(leaving.slice(from, from + step));
-      received.push(...(await sendRows(exchange, rows, to)));
-    }
+  for (let from = 0; from < maxRows; from += step) {
+    const lists = shards.map((): number[] => []);
+    for (const row of leaving.slice(from, from + step)) lists[findHost(row)]!.push(row);
+    received.push(...(await sendRows(exchange, lists)));
   }
   return received;
 }

@@ -2,7 +2,7 @@
 import { splitRange, type Range } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Setup } from '../../engine/program/program.ts';
-import { hostOfWorker, hostParts } from '../core/parallel/phases.ts';
+import { hostOfWorker } from '../core/parallel/phases.ts';
 
 type Topology = Pick<Setup<unknown>, 'hosts' | 'workers' | 'data'>;
 type WorkerTopology = Topology & { readonly worker: number };
@@ -22,8 +22,13 @@ export function splitOnHost(ctx: WorkerTopology, items: number): Range {
 
 /** The columns that each host owns. */
 export const listColumnShards = (ctx: Topology): readonly Range[] =>
-  ctx.hosts.map((_, host) => hostParts(ctx, (ctx.data as Samples).columns, host));
+  ctx.hosts.map(({ first, last }) => ({
+    first: workerColumns({ data: ctx.data, worker: first }, ctx.workers).first,
+    last: workerColumns({ data: ctx.data, worker: last }, ctx.workers).first,
+  }));
 
 /** The columns of one of `workers` workers. They lie in the shard of its host. */
-export const workerColumns = ({ data, worker }: WorkerTopology, workers: number): Range =>
-  splitRange((data as Samples).columns, workers, worker);
+export const workerColumns = (
+  { data, worker }: Pick<WorkerTopology, 'data' | 'worker'>,
+  workers: number,
+): Range => splitRange((data as Samples).columns, workers, worker);

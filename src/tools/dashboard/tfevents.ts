@@ -100,6 +100,7 @@ export class EventRecords {
         return this.#record(line.at, this.#step, Object.fromEntries(named));
       }
       case 'facts':
+      case 'rebalance':
       case 'fault':
       case 'load':
       case 'log':

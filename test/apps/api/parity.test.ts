@@ -84,6 +84,7 @@ const trainCounterparts: Readonly<Record<string, readonly [string, Options]>> = 
   staleness: ['3', { staleness: 3 }],
   audit: ['', { audit: true }],
   'link-rate': ['8', { linkRate: 8 }],
+  rebalance: ['', { rebalance: true }],
   'send-early': ['', { sendEarly: true }],
   'send-order': ['first', { sendOrder: 'first' }],
   'delta-encoding': ['f16', { deltaEncoding: 'f16' }],

@@ -4,34 +4,9 @@ import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
 import { broadcast } from '../../../src/base/collective.ts';
 import type { World } from '../../../src/base/world.ts';
-import { PacketDispatcher } from '../../../src/engine/mailbox/dispatcher.ts';
-import type { Network } from '../../../src/engine/transport/network.ts';
+import { createWorlds } from '../../helpers/linked-worlds.ts';
 
 const fault = (rank: number) => ({ code: 'ERR_PEER_LOST' as const, message: `rank ${rank} left` });
-
-/** Three hosts whose packets arrive at once. */
-function createWorlds() {
-  const links: PacketDispatcher[] = [];
-  const worlds = [0, 1, 2].map((rank): World => {
-    const network: Network = {
-      rank,
-      size: 3,
-      send: (to, packet) => links[to]?.packet(rank, packet),
-      canSend: () => true,
-      statistics: () => [],
-    };
-    const link = new PacketDispatcher(network, () => Promise.reject(new Error('none')));
-    links.push(link);
-    return {
-      rank,
-      size: 3,
-      threads: [1, 1, 1],
-      allGather: (name, bytes, to) => link.gather(name, bytes, to),
-      readRemote: () => Promise.reject(new Error('none')),
-    };
-  });
-  return { worlds, links };
-}
 
 const unneeded = () => Promise.reject(new Error('rank 0 computes'));
 

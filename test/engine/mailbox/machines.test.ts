@@ -24,7 +24,7 @@ const someRows = fc.array(row).map((list) => ({ rows: Int32Array.from(list) }));
 const rowList: fc.Arbitrary<RowList> = fc.oneof(run, someRows);
 type Action = { readonly kind: string; readonly lists: readonly [RowList, RowList, RowList] };
 const action: fc.Arbitrary<Action> = fc.record({
-  kind: fc.constantFrom('addList', 'addAll', 'addMasked', 'subtract', 'clear'),
+  kind: fc.constantFrom('addList', 'addAll', 'addMasked', 'subtract', 'take', 'clear'),
   lists: fc.tuple(rowList, rowList, rowList),
 });
 
@@ -50,9 +50,13 @@ test('ps: row set: as a set of numbers (property)', () => {
       if (kind === 'addMasked') set.addAll(toSet(list), toSet(within), toSet(without));
       if (kind === 'subtract') set.subtract(toSet(list));
       if (kind === 'clear') set.clear();
+      if (kind === 'take') {
+        const present = [...new Set(listRows(list))].filter((n) => model.has(n));
+        assert.equal([...set.take(Int32Array.from(listRows(list)))], present);
+      }
       const [allowed, excluded] = [new Set(listRows(within)), new Set(listRows(without))];
       for (const n of listRows(list)) {
-        if (kind === 'subtract') model.delete(n);
+        if (kind === 'subtract' || kind === 'take') model.delete(n);
         else if (kind !== 'addMasked' || (allowed.has(n) && !excluded.has(n))) model.add(n);
       }
       if (kind === 'clear') model.clear();

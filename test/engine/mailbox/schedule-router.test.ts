@@ -26,6 +26,7 @@ function open(rank: number, size = 3) {
   const orders: SchedulerMessage[] = [];
   const reported: WorkerReport[] = [];
   const sent: { to: number; header: RouterMessage; payload: Uint8Array }[] = [];
+  const woken: (number | 'scheduler')[] = [];
   const moved: string[] = [];
   const room = { links: true, ring: true, inbox: true };
   const relay = new ScheduleRouter({
@@ -75,13 +76,28 @@ function open(rank: number, size = 3) {
             inbox: { offer: (message) => room.ring && reported.push(message) > 0 },
           }
         : undefined,
-    wake: () => undefined,
+    wakeWorker: (thread) => void woken.push(thread),
+    wakeScheduler: () => void woken.push('scheduler'),
+    expectReport: () => undefined,
   });
   const packet = (from: number, body: RouterMessageBody, payload = new Uint8Array(0)) =>
     relay.packet(from, { header: { ...body, run: 7 }, payload });
   /** Packets sent since the last call: rank and kind. */
   const news = () => sent.splice(0).map(({ to, header }) => `${to} ${header.kind}`);
-  return { relay, memory, moved, messages, handed, orders, reported, sent, room, packet, news };
+  return {
+    relay,
+    woken,
+    memory,
+    moved,
+    messages,
+    handed,
+    orders,
+    reported,
+    sent,
+    room,
+    packet,
+    news,
+  };
 }
 
 const report = { kind: 'report', clock: 5, partial: 'p', pushMs: 1 } as const;
@@ -263,6 +279,27 @@ test('relay: several works are under way, and a full inbox gets them later, in o
   assert.match(relay.waitingFor, waits(0, 5));
   packet(0, { ...said, worker: 0, clock: 5 });
   assert.match(relay.waitingFor, /worker 2 on rank 1 at clock 4$/);
+});
+
+test('router: work wakes only its worker', () => {
+  const { packet, woken } = open(1);
+  packet(0, { kind: 'work', worker: 2, clock: 0, work: 'w' });
+  assert.equal(woken, [1]);
+});
+
+test('router: the scheduler is woken for the last report of a clock, and once for a full ring', () => {
+  const { relay, orders, packet, room, woken } = open(0);
+  for (const worker of [1, 2, 3]) orders.push({ kind: 'work', worker, clock: 5, work: 0 });
+  relay.pump();
+  packet(1, { ...report, worker: 1 });
+  assert.equal(woken, []);
+  room.ring = false;
+  packet(1, { ...report, worker: 2 });
+  relay.pump();
+  assert.equal(woken.splice(0), ['scheduler']);
+  room.ring = true;
+  packet(2, { ...report, worker: 3 });
+  assert.equal(woken, ['scheduler']);
 });
 
 test.run();

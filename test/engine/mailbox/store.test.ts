@@ -3,7 +3,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runToCompletion } from '../../../src/base/steps.ts';
 import { createNodeStore } from '../../../src/engine/mailbox/store.ts';
-import { RowSet } from '../../../src/engine/parameter-server/row-set.ts';
 import { defineProgram } from '../../../src/engine/program/program.ts';
 import { logAddress } from '../../../src/engine/runtime/plan.ts';
 import { openDeltaLog } from '../../../src/engine/parameter-server/delta-log.ts';
@@ -35,11 +34,10 @@ function createChangedStore() {
 
 test('mailbox: a cut and its values take steps of some MiB, all within one section of the lock', () => {
   const { stage, store } = createChangedStore();
-  const all = new RowSet(rows);
-  all.addList({ first: 0, count: rows });
+  const all = new Int32Array(rows).map((_, row) => row);
   const works = [
     store.flush({ early: false, last: true }),
-    store.values([{ table: 0, rows: all }]),
+    store.values([{ table: 0, rows: all }], true),
   ] as const;
   for (const [i, steps] of works.entries()) {
     const bytes = (i === 0 ? rows / 2 : rows) * columns * 4;

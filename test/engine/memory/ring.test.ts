@@ -31,11 +31,11 @@ const headCell = at / 4;
 const fullCell = (at + 128) / 4;
 
 /** An empty ring whose counters have run up to `position` (a multiple of 8). */
-function ringFrom(position: number) {
+function ringFrom(position: number, wakeWriter?: () => void) {
   resetRing(arena, at);
   arena.i32[headCell] = position | 0;
   arena.i32[ringTail(at)] = position | 0;
-  return { writer: openRingWriter(arena, at), reader: openRingReader(arena, at) };
+  return { writer: openRingWriter(arena, at), reader: openRingReader(arena, at, wakeWriter) };
 }
 
 const nearWrap = 2 ** 32 - 40_000;
@@ -174,10 +174,10 @@ test('mailbox: a message is at most messageBytesMax bytes, the largest still tra
 });
 
 test('mailbox: a message longer than the ring arrives whole, and those around it too', () => {
-  const { writer, reader } = ringFrom(nearWrap);
   const woken = { reader: 0, writer: 0 };
+  const { writer, reader } = ringFrom(nearWrap, () => (woken.writer += 1));
   const out = createLongSender<unknown>(writer, () => (woken.reader += 1));
-  const into = createReceiver<unknown>(reader, () => (woken.writer += 1));
+  const into = createReceiver<unknown>(reader);
   const long = Float64Array.from({ length: (3 * limits.ringBytes) / 8 }, (_, i) => i / 7);
   const sent = ['before', long, new Uint8Array(limits.messageBytesMax).fill(0xc1), 'after'];
   const got: unknown[] = [];

@@ -116,6 +116,34 @@ test('exact prefetch: only the first push fetches rows itself, and rows that are
   assert.ok(exact![0]!.tableBytes[0]! < eager![0]!.tableBytes[0]!);
 });
 
+test('a 16-bit table sends about half the bytes, loses no gradient, and ends at full precision', () => {
+  const encoded: typeof program = {
+    ...program,
+    tables: (setup) => [{ ...program.tables(setup)[0]!, encoding: 'bf16' }],
+  };
+  // Dense gradients of small integers, which bf16 holds exactly. It cannot hold the random initial values.
+  const push: typeof program.push = (ctx) => {
+    const deltas = ctx.table('uses').incRange(0, 40) / 4;
+    for (const row of upTo(40)) ctx.arena.f32.fill(1, deltas + 64 * row, deltas + 64 * row + 60);
+  };
+  for (const variant of [{}, { cacheRows: 40 }]) {
+    const options = { ...small, ...variant, clocks: 40, rows: 40, batch: 40, staleness: 1 };
+    const run = { hosts: 2, threads: 1, consistency: 'essp', staleness: 1, options } as const;
+    checkCounts(runCluster(encoded, run), options);
+    const [full, half] = [program, encoded].map((each) => runCluster({ ...each, push }, run));
+    assert.ok(half![0]!.tableBytes[0]! < 0.6 * full![0]!.tableBytes[0]!);
+    assert.equal(collectRows(half!), collectRows(full!));
+    const { arena, plan } = half![0]!;
+    if (!('cacheRows' in variant))
+      assert.equal(denseRow(arena, plan.tables[0]!, 39), collectRows(full!)[39]);
+  }
+});
+
+test('a table encoding needs an optimizer', () => {
+  const spec = { name: 't', rows: 1, columns: 4, encoding: 'bf16' } as const;
+  assert.throws(() => createBench().tables([spec]), /an encoding requires an optimizer/);
+});
+
 test('the audit finds a row that its owner sent with too old a clock', () => {
   const machines = shardWith(() => ({
     changed: (outputs) =>

@@ -11,7 +11,7 @@ function openHost(scheduled = true) {
   const host = {
     arena: { i32: new Int32Array(2) },
     plan: { scheduled, signals: 0, workers: 2, cluster: { workers: 4, firstWorker: 2 } },
-    control: { wakeWorkers: () => undefined },
+    control: { wakeThread: () => undefined },
     nowMs: () => time.ms,
   };
   const bounds = { runChecked: <T>(_: unknown, action: () => T) => action() };

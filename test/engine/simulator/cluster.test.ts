@@ -55,7 +55,7 @@ for (const [name, options, words] of canaries) {
   );
 }
 
-const ways = [[1], [3], [1, 2], [2, 1, 1], [1, 3, 2, 1], [3, 1, 1, 2, 1]] as const;
+const ways = [[1], [3], [1, 2], [2, 1, 1], [1, 3, 2, 1], [3, 1, 1, 2, 1], [1, 3, 3, 3, 3]] as const;
 
 /** A bulk-synchronous run whose sums depend on their order, on hosts with `threads` workers. */
 function orderedPlan(seed: number, threads: readonly number[]): FuzzPlan {

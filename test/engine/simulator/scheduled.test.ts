@@ -2,6 +2,7 @@
 // with their host; planted bugs that have to be found. More seeds are in sim-scheduled-seeds.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { limits } from '../../../src/base/limits.ts';
 import { defaultSendOptions } from '../../../src/engine/runtime/plan.ts';
 import { noFaults, perfectLink, type FaultPlan } from '../../../src/engine/simulator/faults.ts';
 import type { FaultInjection } from '../../helpers/fuzz-hosts.ts';
@@ -81,6 +82,25 @@ function measureDuration(plan: ScheduledPlan, faults: Partial<FaultPlan>): numbe
   assert.is(finished, plan.threads.length);
   return endMs;
 }
+
+test('simulated scheduled runs: bytes along the broadcast tree arrive before the work', () => {
+  const { broadcastSavedBytesMin, broadcastPacketsMax } = limits;
+  const [threads, link] = [
+    new Array<number>(10).fill(1),
+    { ...perfectLink, latencyMs: 1, jitterMs: 20 },
+  ];
+  try {
+    for (let seed = 1; seed <= 8; seed++) {
+      const plan = { ...quietPlan(seed), clocks: 5, threads, pushMs: threads };
+      Object.assign(limits, { broadcastSavedBytesMin: Infinity });
+      const direct = measureDuration(plan, { link });
+      Object.assign(limits, { broadcastSavedBytesMin: 1, broadcastPacketsMax: seed });
+      assert.ok(measureDuration(plan, { link }) > direct, `SEED=${seed}`);
+    }
+  } finally {
+    Object.assign(limits, { broadcastSavedBytesMin, broadcastPacketsMax });
+  }
+});
 
 const seeds = some([1, 2, 3, 4], 2);
 

@@ -101,6 +101,28 @@ test('frame: long payloads in random pieces; head and payload written apart', ()
   }
 });
 
+test('frame: a stream that is read into the parser’s memory gives the same frames', () => {
+  const prng = createPrng(6);
+  const sent = [5, 0, 16_300, 300_001, 9, 300_001, 70_000, 0].map((bytes) =>
+    drawFrame(prng, bytes),
+  );
+  const stream = encodeFrames(sent);
+  for (const readMax of [50, 20_000, Infinity]) {
+    const { parser, frames } = parserFor(300_001);
+    for (let read = 0; read < stream.length;) {
+      const count = stream.copy(
+        parser.reserve().subarray(0, 1 + prng.uniform() * readMax),
+        0,
+        read,
+      );
+      assert.ok(count > 0);
+      assert.is(parser.commit(count), undefined);
+      read += count;
+    }
+    assert.equal(frames.map(plain), sent.map(plain));
+  }
+});
+
 test('frame: payloads start at a multiple of 8, and are the parser’s own memory', () => {
   const prng = createPrng(3);
   const bytes = Buffer.concat([Buffer.alloc(3), encodeFrames([drawFrame(prng, 24)])]).subarray(3);

@@ -184,4 +184,18 @@ test('spares: one replaces a host that never began, even if no restart is allowe
   assert.match(kinds(run.lose(3, 1)), /failure exit$/);
 });
 
+test('restarts: hosts that fill their memory restart on fewer threads, as long as the number falls', () => {
+  const run = open(0);
+  const fill = (threads: number) => {
+    run.work(3, 0);
+    run.say(1, { kind: 'fault', fault: { code: 'ERR_LIMIT', message: 'full', threads } });
+    return run.lose(3, 1);
+  };
+  for (const threads of [32, 16]) {
+    assert.is(kinds(fill(threads)), 'restart start start start');
+    assert.is(run.machine.threadsMax, threads);
+  }
+  assert.match(findFailure(fill(16)), /full/);
+});
+
 test.run();

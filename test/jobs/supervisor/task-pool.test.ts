@@ -25,7 +25,7 @@ function createFakeWorker() {
       return new Promise((resolve) => answers.push(resolve));
     },
   };
-  const handle: TaskRunnerHandle = { call: (method) => method(actor) };
+  const handle: TaskRunnerHandle = { ...actor, call: (method) => method(actor) };
   return { handle, tasks, up, answer: (outcome: Outcome<unknown>) => answers.shift()?.(outcome) };
 }
 
@@ -61,7 +61,8 @@ test('tasks: a task waits for a worker that is up, and each has one at a time', 
 
 test('tasks: the end of a worker is the answer to its task, and to all later ones', async () => {
   const fault = { code: 'ERR_PROGRAM', message: 'worker 0 ended itself' } as const;
-  const dead: TaskRunnerHandle = { call: () => Promise.resolve({ ok: false, fault }) };
+  const fail = () => Promise.resolve({ ok: false, fault } as const);
+  const dead: TaskRunnerHandle = { call: fail, runTask: fail };
   const pool = createWorkerLoaderPool(createTaskPool([dead]), { reserveScratch: () => undefined });
   const task = { kind: 'probe', path: 'nowhere', purpose: 'samples' } as const;
   for (let n = 0; n < 3; n++) assert.equal(await pool.run(task), { kind: 'failure', ...fault });

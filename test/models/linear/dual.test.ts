@@ -303,4 +303,12 @@ test('dual: it gives up when the projected work exceeds the budget', () => {
   );
 });
 
+test('dual ascent: 64 replicas of a softmax need no more passes than 16', async () => {
+  const line = `mlr ${three} --lambda 0.05 --partitions`;
+  const few = await train(`${line} 16`, [1]);
+  const { done, programs } = await traceSolvers(`${line} 64`, [1]);
+  assert.equal(programs, ['dual-ascent']);
+  assert.ok(done.converged && done.passes <= few.passes, `${done.passes}, ${few.passes} with 16`);
+});
+
 test.run();

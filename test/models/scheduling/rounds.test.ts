@@ -24,7 +24,7 @@ function runRound(workers: number, round: Round, process: (block: number) => voi
   onRound(createTopology(workers), round, () => 1).forEach((blocks, worker) => {
     const signal = (to: number) => void signals[to]!++;
     const afterSignal = (finish: () => unknown) => void waiting.set(worker, finish);
-    const ctx = { worker, workers, signal, afterSignal, flush: () => undefined };
+    const ctx = { ...createTopology(workers), worker, signal, afterSignal, flush: () => undefined };
     afterSignal(() => pushRound(ctx, { round, blocks }, process));
   });
   while (waiting.size > 0) {

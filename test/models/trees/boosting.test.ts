@@ -3,11 +3,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { Boosting, BoostingRegressor, close, RandomForestRegressor } from '../../../src/index.ts';
-import {
-  createChildren,
-  selectSplits,
-  type Node,
-} from '../../../src/models/trees/boosting/tree.ts';
 import { longTest } from '../../helpers/long.ts';
 
 test.after(() => close());
@@ -226,47 +221,6 @@ test('a tree grows until its rows are separated, however many leaves are open', 
   const { rmse = 9 } = await (await new BoostingRegressor(options).fit(X, y)).score(X, y);
   // Gradients are rounded to a thirtieth; of two rows in a leaf each is off by a half.
   assert.ok(rmse < 0.1, `rmse ${rmse} of 12,000 numbers, a leaf each`);
-});
-
-test('leaves are split best first, whatever is tried ahead', () => {
-  const split = (gain: number) => {
-    return { gain, column: 0, bin: 0, missingLeft: false, set: undefined, left: { G: 1, H: 1 } };
-  };
-  const prng = createPrng(7);
-  const root: Node = {
-    id: 0,
-    depth: 0,
-    sums: { G: 2, H: 2 },
-    bounds: [-1, 1],
-    groups: undefined,
-    histogram: -1,
-    split: split(9),
-    children: undefined,
-  };
-  const options = { lambda: 1, together: undefined };
-  let nodes = 1;
-  const expand = (node: Node) => {
-    node.children = createChildren(node, { split: node.split!, id: nodes, sign: 0 }, options);
-    nodes += 2;
-    for (const child of node.children)
-      if (child.depth < 7) child.split = split(prng.uniform() * 10);
-  };
-  for (let next = selectSplits(root, 9).next; next.length > 0; next = selectSplits(root, 9).next)
-    next.forEach(expand);
-  // One at a time: the leaf with the largest gain, eight times.
-  const open = [root];
-  const wanted: number[] = [];
-  for (let i = 0; i < 8; i++) {
-    open.sort((a, b) => (b.split?.gain ?? 0) - (a.split?.gain ?? 0));
-    const node = open.shift()!;
-    wanted.push(node.id);
-    open.push(...node.children!);
-  }
-  assert.equal(
-    selectSplits(root, 9).done.map(({ id }) => id),
-    wanted,
-  );
-  assert.is(selectSplits(root, 9).leaves.length, 9);
 });
 
 test('trees of a small table are as deep as suits it', async () => {

@@ -211,6 +211,16 @@ test('boosting: four hosts hold four times the rows, and send no more for more r
   assert.ok(many.run.bytesSent < 1.05 * few.run.bytesSent, `${many.run.bytesSent} bytes`);
 });
 
+test('boosting: histograms travel in fewer than 8 bytes per cell', async () => {
+  const line = () => Array.from({ length: 9 }, () => prng.uniform().toFixed(4)).join();
+  const file = write('uniform.csv', 4000, ['a,b,c,d,e,f,g,h,y'], line);
+  const { run } = await measure(`boosting ${file} --trees 3 --depth 1 --early-stopping no`, 2);
+  const more = await measure(`boosting ${file} --trees 13 --depth 1 --early-stopping no`, 2);
+  // For each stump, a host sends the 256 cells of the other host's four columns.
+  const bytes = (more.run.bytesSent - run.bytesSent) / 10;
+  assert.ok(bytes < 4 * 256 * 8, `${bytes} bytes`);
+});
+
 test('boosting: --stop-by sends no more for more rows', async () => {
   const options = '--trees 3 --depth 3 --held-out 0.5 --stop-by';
   const files = [10_000, 30_000].map(writeNumbers);

@@ -1,12 +1,11 @@
-// Boosted trees that are grown in one call each (src/models/trees/boosting/local-grower.ts) are the same as trees grown step
-// by step.
+// Boosted trees that one worker grows node by node are the same as those that several hosts grow level by level.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { trainOn } from '../../helpers/models.ts';
+import { parseTrainJob, trainOnSite } from '../../helpers/resumed.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-whole-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -41,12 +40,15 @@ const cases = {
 for (const label of ['price', 'kind'] as const) {
   const data = file(label);
   for (const more of cases[label]) {
-    test(`boosting: one call for a tree grows what its steps do (${label}, ${JSON.stringify(more)})`, async () => {
-      const grow = async (options: Readonly<Record<string, string | number>>) => {
+    test(`boosting: one worker grows the same trees as many (${label}, ${JSON.stringify(more)})`, async () => {
+      const grow = async (options: Readonly<Record<string, string | number>>, threads = [1]) => {
         const own = { trees: 8, 'early-stopping': 'no', ...more, ...options };
-        return (await trainOn('boosting', { data, threads: 1, options: own })).modelHash;
+        const flags = Object.entries(own).map(([name, value]) => `--${name} ${value}`);
+        const job = parseTrainJob(`boosting ${data} ${flags.join(' ')}`);
+        return (await trainOnSite(job, { threads }, () => ({}))).modelHash;
       };
-      // Groups of columns that may act together are left to the steps: one of all columns forbids nothing.
+      assert.is(await grow({}), await grow({}, [2, 1]));
+      // A group of all columns forbids no interaction.
       assert.is(await grow({}), await grow({ interactions: columns.join() }));
       assert.is.not(await grow({}), await grow({ lambda: 2 }));
     });

@@ -1,5 +1,6 @@
 // Arguments of commands that read data: their options, grouped by kind of data, and their files.
 import { parseByteSize } from '../../../base/byte-sizes.ts';
+import { limits } from '../../../base/limits.ts';
 import { defaultThreads, estimateOverheadBytes } from '../../../base/threads.ts';
 import { formats } from '../../../data/probe/shapes.ts';
 import { parseDelimiter, parseEncoding } from '../../../jobs/file-options.ts';
@@ -175,21 +176,23 @@ export function checkData(data: readonly string[], context: string): readonly st
 
 /**
  * The thread count of a job that reads `files`, and the part of --memory that is left for data and model. Without
- * --threads, the count depends on the size of the files.
+ * --threads, the count depends on the size of the files. Threads take at most about half of --memory.
  */
 export function resolveResources(
   { threads: requested, memory: text }: Flags,
   files: readonly string[] = [],
 ): { readonly threads: number; readonly memory: number | undefined } {
-  const threads = typeof requested === 'number' ? requested : defaultThreads(files);
-  if (typeof text !== 'string') return { threads, memory: undefined };
+  const wanted = typeof requested === 'number' ? requested : defaultThreads(files);
+  if (typeof text !== 'string') return { threads: wanted, memory: undefined };
+  const bytes = parseByteSize('--memory', text);
+  const fitting = Math.ceil((bytes - limits.processBytes) / 2 / limits.threadBytes);
+  const threads = Math.min(wanted, Math.max(1, fitting));
   const baseBytes = estimateOverheadBytes(threads);
-  const memory = parseByteSize('--memory', text) - baseBytes;
+  const memory = bytes - baseBytes;
   if (memory > 0) return { threads, memory };
-  const takes = threads === 1 ? 'one thread needs' : `${threads} threads need`;
   const min = `${Math.ceil(baseBytes / 2 ** 20)}M`;
   throw usageError(
-    `--memory ${text} is less than ${takes} before any data is loaded`,
+    `--memory ${text} is less than one thread needs before any data is loaded`,
     `use more than ${min}`,
   );
 }

@@ -4,7 +4,7 @@ import { choice, integer, number } from '../../../models/core/options.ts';
 import { runTable } from '../../../models/core/run-options.ts';
 import { evaluationOptions } from './evaluation-options.ts';
 import { searchOptions } from './search-options.ts';
-import { flag, toOptionList, text, texts, type OptionGroup } from './option.ts';
+import { toggle, flag, toOptionList, text, texts, type OptionGroup } from './option.ts';
 
 export const threads = integer('worker threads', {
   defaultText: 'one per core, fewer for short steps',
@@ -96,6 +96,7 @@ export const consistencyOptions = {
 };
 
 const networkOptions = {
+  rebalance: toggle('move rows away from hosts that stay slow', 'on for most models'),
   linkRate: number('bandwidth limit of each link between hosts, in Mbit/s', {
     defaultText: 'no limit',
     above: 0,

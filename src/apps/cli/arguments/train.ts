@@ -230,6 +230,7 @@ function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
     record,
     warmStart,
     ...(model && { typed: listExplicitOptions(model, given) }),
+    ...(options.rebalance !== undefined && { rebalance: options.rebalance }),
     ...(options.check && { check: true }),
     pushTimeoutMs: options.pushTimeout * 1000,
     input: parseInputOptions(given),

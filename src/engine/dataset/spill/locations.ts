@@ -21,6 +21,10 @@ export type SpillFile = {
   readonly end: SharedArrayBuffer;
 };
 
+/** True if this chunk stays in memory. Selects an evenly spread `share` of the chunks. */
+export const staysResident = (chunk: number, share: number): boolean =>
+  Math.floor((chunk + 1) * share) > Math.floor(chunk * share);
+
 export const isInFile = (location: number): boolean => location >= limits.memoryBytes;
 
 export const toFileLocation = (fileOffset: number): number => limits.memoryBytes + fileOffset;

@@ -59,7 +59,8 @@ export function takeTouched(ctx: FoldContext, marks: number, range: RowRange): I
 export type FlushOptions = {
   /**
    * f16 and bf16 round the values. The rounding error stays in the accumulator until the row has new deltas, or until
-   * deltas are taken with `full`. So a run must take its last deltas with `full`. Integers are not rounded.
+   * deltas are taken with `full`. So a run must take its last deltas with `full`. Integers are not rounded, and a
+   * table's own encoding takes precedence.
    */
   readonly encoding: Encoding;
   /** Approximate limit on the bytes taken. At least one row is taken; the rest stay marked. */
@@ -224,7 +225,8 @@ export function takeDeltas(
   options: FlushOptions,
 ): readonly Uint8Array[] {
   const { table, deltas, marks } = tables;
-  const encoding = encodings[table.type === 'i32' ? 'full' : options.encoding];
+  const isFixed = table.type === 'i32' || table.encoding !== 'full';
+  const encoding = encodings[isFixed ? table.encoding : options.encoding];
   const source = { table: deltas, encoding, clearsSource: true, skipsEmptyRows: true, marks };
   const writer = createPayloadWriter(ctx);
   if (options.bytesMax === undefined) {

@@ -1,11 +1,12 @@
 // Re-applies this host's own deltas to rows that were just overwritten: from sent payloads, and from the accumulator.
 import { assert } from '../../../base/assert.ts';
+import { lowerBound } from '../../../base/lists.ts';
 import { notFiniteError } from '../fold.ts';
 import { mergeSparseRow, locateSparseRow } from '../sparse-rows.ts';
 import type { TablePlan, FoldContext } from '../types.ts';
 import type { StagedSection } from './apply.ts';
 import { sectionKind, toDataView, type Section } from './format.ts';
-import { lowerBound, type RowSpan, type WrittenRows } from './written-rows.ts';
+import type { RowSpan, WrittenRows } from './written-rows.ts';
 import { getStaging } from './writer.ts';
 import { recordKind } from '../delta-log.ts';
 

@@ -17,7 +17,7 @@ export type PackSource = {
   /** The table's plan, with `at` pointing at the rows to pack. */
   readonly table: TablePlan;
   readonly encoding: number;
-  /** If true, packed rows are zeroed in the source. With a rounding encoding, they keep the rounding error. */
+  /** If true, packed rows are zeroed in the source. They keep their rounding error, unless the encoding is the table's own. */
   readonly clearsSource: boolean;
   readonly skipsEmptyRows: boolean;
   /** Address of the marks (u8), which are set for rows that keep a rounding error. */
@@ -28,6 +28,10 @@ export type PackSource = {
 type Rows = { readonly list: number; readonly first: number; readonly count: number };
 
 const RESIDUAL = 2;
+
+/** True if the rows are rounded because their table asks for it. They are then always sent as `rows` sections. */
+const hasOwnEncoding = ({ table, encoding }: PackSource) =>
+  encoding !== encodings.full && table.encoding !== 'full';
 
 function keepResidual(ctx: FoldContext, source: PackSource, rows: Rows): void {
   if (source.marks === undefined) return;
@@ -50,7 +54,7 @@ function copyRows(ctx: FoldContext, source: PackSource, rows: Rows, out: number)
   kernels.rows_pack(take, n, width, rowBytes, list, base, full);
   if (isFull) return;
   kernels.halves_encode(encoding, count * columns, full, out);
-  if (!source.clearsSource) return;
+  if (!source.clearsSource || hasOwnEncoding(source)) return;
   const bad = kernels.rows_add(1, count, columns, rowBytes, columns * 4, 0, list, full, base);
   assert(bad < 0, 'what an accumulator holds is finite');
   keepResidual(ctx, source, rows);
@@ -287,13 +291,15 @@ export function packRange(
   }
 }
 
-/** Packs the rows whose ascending numbers are at `list`. `count` is at most `listRows`. */
+/** Packs the rows whose distinct numbers are at `list`. `count` is at most `listRows`. */
 export function packList(
   writer: PayloadWriter,
   source: PackSource,
   list: number,
   count: number,
 ): void {
+  if (hasOwnEncoding(source))
+    return packAllListed(writer, source, { names: list, picks: list, count });
   const maxCount = batchRows(source.table);
   for (let done = 0; done < count; done += maxCount) {
     const batch = { list: list + 4 * done, first: 0, count: Math.min(maxCount, count - done) };
@@ -301,7 +307,7 @@ export function packList(
   }
 }
 
-/** Like `packList`, for ascending row numbers in an array outside the shared memory. */
+/** Like `packList`, for row numbers in an array outside the shared memory. */
 export function packRowIds(writer: PayloadWriter, source: PackSource, rows: Int32Array): void {
   const { touched } = getStaging(writer.place);
   for (let done = 0; done < rows.length; done += listRows) {

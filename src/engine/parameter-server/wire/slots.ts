@@ -68,7 +68,7 @@ export function foldSlots(
 
 /**
  * Takes the deltas of the marked rows of `range` out of the accumulator and clears their marks. Unlike takeDeltas, it
- * always takes all of them and never rounds: rounding errors would keep the slots pinned.
+ * always takes all of them and ignores the run's encoding, whose rounding errors would keep the slots pinned.
  */
 export function takeSlotDeltas(
   ctx: FoldContext,
@@ -80,7 +80,7 @@ export function takeSlotDeltas(
   const { counts: slots } = getStaging(ctx);
   const source = {
     table: deltas,
-    encoding: encodings.full,
+    encoding: encodings[cache.table.encoding],
     clearsSource: true,
     skipsEmptyRows: false,
     marks: undefined,
@@ -102,7 +102,7 @@ export function toSlotSection(
   const { first, count } = section;
   assert(section.kind !== sectionKind.part, 'rows of cached tables are not split');
   const isRange = section.kind === sectionKind.range;
-  // Cached tables are sent at full precision, so the buffer for decoded values is free.
+  // Ranges of cached tables are sent at full precision, so the buffer for decoded values is free.
   const keys = isRange ? getStaging(ctx).values : staged.keys;
   if (isRange) ctx.kernels.rows_sequence(count, first, keys);
   cache.locate({ at: keys, count }, keys);

@@ -3,20 +3,21 @@ import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import { recordKind, type DeltaLog, type DeltaRecord } from '../delta-log.ts';
 import type { TablePlan, FoldContext, RowRange } from '../types.ts';
-import { encodings, sectionKind, SLACK_BYTES } from './format.ts';
+import { encodings, sectionKind, SLACK_BYTES, type Encoding } from './format.ts';
 import { fitsPayload, packAllListed, packRowIds, packRange, packWideRow } from './pack-rows.ts';
 import { createPayloadWriter, getStaging, type PayloadWriter } from './writer.ts';
 
-/** Packs the current values of `rows`: either ascending row numbers, or a range. */
+/** Packs the current values of `rows`: either distinct row numbers, or a range. */
 export function packValues(
   ctx: FoldContext,
   table: TablePlan,
   rows: Int32Array | RowRange,
+  encoding: Encoding = 'full',
 ): readonly Uint8Array[] {
   const writer = createPayloadWriter(ctx);
   const source = {
     table,
-    encoding: encodings.full,
+    encoding: encodings[encoding],
     clearsSource: false,
     skipsEmptyRows: false,
     marks: undefined,

@@ -1,21 +1,11 @@
 // The rows of a table that a payload has set: ranges, single rows, and parts of wide rows.
 import { concatArrays } from '../../../base/concat.ts';
+import { lowerBound } from '../../../base/lists.ts';
 
 type Range = { readonly first: number; readonly count: number };
 export type RowSpan = { readonly row: number; readonly column: number; readonly count: number };
 
 export type WrittenRows = ReturnType<typeof createWrittenRows>;
-
-/** Binary search: index of the first element of the ascending `rows` that is >= `row`. */
-export function lowerBound(rows: Int32Array, row: number): number {
-  let [low, high] = [0, rows.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((rows[middle] ?? 0) < row) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
 
 export function createWrittenRows() {
   const ranges: Range[] = [];

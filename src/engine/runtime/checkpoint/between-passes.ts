@@ -6,10 +6,13 @@
 //                             also in flight. So the run pauses: it ends after the pass, is saved, and restarts.
 import { assert } from '../../../base/assert.ts';
 import type { Parts } from '../../program/pass-state.ts';
+import type { Snapshot } from '../../program/passes.ts';
 import { createSetup, type ProgramActorContext } from '../context.ts';
 import type { Step } from '../loop.ts';
 import { createCheckpointer, warnNotSaved } from './checkpointer.ts';
 import {
+  copyParts,
+  listStateRegions,
   listPersistentRegions,
   resolvePartNames,
   repeatValues,
@@ -48,6 +51,27 @@ export function needsPauseToSave({ plan, program }: PlannedProgram): boolean {
   if (saved === undefined) return false;
   const regions = listPersistentRegions(plan);
   return !lockStep || Object.keys(saved.parts).some((name) => regions.get(name)?.kind !== 'shared');
+}
+
+/** This host's state of a data-parallel run that has paused after `clocks` clocks. */
+export function copyLocalState(
+  arena: ProgramActorContext['arena'],
+  run: PlannedProgram,
+  clocks: number,
+  allocate = (_name: string, bytes: number): Uint8Array =>
+    new Uint8Array(new SharedArrayBuffer(bytes)),
+): Snapshot {
+  const { plan } = run;
+  const { parts, pass } = describeSavedState(run)!;
+  const last = Math.floor(clocks / pass);
+  return {
+    clock: last * pass,
+    pass: last,
+    partitions: plan.partitions,
+    hosts: plan.cluster!.size,
+    state: null,
+    parts: copyParts(arena, listStateRegions(plan), parts, allocate),
+  };
 }
 
 /** The clock at which a run starts. It is derived from the pass, since clocks per pass can vary with the host count. */
@@ -107,6 +131,7 @@ export function createPassCheckpointer(actor: ProgramActorContext) {
     *restore(): Generator<Step, void> {
       if (thread > 0) {
         announce();
+        control.wakeThread(0);
         yield wait(() => control.met() >= first);
         return;
       }

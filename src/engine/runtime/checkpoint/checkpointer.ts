@@ -4,6 +4,7 @@
 // Scheduled programs declare it with `walkPasses` (src/engine/program/passes.ts), others with `isEnabled`. Workers' private
 // memory, addresses and random generators never outlive a pass, and every process repeats the setup before the passes.
 // So a run can resume in another process, on another number of threads, with bit-identical results.
+import { openPausing } from '../pausing.ts';
 import type { Snapshot } from '../../program/passes.ts';
 import type { ProgramActorContext } from '../context.ts';
 import { partitionStateBuffer, stateBytes } from '../partition-state.ts';
@@ -48,6 +49,25 @@ function restoreParts(
   }
 }
 
+/** Decides once in each pass whether a scheduled run pauses after it. */
+function createPauseGate({ arena, plan, control }: ProgramActorContext) {
+  const pausing = openPausing(arena, plan.workers);
+  let mayPause = plan.scheduled && plan.pauseBytesMax !== undefined && !plan.ownState;
+  let due: boolean | undefined;
+  return {
+    isDue: () => (due ??= mayPause && control.endAsked() === 0 && pausing.isAsked()),
+    isPaused: () => mayPause && pausing.isPaused(),
+    /** Rules out pauses if rank 0 cannot collect a sharded state of this size. */
+    checkSize(bytes: number): void {
+      if (bytes > (plan.pauseBytesMax ?? 0)) mayPause = due = false;
+    },
+    endPass(hasState: boolean): void {
+      if (hasState && due === true) pausing.markPaused();
+      due = undefined;
+    },
+  };
+}
+
 export function createCheckpointer(actor: ProgramActorContext) {
   const { arena, plan, control, nowMs, keep } = actor;
   const { keepEveryMs, resume } = plan;
@@ -65,14 +85,16 @@ export function createCheckpointer(actor: ProgramActorContext) {
   /** Cached result of `isDue` for the current pass. */
   let due: boolean | undefined;
 
+  const pause = createPauseGate(actor);
   const isDue = (): boolean => {
     const isRequested = control.endAsked() !== 0 || control.stateAsked();
     const isTime = isRequested || nowMs() - lastSavedMs >= (keepEveryMs ?? 0);
-    return (due ??= isEnabled && !isLast && isTime);
+    return pause.isDue() || (due ??= isEnabled && !isLast && isTime);
   };
 
   return {
     isDue,
+    pause,
     /** To be called after the first pull. */
     checkPasses(): void {
       if (!isEnabled || inPasses) return;
@@ -82,12 +104,12 @@ export function createCheckpointer(actor: ProgramActorContext) {
     mayEnd: () => !isEnabled || !inPasses || isLast,
     /** Passes a snapshot to `keep` if one is due or the run was asked to end. */
     passed(describe: () => StateDescription | undefined): void {
-      const shouldSave = isDue();
+      const shouldSave = isDue() && !pause.isPaused();
       due = undefined;
-      if (keep === undefined || !shouldSave) return;
-      isLast = control.endAsked() !== 0;
-      const description = describe();
-      if (description === undefined) return;
+      if (shouldSave) isLast = control.endAsked() !== 0;
+      const description = shouldSave ? describe() : undefined;
+      pause.endPass(description !== undefined);
+      if (keep === undefined || description === undefined) return;
       control.stateTaken();
       const { state, parts, pieces = {}, ...rest } = description;
       keep({

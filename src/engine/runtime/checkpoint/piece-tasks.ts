@@ -45,7 +45,7 @@ export function joinPieces(parts: Snapshot['parts']): Snapshot['parts'] {
   return Object.fromEntries([...joined].map(([name, pieces]) => [name, concatShared(pieces)]));
 }
 
-const countBytes = ({ sizes }: ShardedState): number =>
+export const countShardedBytes = ({ sizes }: ShardedState): number =>
   Object.values(sizes)
     .flat()
     .reduce((sum, bytes) => sum + bytes, 0);
@@ -93,9 +93,13 @@ export function createPieceTasks(actor: ProgramActorContext, sharing: Pick<Shari
     get filed() {
       return filed;
     },
-    collect(sharded: ShardedState): readonly never[] {
+    collect(sharded: ShardedState, inMemory: boolean): readonly never[] {
       const pieces = groupPiecesByHost(sharded, hosts);
-      if (file !== undefined && countBytes(sharded) > (plan.filedFrom ?? Infinity)) {
+      if (
+        !inMemory &&
+        file !== undefined &&
+        countShardedBytes(sharded) > (plan.filedFrom ?? Infinity)
+      ) {
         filed = listSizes(pieces);
         return createTasks('save', pieces);
       }

@@ -5,7 +5,7 @@ import type { LocalSlice, Snapshot } from '../../program/passes.ts';
 import type { Parts } from '../../program/pass-state.ts';
 import type { TablePlan } from '../../parameter-server/types.ts';
 import { findStateRange, partitionStateBuffer, stateBytes } from '../partition-state.ts';
-import { findWorkerPartitions, type RunPlan } from '../plan.ts';
+import { findWorkerPartitions, ledgerTable, type RunPlan } from '../plan.ts';
 
 export type StateRegion = {
   /** `shared`: equal on all hosts when a clock ends. `owned`: each host has some rows. `owned`: private to each host. */
@@ -79,7 +79,8 @@ function tableRegion({ at, rows, rowBytes, access, cache }: TablePlan): StateReg
 function listTableRegions({ tables }: RunPlan): StateRegions {
   const regions = new Map<string, StateRegion>();
   for (const table of tables) {
-    if (table.layout !== 'dense') continue;
+    // The ledger has a row per worker, so each run starts its own.
+    if (table.layout !== 'dense' || table.name === ledgerTable) continue;
     regions.set(table.name, tableRegion(table));
     const reducer = reducerRegion(table);
     if (reducer !== undefined) regions.set(reducerPartName(table), reducer);
@@ -171,7 +172,9 @@ export function listRestoreTargets(
   { resume, repeats }: { readonly resume: Snapshot; readonly repeats: boolean },
 ): readonly RestoreTarget[] {
   const regions = listStateRegions(plan);
-  return Object.entries(sizes).map(([name, length]) => {
+  // Earlier releases saved the ledger.
+  const restored = Object.entries(sizes).filter(([name]) => name !== ledgerTable);
+  return restored.map(([name, length]) => {
     const region = regions.get(name);
     const resizes = repeats && region?.kind === 'own';
     if (region === undefined || (region.whole < length && !resizes))

@@ -199,9 +199,9 @@ function instrumentActivities(
       // Waits are recorded by `waitUntil` instead, and only if its condition is not already true.
       if (causes[now] !== 'waiting') step(causes[now]);
     },
-    waitUntil(ready) {
+    waitUntil(actor, ready) {
       let isWaiting = false;
-      control.waitUntil(() => {
+      control.waitUntil(actor, () => {
         const isOver = ready();
         if (isOver) {
           if (isWaiting) enter('other');

@@ -1,9 +1,16 @@
 // Queues the collective operations of a push, and carries them out in the worker's loop when the push has returned.
 import { SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
 import { checkAllToAll, checkGather, checkReduction } from '../../collectives/check.ts';
 import { allGather, allToAll } from '../../collectives/gather.ts';
 import type { Group, Transfer } from '../../collectives/group.ts';
-import { evenShards, type Collectives, type Reduction } from '../../collectives/operations.ts';
+import {
+  evenShards,
+  type AllToAll,
+  type Collectives,
+  type MemoryRange,
+  type Reduction,
+} from '../../collectives/operations.ts';
 import { allReduce, reduceScatter } from '../../collectives/reduce.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { requireSync } from '../../program/module.ts';
@@ -12,7 +19,8 @@ import type { ActorContext } from '../context.ts';
 import type { Step } from '../loop.ts';
 import type { ExchangeRequest } from '../messages.ts';
 import { listHostWorkers } from '../plan.ts';
-import { openBoard } from './board.ts';
+import { createBarriers } from './barriers.ts';
+import { Board } from './board.ts';
 import { createSparseCalls } from './sparse-calls.ts';
 
 type Call = {
@@ -20,7 +28,10 @@ type Call = {
   readonly shape: string;
   /** Address that must be equal on all workers of a host. */
   readonly at: number;
+  /** Ends with a barrier, unless it does nothing. It also meets the others before it writes a result. */
   run(group: Group<Step>): Iterable<Step>;
+  /** True if `run` starts to write at once instead. */
+  readonly needsBarrier?: boolean;
   /** The rest of the push, if this call is `afterCollectives`. */
   readonly finish?: () => unknown;
 };
@@ -39,12 +50,15 @@ export type CollectiveQueue = {
   run(clock: CollectiveClock): Generator<Step, (() => unknown) | undefined>;
 };
 
-/** FNV-1a. */
-function hashText(text: string): number {
-  let hash = 0x811c9dc5;
-  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
-  return hash >>> 0;
+/** A step of FNV-1a. */
+const mix = (hash: number, word: number) => Math.imul(hash ^ word, 0x01000193) >>> 0;
+
+function hashShape(hash: number, { shape }: Call): number {
+  for (let i = 0; i < shape.length; i++) hash = mix(hash, shape.charCodeAt(i));
+  return mix(hash, shape.length);
 }
+
+const copyRange = ({ at, bytes }: MemoryRange) => ({ at, bytes });
 
 /** Buffers by purpose. One that is too small is replaced by a larger one: its memory is lost until the run ends. */
 function createReserve(arena: Arena) {
@@ -63,20 +77,23 @@ function createCalls(actor: ActorContext, queue: Call[]): Collectives {
   const { arena, plan } = actor;
   const [hosts, rank] = [plan.cluster?.size ?? 1, plan.cluster?.rank ?? 0];
   let received: readonly number[] = [];
+  function* runAllToAll(group: Group<Step>, messages: AllToAll) {
+    received = yield* allToAll(group, messages);
+  }
   const begin = (name: string) => {
     if (plan.scheduled) return { name, hosts, bytes: arena.u8.length };
     const remedy = 'without one, add to a table, whose changes all workers see';
     throw new SystemError('ERR_PROGRAM', `${name} requires a program with a schedule\n${remedy}`);
   };
   const resolve = (reduction: Reduction) => {
-    const { type, length, terms, leaves = plan.partitions, sparse = false } = reduction;
+    const { type, length, terms, into, leaves = plan.partitions, sparse = false } = reduction;
     const shape = `${type} ${length} ${Array.isArray(terms) && leaves} ${sparse}`;
-    return { resolved: { ...reduction, leaves }, shape, at: reduction.into };
+    return { resolved: { type, length, terms, into, leaves, sparse }, shape, at: into };
   };
   return {
     ...createSparseCalls(actor, {
       begin,
-      enqueue: (shape, run) => queue.push({ shape, at: 0, run }),
+      enqueue: (shape, run) => queue.push({ shape, at: 0, run, needsBarrier: true }),
     }),
     allReduce(reduction) {
       checkReduction(begin('allReduce'), reduction);
@@ -102,11 +119,11 @@ function createCalls(actor: ActorContext, queue: Call[]): Collectives {
     },
     allToAll(messages) {
       checkAllToAll(begin('allToAll'), messages);
-      const copy = structuredClone({ sends: messages.sends, receives: messages.receives });
-      function* run(group: Group<Step>) {
-        received = yield* allToAll(group, copy);
-      }
-      queue.push({ shape: 'allToAll', at: 0, run });
+      const copy = {
+        sends: messages.sends.map(copyRange),
+        receives: messages.receives.map(copyRange),
+      };
+      queue.push({ shape: 'allToAll', at: 0, run: (group) => runAllToAll(group, copy) });
     },
     received: () => received,
     afterCollectives(finish) {
@@ -119,64 +136,66 @@ function createCalls(actor: ActorContext, queue: Call[]): Collectives {
   };
 }
 
-const flatten = (transfers: readonly Transfer[]) =>
-  transfers.flatMap(({ host, at, bytes }) => [host, at, bytes]);
+function flatten(transfers: readonly Transfer[]): number[] {
+  const triples = [];
+  for (const { host, at, bytes } of transfers) triples.push(host, at, bytes);
+  return triples;
+}
 
 export function createCollectiveQueue(actor: ActorContext, bounds: BoundsChecker): CollectiveQueue {
   const { arena, kernels, control, plan, thread: member } = actor;
   const queue: Call[] = [];
-  const board = openBoard(arena, plan.board, member);
+  const board = new Board(arena, plan.board, member);
   const reserve = createReserve(arena);
-  /** The clock whose calls are being carried out, the number of its workers, and the calls' signature. */
-  let current: CollectiveClock & Readonly<Record<'members' | 'signature', number>>;
-  // These generator functions are made only once: V8 gives each new one a prototype of its own, which is slow.
-  function* wait(isReady: () => boolean): Generator<Step, void> {
-    yield { kind: 'wait', activity: 'waitingForWork', isReady };
-    control.setActivity(member, 'folding');
-  }
-  function* barrier(words: readonly number[] = []) {
-    if (current.members === 1) return;
-    board.arrive(words);
-    control.wakeWorkers();
-    yield* wait(() => board.haveArrived(current.members));
-  }
-  function* publish(words: readonly number[]) {
-    if (current.members === 1) return [words];
-    yield* barrier(words);
-    return Array.from({ length: current.members }, (_, worker) => board.read(worker));
-  }
-  function* exchange(sends: readonly Transfer[], receives: readonly Transfer[]) {
-    const { clock, signature, send } = current;
-    const reply = reserve('reply', 4 * (1 + receives.length)) / 4;
+  /** The clock whose calls are being carried out, and the calls' signature. */
+  let current: CollectiveClock;
+  let signature = 0;
+  function* exchange(
+    outgoing: readonly Transfer[],
+    incoming: readonly Transfer[],
+  ): Generator<Step, number[]> {
+    const { clock, send } = current;
+    const reply = reserve('reply', 4 * (1 + incoming.length)) / 4;
     Atomics.store(arena.u32, reply, 0);
-    const transfers = { sends: flatten(sends), receives: flatten(receives) };
-    yield send({ kind: 'exchange', clock, signature, ...transfers, replyAt: 4 * reply });
-    control.callMailbox();
-    yield* wait(() => Atomics.load(arena.u32, reply) === 1);
-    return [...arena.u32.subarray(reply + 1, reply + 1 + receives.length)];
+    const sends = flatten(outgoing);
+    const receives = flatten(incoming);
+    yield send({ kind: 'exchange', clock, signature, sends, receives, replyAt: 4 * reply });
+    control.wakeMailbox();
+    const isReady = () => Atomics.load(arena.u32, reply) === 1;
+    yield { kind: 'wait', activity: 'waitingForWork', isReady, pollMs: limits.idleWaitMs };
+    control.setActivity(member, 'folding');
+    return incoming.map((_, i) => arena.u32[reply + 1 + i]!);
   }
   const place = { member, rank: plan.cluster?.rank ?? 0, hosts: listHostWorkers(plan) };
-  const fixed = { ...place, arena, kernels, reserve, publish, barrier, exchange };
+  const fixed = { ...place, arena, kernels, reserve, exchange, solo: () => getGroup(1) };
+  // Groups are cached: V8 gives each new generator function a prototype of its own, which is slow.
+  const groups: Group<Step>[] = [];
+  const getGroup = (members: number): Group<Step> =>
+    (groups[members] ??= { ...fixed, members, ...createBarriers(actor, board, members) });
   return {
     calls: createCalls(actor, queue),
     *run(step) {
-      if (queue.length === 0) return void board.begin(step.clock, 0);
+      if (queue.length === 0) return void board.begin(step.clock, 0, 1);
       if (step.active !== undefined && plan.cluster !== undefined) {
         const rule = `a collective on several hosts needs work for all ${plan.cluster.workers} workers`;
         throw new SystemError('ERR_PROGRAM', `${rule}, but the schedule had ${step.active}`);
       }
       const calls = queue.splice(0);
-      const signature = hashText(calls.map(({ shape }) => shape).join(';'));
-      board.begin(step.clock, hashText(`${signature} ${calls.map(({ at }) => at).join()}`));
-      const { clock, active, send } = step;
-      current = { clock, active, send, signature, members: active ?? plan.workers };
-      const group: Group<Step> = { ...fixed, members: current.members };
+      const group = getGroup(step.active ?? plan.workers);
+      current = step;
+      signature = calls.reduce(hashShape, 0x811c9dc5);
+      board.begin(
+        step.clock,
+        calls.reduce((hash, { at }) => mix(hash, at), signature),
+        group.members,
+      );
       // No result is written while another push still runs, and no worker goes on before all have compared calls.
-      yield* group.barrier();
-      for (const call of calls) yield* call.run(group);
+      for (const call of calls) {
+        if (board.reached === 0 && (call.needsBarrier || plan.check)) yield* group.barrier();
+        yield* call.run(group);
+      }
+      if (board.reached === 0) yield* group.barrier();
       const finish = calls.find((call) => call.finish !== undefined)?.finish;
-      // Without results to wait for, and without a pipeline that could bring the next clock early, one barrier is enough.
-      if (finish === undefined || calls.length > 1 || plan.pipeline > 0) yield* group.barrier();
       if (finish === undefined) return undefined;
       return () => bounds.runChecked('pushing', () => requireSync(finish(), 'afterCollectives'));
     },

@@ -7,13 +7,13 @@ import type { ScheduleContext } from '../../program/program.ts';
 import { createBoundsChecker } from '../bounds.ts';
 import { createContext, schedulerStream, type ProgramActorContext } from '../context.ts';
 import { createCheckpointer } from '../checkpoint/checkpointer.ts';
-import { createPieceTasks } from '../checkpoint/piece-tasks.ts';
+import { countShardedBytes, createPieceTasks } from '../checkpoint/piece-tasks.ts';
 import { createProgramArrays } from '../program-arrays.ts';
 import { createSharing, type SharingBuffer } from '../sharing.ts';
 import { createSchedulerTables } from './changes.ts';
 import type { PushResult } from './mailboxes.ts';
 import { createScheduleObserver } from './observer.ts';
-import type { PieceSizer, Plain } from '../../program/pass-state.ts';
+import type { PieceSizer, Plain, ShardedState } from '../../program/pass-state.ts';
 
 /** Random generators of the clocks in flight: `pull` continues the sequence of `schedule`. */
 function createRandomStreams(seed: number) {
@@ -75,7 +75,11 @@ function createPassTracker(
       return structuredClone(snapshot.state);
     },
     sendHome: pieceTasks.sendHome,
-    collect: pieceTasks.collect,
+    collect(sharded: ShardedState): readonly never[] {
+      const { pause, isDue } = checkpointer;
+      pause.checkSize(countShardedBytes(sharded));
+      return isDue() ? pieceTasks.collect(sharded, pause.isDue()) : [];
+    },
     passed(keeps: Parameters<ScheduleContext<unknown, unknown>['passed']>[0]): void {
       const clock = clocks.now();
       checkpointer.passed(() => {

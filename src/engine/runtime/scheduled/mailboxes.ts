@@ -33,122 +33,116 @@ export type WorkerChannels = {
   isFlushed(): boolean;
 };
 
-/** Queues messages that do not fit into the ring yet. */
-function createBacklog<M>(ring: Sender<M>) {
+/** Queues messages that do not fit into the ring yet. `wake` wakes its reader. */
+function createBacklog<M>(ring: Sender<M>, wake: () => void) {
   const waiting: M[] = [];
   return {
     push: (message: M) => void waiting.push(message),
-    get isEmpty() {
-      return waiting.length === 0;
-    },
-    /** Returns true if any message was written to the ring. */
+    /** Returns true if no message is left. */
     flush(): boolean {
       const before = waiting.length;
       while (waiting.length > 0 && ring.offer(waiting[0]!)) waiting.shift();
-      return waiting.length < before;
+      if (waiting.length < before) wake();
+      return waiting.length === 0;
     },
   };
 }
 
 /** Groups reports by clock: with several clocks in flight, they arrive in any order. */
 function createReports() {
-  const byClock = new Map<number, Map<number, PushResult>>();
+  const byClock = new Map<number, { readonly results: PushResult[]; count: number }>();
   return {
-    expect: (clock: number) => void byClock.set(clock, new Map()),
-    add({ worker, clock, ...result }: WorkerReport): void {
-      const reports = byClock.get(clock);
+    expect: (clock: number) => void byClock.set(clock, { results: [], count: 0 }),
+    add(worker: number, report: Omit<Report, 'kind'>): void {
+      const reports = byClock.get(report.clock);
       assert(reports !== undefined, 'a report answers a clock that was assigned');
-      reports.set(worker, result);
+      reports.results[worker] = report;
+      reports.count += 1;
     },
     take(count: number, clock: number): readonly PushResult[] | undefined {
       const reports = byClock.get(clock);
-      if (reports?.size !== count) return undefined;
+      if (reports?.count !== count) return undefined;
       byClock.delete(clock);
-      return Array.from({ length: count }, (_, worker) => reports.get(worker)!);
+      return reports.results;
     },
   };
 }
-
-/** The fields that all assignments of a clock share. */
-const describeClock = (clock: number, active: number, workers: number) =>
-  ({ kind: 'work', clock, ...(active < workers && { active }) }) as const;
 
 export function createLocalWorkerChannels(actor: ProgramActorContext): WorkerChannels {
   const { arena, control, plan, localChannels } = actor;
   const reports = createReports();
   const workers = Array.from({ length: plan.workers }, (_, worker) => {
     const at = (ring: 'inbox' | 'reports') => ringAddress(arena.layout, worker, ring);
+    const wake = () => control.wakeThread(worker);
     const { inbox, reports: incoming } = localChannels?.[worker] ?? {
-      inbox: createLongSender<Assignment>(openRingWriter(arena, at('inbox')), control.wake),
-      reports: createReceiver<Report>(openRingReader(arena, at('reports')), control.wake),
+      inbox: createLongSender<Assignment>(openRingWriter(arena, at('inbox')), wake),
+      reports: createReceiver<Report>(openRingReader(arena, at('reports'), wake)),
     };
-    return { inbox: createBacklog(inbox), incoming };
+    return { inbox: createBacklog(inbox, wake), incoming };
   });
-  const flush = () => {
-    // `filter`, not `some`: every ring must be offered its messages.
-    if (workers.filter(({ inbox }) => inbox.flush()).length > 0) control.wake();
+  let backlogged: typeof workers = [];
+  const flush = () => (backlogged = backlogged.filter(({ inbox }) => !inbox.flush())).length === 0;
+  const flushAll = () => {
+    backlogged = workers;
+    flush();
   };
   return {
     send(works, clock) {
       reports.expect(clock);
-      const common = describeClock(clock, works.length, plan.workers);
-      works.forEach((work, worker) => workers[worker]?.inbox.push({ ...common, work }));
-      flush();
+      control.expectReports(works.length);
+      const active = works.length < plan.workers ? works.length : undefined;
+      works.forEach((work, worker) =>
+        workers[worker]?.inbox.push({ kind: 'work', clock, active, work }),
+      );
+      flushAll();
     },
     collect(count, clock) {
       flush();
       workers.forEach(({ incoming }, worker) => {
         for (let report = incoming.take(); report !== undefined; report = incoming.take()) {
-          reports.add({ worker, ...report });
+          reports.add(worker, report);
         }
       });
       return reports.take(count, clock);
     },
     end() {
       for (const { inbox } of workers) inbox.push({ kind: 'end' });
-      flush();
+      flushAll();
     },
-    isFlushed() {
-      flush();
-      return workers.every(({ inbox }) => inbox.isEmpty);
-    },
+    isFlushed: flush,
   };
 }
 
 export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerChannels {
   const { arena, control, plan, thread } = actor;
   const at = (ring: 'inbox' | 'reports') => ringAddress(arena.layout, thread, ring);
+  const wake = control.wakeMailbox;
   const orders = createBacklog(
-    createLongSender<SchedulerMessage>(openRingWriter(arena, at('reports')), control.wake),
+    createLongSender<SchedulerMessage>(openRingWriter(arena, at('reports')), wake),
+    wake,
   );
-  const incoming = createReceiver<WorkerReport>(openRingReader(arena, at('inbox')), control.wake);
+  const incoming = createReceiver<WorkerReport>(openRingReader(arena, at('inbox'), wake));
   const reports = createReports();
-  const flush = () => {
-    if (orders.flush()) control.wake();
-  };
   return {
     send(works, clock, shared) {
       reports.expect(clock);
       shared.forEach(orders.push);
-      const common = describeClock(clock, works.length, plan.cluster!.workers);
-      works.forEach((work, worker) => orders.push({ ...common, worker, work }));
-      flush();
+      const active = works.length < plan.cluster!.workers ? works.length : undefined;
+      works.forEach((work, worker) => orders.push({ kind: 'work', clock, active, worker, work }));
+      orders.flush();
     },
     collect(count, clock) {
-      flush();
+      orders.flush();
       for (let report = incoming.take(); report !== undefined; report = incoming.take()) {
-        reports.add(report);
+        reports.add(report.worker, report);
       }
       return reports.take(count, clock);
     },
     end(totalClocks, shared) {
       shared.forEach(orders.push);
       orders.push({ kind: 'end', totalClocks });
-      flush();
+      orders.flush();
     },
-    isFlushed() {
-      flush();
-      return orders.isEmpty;
-    },
+    isFlushed: () => orders.flush(),
   };
 }

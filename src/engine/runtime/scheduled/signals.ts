@@ -61,7 +61,7 @@ export function createSignalQueue(
         if (thread < 0 || thread >= plan.workers) return flush({ kind: 'signal', worker });
         flush();
         raiseSignal(actor, thread);
-        control.wakeWorkers();
+        control.wakeThread(thread);
       },
       afterSignal(finish) {
         const isFirst = typeof finish === 'function' && pending === undefined;

@@ -1,5 +1,7 @@
 // A worker's loop in a scheduled program, as a generator: it waits for work, pushes, and reports.
+import { openPausing } from '../pausing.ts';
 import { assert } from '../../../base/assert.ts';
+import { limits } from '../../../base/limits.ts';
 import { ringAddress } from '../../memory/layout.ts';
 import {
   createLongSender,
@@ -11,23 +13,32 @@ import { openRingReader, openRingWriter } from '../../memory/ring.ts';
 import type { ProgramActorContext } from '../context.ts';
 import type { WorkerSummary } from '../data-parallel.ts';
 import { asPieceTask } from '../checkpoint/piece-tasks.ts';
-import { toGlobalWorker, hasInlineScheduler } from '../plan.ts';
+import { toGlobalWorker, findSchedulerThread } from '../plan.ts';
 import { createPusher } from '../pusher.ts';
 import type { Loop, Step } from '../loop.ts';
 
-const wait = (isReady: () => boolean): Step => ({
+const wait = (isReady: () => boolean, pollMs: number = limits.gateWaitMs): Step => ({
   kind: 'wait',
   activity: 'waitingForWork',
   isReady,
+  pollMs,
 });
 
-export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSummary> {
-  const { arena, control, plan, thread: worker, nowMs, localChannels } = actor;
-  const at = (ring: 'inbox' | 'reports') => ringAddress(arena.layout, worker, ring);
-  const { inbox, reports } = localChannels?.[worker] ?? {
-    inbox: createReceiver<Assignment>(openRingReader(arena, at('inbox')), control.wake),
-    reports: createLongSender<WorkerMessage>(openRingWriter(arena, at('reports')), control.wake),
+/** A worker's rings. `wakePeer` wakes the thread at their other end: the scheduler's, or the mailbox. */
+function openChannels({ arena, control, plan, thread, localChannels }: ProgramActorContext) {
+  const at = (ring: 'inbox' | 'reports') => ringAddress(arena.layout, thread, ring);
+  const scheduler = findSchedulerThread(plan);
+  const wakePeer = plan.cluster ? control.wakeMailbox : () => control.wakeThread(scheduler);
+  const { inbox, reports } = localChannels?.[thread] ?? {
+    inbox: createReceiver<Assignment>(openRingReader(arena, at('inbox'), wakePeer)),
+    reports: createLongSender<WorkerMessage>(openRingWriter(arena, at('reports')), wakePeer),
   };
+  return { inbox, reports, wakePeer };
+}
+
+export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSummary> {
+  const { control, plan, thread: worker, nowMs } = actor;
+  const { inbox, reports, wakePeer } = openChannels(actor);
   /** Shared bytes that the ring has not taken yet. */
   const backlog: WorkerMessage[] = [];
   const drainBacklog = (): boolean => {
@@ -41,9 +52,8 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
     drainBacklog();
   });
   const partition = toGlobalWorker(plan, worker);
-  // A report must wake another thread, unless the scheduler runs on this worker's thread.
-  const mustWake = worker > 0 || plan.cluster !== undefined || !hasInlineScheduler(plan);
-  let clocks = 0;
+  const { addBusyMs } = openPausing(actor.arena, plan.workers);
+  let [clocks, busyMs] = [0, 0];
 
   /** Sends a message, waiting until the ring has space for it. */
   const send = (message: WorkerMessage) =>
@@ -55,12 +65,13 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
   function* steps(): Generator<Step, void> {
     for (;;) {
       let assignment: Assignment | undefined;
-      yield wait(() => (assignment = inbox.take()) !== undefined);
+      yield wait(() => (assignment = inbox.take()) !== undefined, limits.idleWaitMs);
       assert(assignment !== undefined, 'waited for an assignment');
       if (assignment.kind === 'end') return;
       control.setActivity(worker, 'pushing');
       const { clock, work, active } = assignment;
       control.noteClock(worker, clock);
+      addBusyMs(worker, busyMs);
       const slot = { clock, partition };
       const pieceTask = asPieceTask(work);
       if (pieceTask === undefined) pusher.prepare(work, slot);
@@ -81,11 +92,14 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
         yield { kind: 'pushed', clock, partition };
         pushMs += nowMs() - resumedMs;
       }
-      for (const shared of pusher.takeShared()) yield send(shared);
+      const shared = pusher.takeShared();
+      for (const message of shared) yield send(message);
       if (fileRequest !== undefined) yield wait(() => control.filed() >= fileRequest);
       yield send({ kind: 'report', clock, partial, pushMs });
-      if (mustWake) control.wake();
+      // Without a pipeline, the scheduler has no use for a report before it has all.
+      if (control.countReport() || plan.pipeline > 0 || shared.length > 0) wakePeer();
       clocks = clock + 1;
+      busyMs = active === undefined ? pushMs : 0;
     }
   }
   return { steps: steps(), summary: (stopped) => ({ clocks, stopped, lags: [] }) };

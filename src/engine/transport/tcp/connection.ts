@@ -32,6 +32,9 @@ const FULL_BYTES = 256 * 1024;
 
 const empty = new Uint8Array(0);
 
+/** Its `then` queues a microtask without the AsyncResource that `queueMicrotask` creates. */
+const resolved = Promise.resolve();
+
 const isLong = (frame: Frame) => frame.payload.length >= LONG_BYTES;
 
 export class Connection {
@@ -40,7 +43,7 @@ export class Connection {
   readonly #parser: FrameParser;
   #handlers: ConnectionHandlers;
   #pending: Frame[] = [];
-  #scheduled = false;
+  #reserved: Uint8Array | undefined;
   #blocked = false;
   #over = false;
   #ending = false;
@@ -88,24 +91,27 @@ export class Connection {
     this.#parser.setPayloadLimit(limits.framePayloadBytesMax);
   }
 
-  /** Takes bytes that arrived, from a socket that does not emit them as `data`. */
-  take(chunk: Uint8Array): void {
+  /** The memory into which the socket may read next, which saves a copy. */
+  reserve(): Uint8Array {
+    return (this.#reserved = this.#parser.reserve());
+  }
+
+  /** Takes `count` bytes that have arrived at the start of `buffer`. */
+  take(buffer: Uint8Array, count = buffer.length): void {
     if (this.#over) return;
-    this.bytesReceived += chunk.length;
+    this.bytesReceived += count;
     this.#handlers.heard?.();
-    const problem = this.#parser.feed(chunk);
+    const problem =
+      buffer === this.#reserved
+        ? this.#parser.commit(count)
+        : this.#parser.feed(count < buffer.length ? buffer.subarray(0, count) : buffer);
     if (problem !== undefined) this.#finish(`invalid data received: ${problem}`);
   }
 
   write(frame: Frame): void {
     if (this.#over || this.#ending) return;
-    this.#pending.push(frame);
-    if (this.#scheduled) return;
-    this.#scheduled = true;
-    queueMicrotask(() => {
-      this.#scheduled = false;
-      this.#flush();
-    });
+    // Frames that are already pending wait for this microtask, or for the socket to drain.
+    if (this.#pending.push(frame) === 1) void resolved.then(() => this.#flush());
   }
 
   /** Closes the connection at once; `onClose` is not called. */
@@ -144,11 +150,13 @@ export class Connection {
   #flush(): void {
     const frames = this.#pending;
     let next = 0;
-    this.#socket.cork();
+    // Small frames go into one buffer anyway.
+    const corks = frames.some(isLong);
+    if (corks) this.#socket.cork();
     while (next < frames.length && !this.#blocked && !this.#over) next = this.#batch(frames, next);
     this.#pending = next === frames.length ? [] : frames.slice(next);
     if (this.#pendingTail.length > 0 && !this.#over) this.#put(this.#allocate(0));
-    this.#socket.uncork();
+    if (corks) this.#socket.uncork();
   }
 
   /** Writes one batch from index `next` on: small frames, and at most one long frame last. Returns the next index. */
@@ -163,8 +171,8 @@ export class Connection {
     }
     let at = this.#pendingTail.length;
     const buffer = this.#allocate(bytes);
-    for (const frame of frames.slice(next, long ? end - 1 : end))
-      at = writeFrame(buffer, at, frame, this.#checksums);
+    for (let i = next; i < (long ? end - 1 : end); i++)
+      at = writeFrame(buffer, at, frames[i]!, this.#checksums);
     if (long === undefined) {
       this.#put(buffer);
       return end;
@@ -177,7 +185,7 @@ export class Connection {
   /** Allocates a buffer that holds the pending tail, followed by `bytes` free bytes. */
   #allocate(bytes: number): Buffer {
     const buffer = Buffer.allocUnsafe(this.#pendingTail.length + bytes);
-    buffer.set(this.#pendingTail, 0);
+    if (this.#pendingTail.length > 0) buffer.set(this.#pendingTail, 0);
     this.#pendingTail = empty;
     return buffer;
   }

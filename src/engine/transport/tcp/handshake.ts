@@ -120,7 +120,7 @@ type DialOptions = Target & {
 export function dial(options: DialOptions, done: (result: DialResult) => void): () => void {
   const { key, self } = options;
   const localNonce = randomBytes(NONCE_BYTES);
-  const { socket, ready } = openLink(options, (bytes) => connection.take(bytes));
+  const { socket, ready } = openLink(options, (): Connection => connection);
   let over = false;
   let remoteNonce: Uint8Array | undefined;
   const settle = (result: DialResult) => {

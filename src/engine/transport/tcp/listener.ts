@@ -7,7 +7,7 @@ import type { Join } from '../rendezvous.ts';
 import { Connection } from './connection.ts';
 import { acceptHandshake, type Caller } from './handshake.ts';
 import { ThrottledLog } from './throttled-log.ts';
-import { acceptLink, formatSocketError, type Key } from './security.ts';
+import { acceptLink, acceptPlainLink, formatSocketError, type Key } from './security.ts';
 
 /** An address to listen at (port 0: any), a listening server, or its descriptor. */
 export type ListenAddress =
@@ -27,6 +27,7 @@ type PendingConnection = {
   readonly host: string;
   readonly from: string;
   readonly sinceMs: number;
+  connection?: Connection;
 };
 
 export class Listener {
@@ -119,10 +120,12 @@ export class Listener {
     this.#refusals.log(`refused a connection from ${from}: ${reason}`, `${host} ${reason}`);
   }
 
-  #onSocket(socket: Socket): void {
-    if (this.#closed) return void socket.destroy();
+  #onSocket(raw: Socket): void {
+    if (this.#closed) return void raw.destroy();
+    const { key } = this.#options;
+    const socket = key.kind === 'plain' ? acceptPlainLink(raw, () => pending.connection!) : raw;
     const host = socket.remoteAddress ?? 'somewhere';
-    const pending = {
+    const pending: PendingConnection = {
       socket,
       host,
       from: `${host}:${socket.remotePort ?? 0}`,
@@ -135,7 +138,6 @@ export class Listener {
     }
     socket.on('close', () => this.#onLeft(pending, 'it disconnected before identifying itself'));
     socket.on('error', (error) => this.#onLeft(pending, error.message));
-    const { key } = this.#options;
     if (key.kind === 'plain') return this.#startHandshake(pending, socket);
     const { socket: secure, ready } = acceptLink(socket, key.psk);
     secure.on('error', (error) => {
@@ -150,7 +152,7 @@ export class Listener {
     if (self === undefined) return this.#reject(pending, 'this host is still starting');
     const { key } = this.#options;
     acceptHandshake(
-      (handlers) => new Connection(socket, key.checksums, handlers),
+      (handlers) => (pending.connection = new Connection(socket, key.checksums, handlers)),
       { self, key },
       (result) => {
         if (!this.#pending.delete(pending)) return;

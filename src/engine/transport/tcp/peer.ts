@@ -43,6 +43,7 @@ export class Peer {
   /** Payloads of the last packets that were sent, until they are acknowledged. */
   readonly #unacknowledged: Uint8Array[] = [];
   #connections = 0;
+  #steppedAtMs = 0;
   /** True if bytes have arrived since the last tick. */
   #hasHeard = false;
   /** True once the peer's port has answered a probe: only then does a closed port mean that the peer has ended. */
@@ -86,7 +87,8 @@ export class Peer {
   }
 
   consumed(bytes: number): void {
-    this.#step({ kind: 'consumed', bytes });
+    // Mostly called during the delivery, so it need not read the clock again.
+    this.#step({ kind: 'consumed', bytes }, this.#steppedAtMs);
   }
 
   tick(): void {
@@ -163,11 +165,11 @@ export class Peer {
     return connection;
   }
 
-  #step(input: SessionInput): void {
-    for (const output of this.#session.step(input, this.#options.nowMs())) {
-      // Queued, so that packets sent during a delivery stay behind earlier packets.
-      this.#outputs.push(output);
-    }
+  #step(input: SessionInput, nowMs = this.#options.nowMs()): void {
+    this.#steppedAtMs = nowMs;
+    const outputs = this.#session.step(input, nowMs);
+    // Queued, so that packets sent during a delivery stay behind earlier packets.
+    for (let i = 0; i < outputs.length; i++) this.#outputs.push(outputs[i]!);
     if (input.kind === 'send') {
       this.#packets.packetsSent += 1;
       this.#unacknowledged.push(input.packet.payload);
@@ -192,9 +194,7 @@ export class Peer {
     // After the end of a session, payloads that the socket may not have written yet are left to the collector.
     if (acknowledged === undefined) this.#unacknowledged.length = 0;
     const open = this.#packets.packetsSent - (acknowledged ?? 0);
-    if (this.#unacknowledged.length <= open) return;
-    for (const payload of this.#unacknowledged.splice(0, this.#unacknowledged.length - open))
-      releasePayload(payload);
+    while (this.#unacknowledged.length > open) releasePayload(this.#unacknowledged.shift()!);
   }
 
   #handleOutput(output: SessionOutput): void {

@@ -4,7 +4,12 @@
 // run's id, so a reused secret gives a different key. On an unencrypted link the key, if there is one, still
 // authenticates the hosts: see handshake.ts.
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { connect as connectPlain, type Socket } from 'node:net';
+import {
+  connect as connectPlain,
+  Socket,
+  type OnReadOpts,
+  type SocketConstructorOpts,
+} from 'node:net';
 import { connect as connectSecure, createSecureContext, TLSSocket } from 'node:tls';
 import { SystemError } from '../../../base/errors.ts';
 import { isLoopback } from '../../../base/cluster-config.ts';
@@ -60,25 +65,30 @@ type PendingSocket = {
   readonly ready: 'connect' | 'secureConnect' | 'secure';
 };
 
-/** Size of the read buffer of a plain socket. */
-const READ_BYTES = 256 * 1024;
+/** The reader of a plain socket: see Connection. */
+type Reader = { reserve(): Uint8Array; take(buffer: Uint8Array, count: number): void };
+
+/** Lets a socket read into its reader's memory. The reader is created after the socket, so the first read is copied. */
+function readInPlace(getReader: () => Reader): OnReadOpts {
+  let reader: Reader | undefined;
+  return {
+    buffer: () => reader?.reserve() ?? new Uint8Array(16 * 1024),
+    callback(count, buffer) {
+      (reader ??= getReader()).take(buffer, count);
+      return true;
+    },
+  };
+}
 
 export type Target = { readonly host: string; readonly port: number; readonly key: Key };
 
 /**
- * Opens a link; the socket emits `ready` or `error`. A plain socket passes its bytes to `take`, in a reused buffer. TLS
- * sockets, like accepted ones, allocate a buffer for each read and emit it as `data`.
+ * Opens a link; the socket emits `ready` or `error`. A plain socket passes its bytes to its reader. A TLS socket
+ * allocates a buffer for each read and emits it as `data`.
  */
-export function openLink(
-  { host, port, key }: Target,
-  take: (bytes: Uint8Array) => void,
-): PendingSocket {
+export function openLink({ host, port, key }: Target, getReader: () => Reader): PendingSocket {
   if (key.kind === 'plain') {
-    const callback = (count: number, buffer: Uint8Array) => {
-      take(buffer.subarray(0, count));
-      return true;
-    };
-    const onread = { buffer: Buffer.allocUnsafeSlow(READ_BYTES), callback };
+    const onread = readInPlace(getReader);
     return { socket: connectPlain({ host, port, onread }), ready: 'connect' };
   }
   const pskCallback = () => ({ psk: key.psk, identity: IDENTITY });
@@ -88,7 +98,20 @@ export function openLink(
   return { socket, ready: 'secureConnect' };
 }
 
-/** The accepting end of a link, on a socket that was just accepted. */
+/**
+ * The accepting end of a plain link. Node's server has no `onread` option, so a new socket takes over the handle. In a
+ * runtime with other internals, this returns `raw`, which emits `data`.
+ */
+export function acceptPlainLink(raw: Socket, getReader: () => Reader): Socket {
+  const owner = raw as { _handle?: { useUserBuffer?: unknown } | null };
+  const handle = owner._handle;
+  if (handle?.useUserBuffer === undefined || 'Deno' in globalThis) return raw;
+  owner._handle = null;
+  raw.destroy();
+  return new Socket({ handle, onread: readInPlace(getReader) } as SocketConstructorOpts);
+}
+
+/** The accepting end of a TLS link, on a socket that was just accepted. */
 export function acceptLink(raw: Socket, key: Buffer): PendingSocket {
   const pskCallback = (_: unknown, identity: string) => (identity === IDENTITY ? key : null);
   const secureContext = createSecureContext(tls13);

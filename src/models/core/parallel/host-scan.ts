@@ -1,7 +1,8 @@
 // Combines per-row values of all hosts between runs, in the order of the rows. Results then have the bits that a single
 // host computes. All hosts must call these functions.
-import { collective } from '../../../base/collective.ts';
+import { collective, scatter } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
+import { splitRange } from '../../../base/ranges.ts';
 import type { World } from '../../../base/world.ts';
 
 const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
@@ -10,28 +11,66 @@ const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
 /** A message as numbers. The copy is aligned. */
 const toNumbers = (bytes: Uint8Array) => new Float64Array(new Uint8Array(bytes).buffer);
 
+function sliceShard({ size }: World, sums: Float64Array, rank: number): Uint8Array {
+  const { first, last } = splitRange(sums.length, size, rank);
+  return toBytes(sums.subarray(first, last));
+}
+
 /**
  * An exclusive scan: each host in turn adds its rows to the sums of the lower ranks. `before`: the sums that this host
  * began with. `total`: the sums after the last host.
  */
-export function scanHosts(
+export async function scanHosts(
   world: World,
   length: number,
   addRows: (sums: Float64Array) => void,
 ): Promise<Readonly<Record<'before' | 'total', Float64Array>>> {
-  return collective(world, 'scan', async (comm) => {
-    let total = new Float64Array(length);
-    let before = total;
-    for (let rank = 0; rank < world.size; rank++) {
-      const isMine = rank === world.rank;
-      if (isMine) {
-        before = total.slice();
-        addRows(total);
-      }
-      total = toNumbers((await comm.gather(isMine ? toBytes(total) : new Uint8Array(0)))[rank]!);
-    }
-    return { before, total };
+  let before = new Float64Array(length);
+  let received = before;
+  for (let from = 0; from < world.size; from++) {
+    const message = await scatter(world, from, () => {
+      before = received;
+      const sums = before.slice();
+      addRows(sums);
+      return world.threads.map((_, to) => {
+        if (from + 1 < world.size) return to === from + 1 ? toBytes(sums) : new Uint8Array(0);
+        // The last host sends each host one shard of the total, not all of it.
+        return sliceShard(world, sums, to);
+      });
+    });
+    received = toNumbers(message);
+  }
+  return { before, total: await concatHosts(world, received) };
+}
+
+/** The largest magnitude among some integers, at least 1; Infinity if one of the values is no integer. */
+export function boundIntegers(values: ArrayLike<number> = []): number {
+  let bound = 1;
+  for (let i = 0; i < values.length; i++) {
+    if (!Number.isInteger(values[i])) return Infinity;
+    bound = Math.max(bound, Math.abs(values[i]!));
+  }
+  return bound;
+}
+
+/**
+ * The total of `scanHosts`. Sums of integers are exact in any order, so all hosts add them at the same time.
+ * `integerBound`: a bound on Σ |term| of each of this host's sums; not finite unless all terms are integers.
+ */
+export async function sumHostRows(
+  world: World,
+  { length, integerBound }: Readonly<Record<'length' | 'integerBound', number>>,
+  addRows: (sums: Float64Array) => void,
+): Promise<Float64Array> {
+  const shard = await collective(world, 'row sums', async (comm) => {
+    const areExact = await comm.allGather(integerBound * world.size <= Number.MAX_SAFE_INTEGER);
+    if (!areExact.every(Boolean)) return undefined;
+    const sums = new Float64Array(length);
+    addRows(sums);
+    const terms = await comm.allToAll(world.threads.map((_, to) => sliceShard(world, sums, to)));
+    return terms.map(toNumbers).reduce((total, term) => total.map((sum, i) => sum + term[i]!));
   });
+  return shard ? concatHosts(world, shard) : (await scanHosts(world, length, addRows)).total;
 }
 
 /** Concatenates the arrays of all hosts, by rank. */

@@ -15,14 +15,23 @@ import { tensorAddress } from '../warm-start-checks.ts';
 import type { Session, TrainedModel } from '../model.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../size-estimate.ts';
 import { viewBufferF64, runLocal } from '../run.ts';
+import { withFittingThreads } from '../fit-threads.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAddress } from './rows.ts';
 import { call } from './call.ts';
 import { sumOverHosts } from './host-sums.ts';
+import { measureData, roundPartitions } from './partition-count.ts';
 
 /** f64 cells per column, as in assembly/data.ts. The last one is padding. */
 const momentCells = 4;
-/** Number of partitions. It is small for very wide data, because each partition keeps sums for all columns. */
-const partitionCounts = { narrow: 16, wide: 2, wideColumns: 4096 } as const;
+/** Each partition keeps sums for all columns. There are at least `narrow` or `wide`, and more if the entries outweigh these. */
+const partitionCounts = {
+  narrow: 16,
+  wide: 2,
+  wideColumns: 4096,
+  entriesPerColumn: 32,
+  minEntries: 2 ** 19,
+  max: 64,
+} as const;
 
 /** Rows of one kernel call. Dense rows get short calls, because V8 optimizes a kernel only between two calls. */
 const countChunkRows = ({ storage, columns }: Samples): number =>
@@ -81,14 +90,18 @@ export const columnMoments = defineProgram<null, PartitionWork, ThreadState>({
   },
 });
 
-const choosePartitions = (columns: number, threads: number): number =>
-  Math.max(partitionCounts[columns >= partitionCounts.wideColumns ? 'wide' : 'narrow'], threads);
+function choosePartitions(data: Samples): number {
+  const { entries, columns } = measureData(data);
+  const { narrow, wide, wideColumns, entriesPerColumn, minEntries, max } = partitionCounts;
+  const affordable = entries / Math.max(minEntries, entriesPerColumn * columns);
+  return roundPartitions(Math.min(max, affordable), columns >= wideColumns ? wide : narrow);
+}
 
 /** Bytes that `computeMoments` allocates. */
 export const momentBytes = (sizes: SizeEstimate): number =>
   estimateBufferBytes(columnMoments, sizes, {
     options: null,
-    partitions: choosePartitions(sizes.data.columns, sizes.threads),
+    partitions: choosePartitions(sizes.data),
   });
 
 export type ColumnMoments = {
@@ -100,11 +113,11 @@ export type ColumnMoments = {
 
 /** The moments of `data`, the same on every host. */
 export async function computeMoments(session: Session, data: Samples): Promise<ColumnMoments> {
-  const { host, world } = session;
-  const partitions = choosePartitions(data.columns, host.threads);
+  const { world } = session;
+  const partitions = choosePartitions(data);
   // In a collective, so that a failure on one host is a failure on all.
   const run = await collective(world, 'moments', () =>
-    runLocal(session, columnMoments, { data, options: null, partitions }),
+    withFittingThreads(runLocal)(session, columnMoments, { data, options: null, partitions }),
   );
   const cells = viewBufferF64(session, run, 'moments').subarray(0, data.columns * momentCells);
   await sumOverHosts(session, data, cells);

@@ -7,8 +7,9 @@
 //
 // Block (a, b) of a G × G grid has the number a·G + b. Stratum t is the blocks (a, (a + t) mod G): no two share a row
 // part or a column part, so they may be updated at the same time, in any order, by any workers, with the same result.
+import { hostPartitions, workerPartitions } from '../../../base/assignment.ts';
 import { upTo } from '../../../base/lists.ts';
-import { splitRange, type Range } from '../../../base/ranges.ts';
+import type { Range } from '../../../base/ranges.ts';
 import type { PushContext, ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import { balance, ranges } from '../../../engine/scheduler/rotation.ts';
@@ -26,9 +27,12 @@ export function assignPartitions<Phase>(
   { partitions, workers, hosts }: WorkerLayout,
   phase: Phase,
 ): readonly PartitionTask<Phase>[] {
-  const taskCount = hosts.length > 1 ? workers : Math.min(workers, partitions);
+  const tasks =
+    hosts.length > 1
+      ? listWorkerParts({ hosts, workers }, partitions)
+      : ranges(partitions, Math.min(workers, partitions));
   // `Object.assign`, because a spread of objects with many shapes is several times slower in V8.
-  return ranges(partitions, taskCount).map((range) => Object.assign({}, phase, range));
+  return tasks.map((range) => Object.assign({}, phase, range));
 }
 
 /** Runs a phase over all partitions; returns the workers' answers. */
@@ -52,13 +56,11 @@ export const rangeItems = ({ first, last }: Range): readonly number[] =>
   upTo(last - first).map((i) => first + i);
 
 /** The range of parts that a host has. It may be empty. */
-export function hostParts({ hosts, workers }: Topology, parts: number, host: number): Range {
-  const { first, last } = hosts[host]!;
-  return {
-    first: splitRange(parts, workers, first).first,
-    last: splitRange(parts, workers, last).first,
-  };
-}
+export const hostParts = ({ hosts }: Topology, parts: number, host: number): Range =>
+  hostPartitions(hosts, parts, host);
+
+const listWorkerParts = ({ hosts, workers }: Topology, parts: number): readonly Range[] =>
+  upTo(workers).map((worker) => workerPartitions(hosts, parts, worker));
 
 export const hostOfWorker = ({ hosts }: Pick<Topology, 'hosts'>, worker: number): number =>
   hosts.findIndex(({ last }) => worker < last);
@@ -68,8 +70,8 @@ export const firstWorkerOfPart = (topology: Topology, parts: number, part: numbe
   topology.hosts.find((_, host) => part < hostParts(topology, parts, host).last)!.first;
 
 /** Every part, on its host. */
-export const onParts = ({ workers }: Topology, parts: number): Assignment =>
-  ranges(parts, workers).map(rangeItems);
+export const onParts = (topology: Topology, parts: number): Assignment =>
+  listWorkerParts(topology, parts).map(rangeItems);
 
 /** Gives each worker one item: its own number. For phases that call collectives. */
 export const onWorkers = (topology: Topology): Assignment => onParts(topology, topology.workers);
@@ -114,7 +116,7 @@ export function onRound(
 ): Assignment {
   const { grid, first, last } = round;
   if (last - first > 1)
-    return ranges(grid, topology.workers).map((rows) => listRoundBlocks(rows, round));
+    return listWorkerParts(topology, grid).map((rows) => listRoundBlocks(rows, round));
   // The block of a host's first row part comes first, because its column part leaves the host.
   return onStratum(topology, { grid, t: first }, cost).map((blocks) =>
     blocks.toSorted((a, b) => a - b),

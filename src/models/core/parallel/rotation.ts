@@ -9,7 +9,8 @@
 //   worker's row parts      p          0  2  5  8      the column part leaves, while the next blocks are computed
 //                           p + 1      1  4  7 10
 //                           p + 2      3  6  9 11      the column part arrives, from the next worker's p
-import { splitRange, type Range } from '../../../base/ranges.ts';
+import { findPartitionWorker, workerPartitions } from '../../../base/assignment.ts';
+import type { Range } from '../../../base/ranges.ts';
 import type { PushContext, Setup } from '../../../engine/program/program.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
 
@@ -53,7 +54,7 @@ export function listRoundBlocks(rows: Range, { grid, first, last }: Round): read
 
 type RingMember = Pick<
   PushContext<unknown, unknown>,
-  'worker' | 'workers' | 'signal' | 'afterSignal' | 'flush'
+  'worker' | 'hosts' | 'signal' | 'afterSignal' | 'flush'
 >;
 
 /** A worker's push in a round. `process` computes a block, and queues its column part if that leaves the host. */
@@ -63,9 +64,9 @@ export function pushRound<Answer>(
   process: (block: number) => Answer,
 ): readonly Answer[] {
   const { grid } = round;
-  const rows = splitRange(grid, ctx.workers, ctx.worker);
+  const rows = workerPartitions(ctx.hosts, grid, ctx.worker);
   const previousRow = (rows.first + grid - 1) % grid;
-  const previous = ranges(grid, ctx.workers).findIndex(({ last }) => previousRow < last);
+  const previous = findPartitionWorker(ctx.hosts, grid, previousRow);
   const answers: Answer[] = [];
   const resume = (hasSignal: boolean) => {
     for (const [i, block] of blocks.slice(answers.length).entries()) {

@@ -1,6 +1,7 @@
 // Draws rows from all hosts, with probabilities proportional to a value of each row times its sample weight. The driver
 // picks positions in the partitions' cumulative values, and a task copies the rows at these positions.
 import type { Prng } from '../../../base/prng.ts';
+import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { weightsAddress } from '../../../engine/dataset/rows/row-index.ts';
 import type { Context } from '../../../engine/program/program.ts';
@@ -31,6 +32,9 @@ export function pickDraws(
     return { partition, offset, to: first + i };
   });
 }
+
+export const selectDraws = (draws: Draws, { first, last }: Range): Draws =>
+  draws.filter(({ partition }) => partition >= first && partition < last);
 
 /** Writes a partition's drawn rows to the dense matrix `into`, and sends them to the driver. */
 export function copyDrawnRows(

@@ -88,6 +88,8 @@ type Scope<Shape, Buffers> = {
 
 type Inputs<Shape, Argument, Read extends string> = {
   readonly reads?: readonly Read[];
+  /** The part of a long argument that the worker of these partitions needs. */
+  readonly narrow?: (argument: Argument, partitions: Range) => Argument;
   /** The parts of `reads` that a call must send: 0 for a buffer that is unused or unchanged. Default: all. */
   readonly extents?: (
     shape: Shape,
@@ -245,7 +247,7 @@ export class Solver<
   /** A task that gets all partitions of a worker at once, and may call collectives. Its call returns all replies. */
   workerTask<Argument = void, Reply = void, Read extends keyof Shared & string = never>(
     task: string,
-    { reads, extents }: Inputs<Shape, Argument, Read>,
+    { reads, extents, narrow }: Inputs<Shape, Argument, Read>,
     run: (
       ctx: this['Worker'] & { readonly buffers: Pick<Arrays<Shared>, Read> },
       partitions: Range,
@@ -256,7 +258,10 @@ export class Solver<
     const broadcast = this.#broadcast.bind(this);
     return function* (ctx, argument) {
       if (reads) yield* broadcast(ctx, reads, extents?.(ctx.shape, argument));
-      return (yield assignPartitions(ctx, { task, argument })) as readonly Reply[];
+      const calls = assignPartitions(ctx, { task, argument });
+      const narrowed =
+        narrow && calls.map((call) => ({ ...call, argument: narrow(argument, call) }));
+      return (yield narrowed ?? calls) as readonly Reply[];
     };
   }
 

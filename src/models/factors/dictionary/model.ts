@@ -5,7 +5,6 @@
 // The dictionary D begins with rows of the data, or in a warm start with the model's dictionary. It is updated after
 // every pass, or after batches (Mairal et al. 2010). New rows get their codes by the same lasso, by orthogonal
 // matching pursuit or by a threshold.
-import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
@@ -30,6 +29,7 @@ import { factorizeRows } from '../factorize/program.ts';
 import { computeMeanAndStdDev, warnIfScalesDiffer } from '../../core/parallel/moments.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
+import { countRowPartitions, estimateRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 50, tolerance: 1e-3 };
 
@@ -142,6 +142,7 @@ export const sparseCoding = defineModel({
   name: 'sparse-coding',
   needsOrigin: 'sparse-coding has no intercept',
   summary: 'sparse coding (dictionary learning)',
+  rebalancing: 'exact',
   formula: [
     'Σ_i w_i (½ ‖x_i − Dᵀ c_i‖² + λ Σ |c_i|)',
     '‖d_t‖ ≤ 1 for each atom; with --non-negative C, D ≥ 0; w_i: sample weight',
@@ -159,9 +160,10 @@ export const sparseCoding = defineModel({
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
   // A mini-batch is a contiguous slice of each partition.
   shuffles: (flags) => Number(flags['batch-size'] ?? 0) > 0,
+  countPartitions: countRowPartitions,
   cutBy: chooseRowPartitions,
   needs(sizeEstimate, { atoms: rank }) {
-    const partitions = defaultPartitionCount({ threads: [sizeEstimate.threads] });
+    const partitions = estimateRowPartitions(sizeEstimate);
     const options = { rank, atoms: true, coder: 'lasso', first: 0 };
     return estimateBufferBytes(factorizeRows, sizeEstimate, { options, partitions });
   },

@@ -38,6 +38,7 @@ import { findPreconditioner, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { readLabels } from '../../core/read-labels.ts';
+import { minPartitions } from '../../../base/world.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
@@ -240,6 +241,7 @@ async function findBestBlend(
 export const dml = defineModel({
   name: 'dml',
   summary: 'distance metric learning',
+  rebalancing: 'exact',
   formula: [
     '(1/|S|) Σ_S ‖L s (x − y)‖² + λ (1/|D|) Σ_D max(0, c − ‖L s (x − y)‖²)',
     'S: similar pairs, D: dissimilar pairs; s = 1, or 1/std of numeric features with --standardize',
@@ -247,6 +249,7 @@ export const dml = defineModel({
   purpose: 'patterns',
   everyday: ['rank', 'similar', 'dissimilar', 'standardize'],
   ...({ input: 'samples', whole: true } as const),
+  countPartitions: () => minPartitions,
   options,
   defaultPasses: defaultLimits.passes,
   tolerance: improvementTolerance(defaultLimits.tolerance),

@@ -10,7 +10,7 @@
 // al. 2006). Non-negative factors are extrapolated between passes: see momentum.ts.
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
-import { copyDrawnRows, pickDraws, type Draws } from '../../core/solver/draw-rows.ts';
+import { copyDrawnRows, pickDraws, selectDraws, type Draws } from '../../core/solver/draw-rows.ts';
 import type { Steps, TaskCall } from '../../core/solver/solver.ts';
 import { clear } from '../../core/solver/vectors.ts';
 import { initializeFactors, makeAtoms, createColumnUpdater } from './columns.ts';
@@ -77,7 +77,7 @@ const measureRows = solver.task(
   },
 );
 
-const drawAtoms = solver.task('draw', {}, (ctx, rows, draws: Draws) =>
+const drawAtoms = solver.task('draw', { narrow: selectDraws }, (ctx, rows, draws: Draws) =>
   copyDrawnRows(ctx, rows, { draws, values: ctx.buffers.sizes, into: ctx.buffers.drawn }),
 );
 

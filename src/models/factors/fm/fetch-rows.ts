@@ -1,6 +1,8 @@
 // Fetches the embeddings that some data needs, if the table is on disk or sharded over the hosts. The result is a model
 // with only those rows, and with the tensors `marks` and `before` that number them (assembly/linear/non-empty.ts).
 import { collective } from '../../../base/collective.ts';
+import { limits } from '../../../base/limits.ts';
+import { lowerBound } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
@@ -30,37 +32,55 @@ function* markColumns({ host }: Session, trained: TrainedModel, data: Samples, b
   }
 }
 
-/** Copies the marked rows that this host has, and returns the part of `into` that they fill. */
-function* copyMarkedRows({ host }: Session, table: Tensor, bits: Uint8Array, into: Uint8Array) {
-  const { rows, rowBytes } = tensorSize(table);
-  const { first, last } = table.own ?? { first: 0, last: rows };
-  let count = 0;
-  for (let row = first; row < last; row++) {
+function listMarked(bits: Uint8Array, count: number): Int32Array {
+  const rows = new Int32Array(count);
+  for (let row = 0, listed = 0; listed < count; row++) {
     if (bits[row >> 3] === 0) row |= 7;
-    if ((bits[row >> 3]! & (1 << (row & 7))) === 0) continue;
-    into.set(
-      readLocalRows(host.arena, table, { first: row, last: row + 1 }).bytes,
-      count * rowBytes,
-    );
-    if (++count % 64 === 0) yield;
+    else if (bits[row >> 3]! & (1 << (row & 7))) rows[listed++] = row;
   }
-  return into.subarray(0, count * rowBytes);
+  return rows;
 }
 
-/** Each host in turn receives its marked rows from their owners. */
-function exchangeRows(session: Session, table: Tensor, bits: Uint8Array, into: Uint8Array) {
+/** Copies rows that this host has. */
+function copyRows({ host, signal }: Session, table: Tensor, rows: Int32Array, into: Uint8Array) {
+  function* steps() {
+    for (const [i, row] of rows.entries()) {
+      const { bytes } = readLocalRows(host.arena, table, { first: row, last: row + 1 });
+      into.set(bytes, i * bytes.length);
+      if (i % 64 === 63) yield;
+    }
+    return into;
+  }
+  return runCooperatively(steps(), signal);
+}
+
+/** Gets ascending rows from their owners. A round is an all-to-all of requests and one of answers, of limited size. */
+function exchangeRows(session: Session, table: Tensor, rows: Int32Array, into: Uint8Array) {
+  const { rowBytes } = tensorSize(table);
+  const step = Math.ceil(limits.shuffleRoundBytes / session.world.size / rowBytes);
   return collective(session.world, 'embeddings', async (comm) => {
-    const buffer = new Uint8Array(Math.max(...(await comm.allGather(into.length))));
-    for (const [rank, wanted] of (await comm.gather(bits)).entries()) {
-      const owned = await runCooperatively(
-        copyMarkedRows(session, table, wanted, buffer),
-        session.signal,
+    const shares = (await comm.allGather(table.own!)).map(({ first, last }) => ({
+      first: lowerBound(rows, first),
+      last: lowerBound(rows, last),
+    }));
+    const longest = await comm.allGather(
+      Math.max(...shares.map(({ first, last }) => last - first)),
+    );
+    for (let done = 0; done < Math.max(...longest); done += step) {
+      const lists = shares.map(({ first, last }) =>
+        rows.subarray(first, last).slice(done, done + step),
       );
-      const parts = await comm.gather(owned, rank);
-      let offset = 0;
-      for (const part of rank === session.world.rank ? parts : []) {
-        into.set(part, offset);
-        offset += part.length;
+      const answers: Uint8Array[] = [];
+      for (const request of await comm.allToAll(
+        lists.map(({ buffer }) => new Uint8Array(buffer)),
+      )) {
+        const wanted = new Int32Array(new Uint8Array(request).buffer);
+        answers.push(
+          await copyRows(session, table, wanted, new Uint8Array(wanted.length * rowBytes)),
+        );
+      }
+      for (const [owner, answer] of (await comm.allToAll(answers)).entries()) {
+        if (answer.length > 0) into.set(answer, (shares[owner]!.first + done) * rowBytes);
       }
     }
   });
@@ -83,8 +103,7 @@ export async function fetchRows(
   const count = kernels.occurring_count(words, marks, before);
   const at = arena.allocate(count * rowBytes + 16);
   const into = arena.u8.subarray(at, at + count * rowBytes);
-  if (table.own) await exchangeRows(session, table, bits, into);
-  else await runCooperatively(copyMarkedRows(session, table, bits, into), session.signal);
+  await (table.own ? exchangeRows : copyRows)(session, table, listMarked(bits, count), into);
   const fetched: readonly Tensor[] = [
     { name: table.name, shape: table.shape.with(0, count), at },
     { name: 'marks', shape: [words], type: 'I32', at: marks },

@@ -60,6 +60,7 @@ export const fm = defineModel({
   purpose: 'column',
   everyday: ['rank', 'lambda', 'passes', 'task', 'weights'],
   input: 'samples',
+  rebalancing: 'exact',
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options: fmOptions,
   defaultPasses,

@@ -19,8 +19,8 @@ import { countOutputs } from './stored.ts';
 export const defaultPasses = 30;
 /** With fewer rows, the validation loss is too noisy to choose the number of epochs. */
 export const minFmHoldoutRows = 2000;
-/** A larger table is sharded: a replica, its pending gradients and the optimizer's state would take 1.5 GiB. */
-const maxReplicatedBytes = 2 ** 29;
+/** A host caches as many rows as fit into this beside its own. Optimizer state and pending gradients come on top. */
+const tableBudgetBytes = 2 ** 29;
 
 export const fmOptions = {
   task: choice('task type; auto: inferred from the labels', [
@@ -63,7 +63,7 @@ export const fmOptions = {
     {
       min: 1,
       max: 1e9,
-      defaultText: 'enough for the batches in flight, if the table exceeds 512 MiB',
+      defaultText: 'what fits into 512 MiB per host, and at least the batches in flight',
     },
   ),
   ...classWeightOption,
@@ -98,15 +98,28 @@ export const chooseHeldOut = ({ data, passes, validation, options }: FmRequest):
   options.heldOut ??
   ((passes ?? validation) === undefined && data.rows >= minFmHoldoutRows ? 0.1 : 0);
 
+type Execution = Readonly<Record<'hosts' | 'staleness', number>>;
+
+/**
+ * The cache rows that one mini-batch per clock needs. Besides the stale clocks: the current batch, the prefetched one, and one
+ * that is being sent. Twice that for long rows.
+ */
+export const countRowsInFlight = (
+  data: Samples,
+  options: FmOptions,
+  { hosts, staleness }: Execution,
+) => Math.ceil((2 * (staleness + 3) * countBatchEntries(data, options)) / hosts);
+
 /** Undefined if every host has the whole table. */
 export function chooseCacheRows(
   data: Samples,
   options: FmOptions,
-  { hosts, staleness }: Readonly<Record<'hosts' | 'staleness', number>>,
+  execution: Execution,
 ): number | undefined {
-  if (hosts === 1) return undefined;
-  if (data.columns * countRowBytes(data, options) <= maxReplicatedBytes) return options.cacheRows;
-  // Besides the stale clocks: the current batch, the prefetched one, and one that is being sent. Twice that for long rows.
-  const inFlight = (2 * (staleness + 3) * countBatchEntries(data, options)) / hosts;
-  return options.cacheRows ?? Math.min(data.columns, Math.ceil(inFlight));
+  if (execution.hosts === 1) return undefined;
+  const affordable = Math.floor(tableBudgetBytes / countRowBytes(data, options));
+  if (data.columns <= affordable) return options.cacheRows;
+  const spare = affordable - Math.ceil(data.columns / execution.hosts);
+  const wanted = Math.max(spare, countRowsInFlight(data, options, execution));
+  return options.cacheRows ?? Math.min(data.columns, wanted);
 }

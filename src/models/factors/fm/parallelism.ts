@@ -5,7 +5,12 @@ import { sumBy } from '../../../base/lists.ts';
 import { defaultPartitionCount, hostPartitionRange } from '../../../base/world.ts';
 import { partitionRows } from '../../core/parallel/rows.ts';
 import type { Session } from '../../core/model.ts';
-import { countUsefulWorkers, trainsSerially, type FmRequest } from './options.ts';
+import {
+  countRowsInFlight,
+  countUsefulWorkers,
+  trainsSerially,
+  type FmRequest,
+} from './options.ts';
 import { fmProgram, type FmSettings } from './program.ts';
 
 /** Bulk-synchronous results depend on the partitions, so their number is fixed. Otherwise one per worker is fastest. */
@@ -15,7 +20,7 @@ export async function chooseParallelism(
 ) {
   const [fixed, isBsp] = [defaultPartitionCount(world), policy.consistency === 'bsp'];
   if (world.size > 1) {
-    const workers = sumBy(world.threads, Number);
+    const workers = sumBy(world.shares ?? world.threads, Number);
     // A checkpoint can resume on other hosts only with the fixed number.
     const [best, other] = isBsp || keeping ? [fixed, workers] : [workers, fixed];
     // The hosts have loaded the rows of one of the two.
@@ -50,20 +55,23 @@ export async function planClocks(
   { batchSize, cacheRows }: FmSettings,
 ) {
   const { world, keeping } = session;
-  const { data, policy } = request;
+  const { data, options, policy } = request;
   const parallelism = await chooseParallelism(session, request);
   const { partitions } = parallelism;
-  // A bounded cache would have to hold the rows of all these batches.
-  const isFixed = (request.partitions ?? cacheRows) !== undefined || policy.staleness === 0;
+  const isFixed = request.partitions !== undefined || policy.staleness === 0;
   if (world.size === 1 || isFixed) return { ...parallelism, batchSize };
-  // A checkpoint fixes the number of partitions.
-  const room = keeping
-    ? partitions / sumBy(world.threads, Number)
-    : limits.partitionsMax / partitions;
-  const most = Math.min(maxBatchesPerClock, data.rows / batchSize / minExchanges, room);
+  // A checkpoint or a paused run fixes the number of partitions.
+  const isPinned = keeping !== undefined || (world.shares && world.partitions) !== undefined;
+  const perWorker = partitions / sumBy(world.threads, Number);
+  const room = isPinned ? perWorker : limits.partitionsMax / partitions;
+  const inFlight = countRowsInFlight(data, options, { hosts: world.size, ...policy });
+  const cached =
+    cacheRows === undefined || cacheRows >= data.columns ? Infinity : cacheRows / inFlight;
+  const most = Math.min(maxBatchesPerClock, data.rows / batchSize / minExchanges, room, cached);
   const batches = Math.max(1, Math.floor(most));
+  const factor = world.shares ? Math.max(1, Math.round(batches / perWorker)) : batches;
   return {
-    partitions: keeping ? partitions : batches * partitions,
+    partitions: isPinned ? partitions : factor * partitions,
     batchSize: batches * batchSize,
   };
 }

@@ -48,6 +48,7 @@ export const fmProgram = defineSamples({
         columns: uniform.length,
         access: 'rows',
         optimizer: adagrad(learningRate),
+        encoding: 'bf16',
         initial: { uniform },
         ...(cacheRows !== undefined && { cacheRows }),
       },

@@ -11,6 +11,7 @@ import type { Dataset, Ratings } from '../../../engine/dataset/dataset.ts';
 import { align, readAddress, readInteger } from '../../../engine/memory/address.ts';
 import type { Context, Setup } from '../../../engine/program/program.ts';
 import type { ArrayStore } from './array-store.ts';
+import { countGridPartitions } from '../../core/parallel/partition-count.ts';
 
 /** One side of a trained model for a warm start: addresses in the host's memory. */
 export type WarmStartSide = {
@@ -89,18 +90,18 @@ export type MfShape = {
   readonly rowBytes: number;
 };
 
-/**
- * The shape of the grid. G depends only on the data, so the result is the same for any number of workers.
- * With G = 8, a block's items fit into the cache up to tens of millions of ratings. More ratings or items raise G.
- */
+/** The smallest G whose blocks fit into the cache. It is also the G of checkpoints that do not state theirs. */
+export function countCacheBlocks(ratings: number): number {
+  let grid = 8;
+  while (ratings / grid > 4e6 && grid < 64) grid *= 2;
+  return grid;
+}
+
+/** The shape of the grid. G depends only on the data, so the result is the same for any number of workers. */
 export function mfShape(setup: SizeInputs): MfShape {
   const { count, items } = getRatings(setup);
   const { blocks, rank, bias } = setup.options;
-  let grid = blocks;
-  if (grid === 0) {
-    grid = 8;
-    while (count / grid > 4e6 && grid < 64) grid *= 2;
-  }
+  let grid = blocks || Math.max(countCacheBlocks(count), countGridPartitions({ entries: count }));
   while (items / grid > maxPartItems / 2) grid *= 2;
   const skip = bias ? 2 : 0;
   const lanes = rank + skip;

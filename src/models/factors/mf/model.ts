@@ -52,7 +52,7 @@ import { evaluateRanking } from './evaluate-ranking.ts';
 import { rankingTopK, rankCells, rankingMetrics } from './ranking.ts';
 import { findSimilarItems, listRatedUsers, recommend } from './recommend.ts';
 import { mfRows } from './rows/program.ts';
-import { mfSgd } from './sgd.ts';
+import { findSavedGrid, mfSgd } from './sgd.ts';
 
 /** Warns if all ratings are equal: there is no negative feedback, and all predictions would be this number. */
 function warnIfRatingsEqual(
@@ -112,7 +112,8 @@ function createBaseFacts(
 
 async function trainBatch(session: Session, request: MfRequest) {
   const { data, test, seed, audit, from } = request;
-  const config = resolveSolverConfig(request);
+  const blocks = request.options.blocks || (await findSavedGrid(session, data.count));
+  const config = resolveSolverConfig({ ...request, options: { ...request.options, blocks } });
   const { solver, options: baseOptions } = config;
   if (from === undefined) warnIfRatingsEqual(session, data, baseOptions.implicit);
   warnIfRatingsRounded(session, data);
@@ -268,6 +269,7 @@ export const mf = defineModel({
   mustNotSpill: () => undefined,
   cutBy: chooseMfPartitions,
   needs: estimateMfMemory,
+  consumesData: true,
   spreads: () => true,
   writes: estimateMfDiskBytes,
   train,

@@ -45,6 +45,7 @@ import {
   openGridBlock,
   maxPartItems,
   countBlockRatings,
+  countCacheBlocks,
   countChunks,
   getRatings,
   ratingSteps,
@@ -67,6 +68,7 @@ import { inboxPieces } from './redistribute.ts';
 import type { MfContext, MfState } from './context.ts';
 import { writePopularItems, rankGridPart, sumRankingMetrics } from './rank-phases.ts';
 import { rankerBytes, rankingTopK } from './ranking.ts';
+import type { Session } from '../../core/model.ts';
 import { call } from '../../core/parallel/call.ts';
 import {
   getPartIds,
@@ -76,6 +78,7 @@ import {
   describeCheckpointRows,
   sidePieces,
 } from './shards.ts';
+import { collective } from '../../../base/collective.ts';
 
 /** Computes mean, standard deviation and step of the ratings. */
 function computeRatingScale(ctx: Scheduler<MfOptions>): void {
@@ -129,7 +132,7 @@ function computeRates(ctx: MfContext, side: Side, part: number): void {
 }
 
 /** `tried`: number of learning rates that have diverged. `weight`: w, the weight of the prior. */
-type State = { tried: number; pass: number; weight: number };
+type State = { grid?: number; tried: number; pass: number; weight: number };
 
 const currentLearningRate = (
   { learningRate }: MfOptions,
@@ -257,7 +260,7 @@ function* trainPasses(ctx: Scheduler<MfOptions>, costs: Costs): PhaseSteps<void>
   yield* walkPasses(ctx, {
     *begin(): PhaseSteps<State> {
       yield* initializeRows(ctx);
-      return { tried: 0, pass: 0, weight: 1 };
+      return { grid: shape.grid, tried: 0, pass: 0, weight: 1 };
     },
     *pass(state: State) {
       const loss = yield* runStrata(ctx, costs, state);
@@ -315,6 +318,14 @@ function* steps(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
   yield* trainPasses(ctx, costs);
   yield* learnGridChoices(ctx);
   yield* finish(ctx, costs);
+}
+
+/** The grid size of the checkpoint that training resumes from; 0 without one. */
+export async function findSavedGrid({ keeping, world }: Session, ratings: number): Promise<number> {
+  if (keeping?.next?.program !== mfSgd.name) return 0;
+  // Only rank 0 has the state.
+  const grid = (keeping.next.kept.state as State | null)?.grid ?? countCacheBlocks(ratings);
+  return (await collective(world, 'grid', (comm) => comm.allGather(grid)))[0]!;
 }
 
 export const mfSgd = defineProgram({

@@ -33,6 +33,7 @@ import { factorizeRows } from '../factorize/program.ts';
 import { summarizeParts, computePartShares, listParts } from './parts.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 500, tolerance: 1e-5 };
 /**
@@ -213,6 +214,7 @@ export const nmf = defineModel({
   name: 'nmf',
   needsOrigin: 'nmf has no intercept',
   summary: 'non-negative matrix factorization',
+  rebalancing: 'exact',
   formula: [
     'D(X, Y) + λ (α (Σ w + Σ h) + (1 − α)/2 (‖W‖² + ‖H‖²))',
     'Y = W H; W, H ≥ 0; D = ½ ‖X − Y‖², or with --loss kullback-leibler Σ x log(x / y) − x + y',
@@ -229,6 +231,7 @@ export const nmf = defineModel({
     solver: loss === 'kullback-leibler' && 'with --loss kullback-leibler',
   }),
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
+  countPartitions: countRowPartitions,
   cutBy: chooseFactorPartitions,
   needs(sizeEstimate, { rank, loss, solver, start }) {
     const partitions = estimatePartitions(sizeEstimate);

@@ -42,6 +42,7 @@ import {
 import { createWhitenFacts, computeWhiteningFactors, type WhitenFacts } from './whiten.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
@@ -230,6 +231,7 @@ async function sumSquaredDeviations(
 export const pca = defineModel({
   name: 'pca',
   summary: 'principal component analysis',
+  rebalancing: 'exact',
   formula: [
     '(1/n) Σ_i w_i ‖y_i − V Vᵀ y_i‖²',
     'y = s (x − mean), VᵀV = 1; s = 1, or 1/std of numeric features with --standardize',
@@ -248,6 +250,7 @@ export const pca = defineModel({
   mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
   startsAnew: ({ components = 1 }) =>
     components < 1 ? 'the number of --components depends on the data' : undefined,
+  countPartitions: countRowPartitions,
   cutBy: chooseFactorPartitions,
   needs(sizeEstimate, { components: requested = defaultComponents }) {
     const components =

@@ -58,6 +58,7 @@ import { warnOfCopiesInFolds } from '../../core/duplicate-rows.ts';
 import { planFolds } from '../../core/inner-splits.ts';
 import { chooseMethod } from '../solvers/choose.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultTolerance = 1e-6;
 /** Maximum number of block solves per λ. */
@@ -387,7 +388,9 @@ const commonDefinition = {
   ...linearRegressionBase,
   needs: estimateBytes,
   mustNotSpill,
+  countPartitions: countRowPartitions,
   cutBy: choosePartitions,
+  rebalancing: 'rounded' as const,
   writes: estimateColumnFileBytes,
   formula: [
     '1/(2n) ‖y − Xβ − b‖² + λ (α ‖β‖₁ + (1 − α)/2 ‖β‖²)',

@@ -32,6 +32,7 @@ import {
 } from '../solvers/solve.ts';
 import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 type Values = OptionValues<typeof logisticOptions>;
 type Request = TrainRequest<Samples, Values>;
@@ -179,6 +180,7 @@ export const logistic = defineModel({
   purpose: 'column',
   everyday: ['standardize', 'classWeight', 'weights', 'lambda', 'l1Ratio'],
   input: 'samples',
+  rebalancing: 'exact',
   weighsWords: true,
   defaultPasses,
   tolerance: dualityGapTolerance(defaultTolerance),
@@ -195,6 +197,7 @@ export const logistic = defineModel({
   needs: (estimate, options) =>
     estimateLinearBytes(estimate, { loss, alpha: options.l1Ratio }, options),
   spreads: canShardVectors,
+  countPartitions: countRowPartitions,
   cutBy: (data, { l1Ratio, updates }, hosts) =>
     updates === 'joint' ? chooseLinearPartitions(data, { loss, alpha: l1Ratio }, hosts) : undefined,
   state: checkLogisticState,

@@ -43,6 +43,7 @@ import type { Objective } from '../solvers/choose.ts';
 import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes, solveLinear, splitWeights } from '../solvers/solve.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 type RawRequest = TrainRequest<Samples, OptionValues<typeof mlrOptions>>;
 type Values = OptionValues<typeof mlrOptions> & { readonly lambda: number };
@@ -219,6 +220,7 @@ export const mlr = defineModel({
   purpose: 'column',
   everyday: ['standardize', 'classWeight', 'weights', 'lambda'],
   input: 'samples',
+  rebalancing: 'exact',
   weighsWords: true,
   defaultPasses: `batch ${batchPasses}, sgd ${sgdPasses}`,
   tolerance: dualityGapTolerance(defaultTolerance),
@@ -228,6 +230,7 @@ export const mlr = defineModel({
     const reason = 'without --solver sgd';
     return { learningRate: reason, batchSize: reason, consistency: reason, staleness: reason };
   },
+  countPartitions: (size, { solver }) => (solver === 'sgd' ? undefined : countRowPartitions(size)),
   cutBy: (data, { solver, method }, hosts) =>
     solver === 'batch' && method === 'auto'
       ? chooseLinearPartitions(data, describeObjective(data, method), hosts)

@@ -18,6 +18,8 @@ import {
 } from './column-file.ts';
 import { call } from '../../core/parallel/call.ts';
 import type { RowReader } from '../../../engine/dataset/rows/blocks.ts';
+import { roundPartitions } from '../../core/parallel/partition-count.ts';
+import { minPartitions } from '../../../base/world.ts';
 
 type ColumnContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll'>;
 
@@ -47,10 +49,13 @@ export function chooseColumnPartitions(
   const entries = (storage === 'csr' ? nonzeros : rows * columns) / Math.max(1, columns);
   const maxUseful = Math.min(entries / 4, rows / 256, limits.partitionsMax);
   const forParallelism = Math.min(entries / 32, rows / 4096, 64);
-  return Math.max(
-    1,
-    Math.floor(Math.min(maxUseful, Math.max(4, forParallelism, rows / maxPartitionRows))),
+  const count = Math.floor(
+    Math.min(maxUseful, Math.max(4, forParallelism, rows / maxPartitionRows)),
   );
+  // Many are rounded to the nearest power of 2: 16 threads take as long for 17 partitions as for 32.
+  return count > minPartitions
+    ? roundPartitions(Math.SQRT2 * count, minPartitions)
+    : Math.max(1, count);
 }
 
 /** Consecutive chunks of rows: the row count, the index of the first row, and the address of its row index entry. */

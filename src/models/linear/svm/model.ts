@@ -34,6 +34,7 @@ import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { countOutputs } from '../solvers/problem.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { scoreStride } from './scores.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 type Request = TrainRequest<Samples, OptionValues<typeof svmOptions>>;
 
@@ -138,6 +139,7 @@ export const svm = defineModel({
   purpose: 'column',
   everyday: ['kernel', 'standardize', 'classWeight', 'weights', 'lambda', 'calibrationFolds'],
   input: 'samples',
+  rebalancing: 'exact',
   defaultPasses,
   tolerance: {
     ...dualityGapTolerance(defaultTolerance),
@@ -148,6 +150,7 @@ export const svm = defineModel({
     const reason = kernel === 'linear' && 'without --kernel rbf';
     return { ...lockStepOnly, landmarks: reason, gamma: reason };
   },
+  countPartitions: countRowPartitions,
   cutBy: (data, options, hosts) =>
     options.kernel === 'linear'
       ? chooseLinearPartitions(data, describeObjective(options), hosts)

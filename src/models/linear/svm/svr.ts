@@ -28,6 +28,7 @@ import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
 import type { Loss } from '../solvers/problem.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 type Request = TrainRequest<Samples, OptionValues<typeof svrOptions>>;
 
@@ -95,6 +96,7 @@ export const svr = defineModel({
   ...linearRegressionBase,
   name: 'svr',
   summary: 'support vector regression',
+  rebalancing: 'exact',
   formula: [
     '(1/n) Σ_i c_i max(0, |y_i − z_i| − ε)² + λ/2 ‖w‖²',
     'z = w·x + b, b is not regularized; c_i: sample weight',
@@ -105,6 +107,7 @@ export const svr = defineModel({
   tolerance: dualityGapTolerance(defaultTolerance),
   options: svrOptions,
   unused: () => lockStepOnly,
+  countPartitions: countRowPartitions,
   cutBy: (data, options, hosts) =>
     chooseLinearPartitions(data, { loss: describeLoss(options), alpha: 0 }, hosts),
   mustNotSpill({ weights, interval }) {

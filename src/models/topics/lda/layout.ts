@@ -56,9 +56,6 @@ export type LdaShape = {
   readonly tokensMax: number;
 };
 
-/** Minimum number of parts and of blocks. With more parts, each is smaller and fits a core's cache better. */
-export const minGridSize = 8;
-
 /** The data as a corpus: programs of lda get no other data. */
 export const asCorpus = (data: unknown): Corpus => data as Corpus;
 

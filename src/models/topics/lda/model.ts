@@ -35,7 +35,7 @@ import {
   type InferenceInput,
 } from '../shared/run-inference.ts';
 import { ldaState } from '../shared/stored.ts';
-import { minGridSize, resultFields, viewResults } from './layout.ts';
+import { resultFields, viewResults } from './layout.ts';
 import {
   defaultBeta,
   defaultPasses,
@@ -54,6 +54,7 @@ import {
   type TopicFacts,
 } from './saved.ts';
 import { createCountTensors } from './count-tensors.ts';
+import { countGridPartitions } from '../../core/parallel/partition-count.ts';
 
 const candidateTopicCounts = [5, 10, 15, 20, 30, 40, 60, 80, 120, 200];
 const minDocumentsPerTopic = 5;
@@ -126,7 +127,7 @@ type TopicsFit = FitResult & { readonly tensors: readonly Tensor[] };
 async function trainTopics(session: Session, request: LdaRequest): Promise<TopicsFit> {
   checkHasTokens(request);
   const { data, seed, audit } = request;
-  const { from, partitions = defaultPartitionCount(session.world, minGridSize) } = request;
+  const { from, partitions = defaultPartitionCount(session.world) } = request;
   const baseOptions = resolveLdaOptions(request, partitions, session.keeping);
   const warmStart =
     from && (await loadWarmStartTopics(session, from, { data, topics: baseOptions.topics }));
@@ -285,8 +286,9 @@ export const lda = defineModel({
   purpose: 'media',
   everyday: ['topics', 'passes', 'page'],
   input: 'corpus',
+  rebalancing: 'exact',
   cutBy: chooseCorpusPartitions,
-  partitions: minGridSize,
+  countPartitions: countGridPartitions,
   spreads: () => true,
   mustNotSpill: ({ topics }) => (topics === 'auto' ? '--topics auto keeps documents' : undefined),
   defaultPasses,

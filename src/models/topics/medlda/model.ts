@@ -15,7 +15,7 @@
 //
 // The variables λ_dt turn the hinge loss into a mixture of Gaussians (Polson and Scott 2011), so that every draw is
 // from a known distribution: program.ts, assembly/medlda.
-import { minGridSize, countLocalSizes } from '../lda/layout.ts';
+import { countLocalSizes } from '../lda/layout.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { collective } from '../../../base/collective.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
@@ -53,6 +53,7 @@ import { lockStepOnly } from '../../core/unused.ts';
 import { call } from '../../core/parallel/call.ts';
 import { takeSubset } from '../../core/subset.ts';
 import { readLabels } from '../../core/read-labels.ts';
+import { countGridPartitions } from '../../core/parallel/partition-count.ts';
 
 /** `samples`: number of averaged passes. */
 type MedldaFacts = TopicFacts & {
@@ -93,7 +94,7 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
   const warmStart =
     from && (await prepareWarmStart(session, from, { data, given: original.data, ...baseOptions }));
   const program = { ...baseOptions, sets, ...(warmStart && { from: warmStart.first }) };
-  const { partitions = defaultPartitionCount(world, minGridSize) } = request;
+  const { partitions = defaultPartitionCount(world) } = request;
   const runResult = await run(session, medldaRotation, {
     data,
     seed,
@@ -304,6 +305,7 @@ export const medlda = defineModel({
   purpose: 'media',
   everyday: ['topics', 'passes', 'page'],
   input: 'corpus',
+  rebalancing: 'exact',
   labels: 'class',
   noProbabilities: 'its class scores are not probabilities',
   defaultPasses,
@@ -321,6 +323,6 @@ export const medlda = defineModel({
   state: medldaState,
   several: true,
   cutBy: chooseCorpusPartitions,
-  partitions: minGridSize,
+  countPartitions: countGridPartitions,
   test: scoreLabels,
 });

@@ -1,17 +1,13 @@
 // Rounds in which trees may also split on category blocks (../target-encoding/blocks.ts). Such a round has wider
-// histograms, so it runs with options and buffers of its own, and costs more. While the blocks add little to the target
+// histograms, so it runs with options and a grower of its own, and costs more. While the blocks add little to the target
 // statistics, they are tried less and less often.
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import type { CategoryBlocks } from '../target-encoding/blocks.ts';
 import { createHistogramLayout } from './layout.ts';
-import {
-  growerBuffers,
-  growsLocally,
-  type BoostOptions,
-  type GroupContext,
-} from './worker-group.ts';
+import type { RoundParams } from './phases.ts';
+import type { BoostOptions, GroupContext } from './worker-group.ts';
 
 /** Adds the options that differ in a round with blocks. */
 export function addBlockOptions(
@@ -38,29 +34,16 @@ export function addBlockOptions(
 const applyBlockOptions = <Ctx extends Setup<BoostOptions>>(ctx: Ctx): Ctx =>
   Object.create(ctx, { options: { value: { ...ctx.options, ...ctx.options.withBlocks } } }) as Ctx;
 
-const listGrowerBuffers = (setup: Setup<BoostOptions>) =>
-  growerBuffers(applyBlockOptions(setup), growsLocally(setup));
-
-const prefix = 'blocks.';
-
-export const listBlockBuffers = (setup: Setup<BoostOptions>) =>
-  setup.options.withBlocks === undefined
-    ? []
-    : listGrowerBuffers(setup).map(({ name, bytes }) => ({ name: prefix + name, bytes }));
-
-/** Returns a function that gives the grower for a round. Each of the two is created when it is first needed. */
-export function createGrowerCache<Ctx extends Setup<BoostOptions> & GroupContext, Grower>(
+/** Returns a function that passes a round to the grower for its kind. Each of the two is created when first needed. */
+export function createRoundCache<Ctx extends Setup<BoostOptions>, Round extends RoundParams>(
   ctx: Ctx,
-  create: (ctx: Ctx) => Grower,
-): (round: { readonly hasBlocks?: boolean }) => Grower {
-  let [plain, wide]: (Grower | undefined)[] = [];
-  const createWide = () => {
-    const own = new Set(listGrowerBuffers(ctx).map(({ name }) => name));
-    const buffer = (name: string) => ctx.buffer(own.has(name) ? prefix + name : name);
-    return create(Object.create(applyBlockOptions(ctx), { buffer: { value: buffer } }) as Ctx);
+  create: (ctx: Ctx) => (round: Round) => void,
+): (round: Round) => void {
+  let [plain, wide]: (((round: Round) => void) | undefined)[] = [];
+  return (round) => {
+    if (round.hasBlocks === true) (wide ??= create(applyBlockOptions(ctx)))(round);
+    else (plain ??= create(ctx))(round);
   };
-  return ({ hasBlocks }) =>
-    hasBlocks === true ? (wide ??= createWide()) : (plain ??= create(ctx));
 }
 
 /** The next round with blocks. `credit` rises with each round in which they are useful, and falls with each other. */

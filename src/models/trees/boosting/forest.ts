@@ -1,9 +1,7 @@
-// The trees that boosting has grown, as the tensors of a model (../stored.ts). The worker that grows a tree writes it
+// The trees that boosting has grown, as the tensors of a model (../stored.ts). The kernel that grows a tree writes it
 // to the buffer `grown`, which has a part for each class; the schedule appends the trees of a round to the model in
 // their order.
 import type { ScheduleContext } from '../../../engine/program/program.ts';
-import { nodeFlags } from '../stored.ts';
-import type { Node } from './tree.ts';
 import type { BoostOptions, GroupContext } from './worker-group.ts';
 
 export type ForestSizes = {
@@ -31,7 +29,7 @@ export const forestBytes = ({ trees, nodes, words }: ForestSizes) => ({
 });
 
 /** The i32 indices of class k's tree in `grown`: its node count and word count, then its nodes, notes and words. */
-export function locateGrownTree(
+function locateGrownTree(
   { options: { leaves }, buffer }: Pick<GroupContext, 'options' | 'buffer'>,
   k: number,
 ) {
@@ -48,51 +46,6 @@ export function forestBuffers(options: BoostOptions) {
     { name: 'grown', bytes: options.outputs * (2 + 20 * options.leaves) * 4 },
     { name: 'results', bytes: 48 },
   ];
-}
-
-/** Writes a tree down to the nodes that have `values`, which become its leaves. */
-export function writeTree(
-  ctx: GroupContext,
-  root: Node,
-  {
-    k,
-    prior,
-    values,
-  }: { readonly k: number; readonly prior: number; readonly values: ReadonlyMap<Node, number> },
-): void {
-  const { options, arena } = ctx;
-  const { i32, f32 } = arena;
-  const { at, nodes, notes, words } = locateGrownTree(ctx, k);
-  const list = [root];
-  let used = 0;
-  for (let i = 0; i < list.length; i++) {
-    const node = list[i]!;
-    const cell = nodes + 4 * i;
-    f32[notes + 2 * i + 1] = node.sums.H;
-    const value = values.get(node);
-    if (value !== undefined) {
-      i32[cell] = -1;
-      f32[cell + 1] = value + prior;
-      i32[cell + 2] = 0;
-      i32[cell + 3] = 0;
-      f32[notes + 2 * i] = 0;
-      continue;
-    }
-    const { column, bin, missingLeft, set, gain } = node.split!;
-    i32[cell] = column;
-    if (set === undefined) f32[cell + 1] = f32[options.cuts / 4 + column * 256 + bin]!;
-    else i32[cell + 1] = used;
-    i32[cell + 2] = list.length;
-    i32[cell + 3] = (missingLeft ? nodeFlags.missingLeft : 0) | (set ? nodeFlags.category : 0);
-    f32[notes + 2 * i] = gain;
-    if (set !== undefined) {
-      i32.set(set, words + used);
-      used += 8;
-    }
-    list.push(...node.children!);
-  }
-  i32[at] = list.length;
-  i32[at + 1] = used;
 }
 
 type Ctx = Pick<ScheduleContext<BoostOptions, unknown>, 'arena' | 'options' | 'buffer' | 'share'>;

@@ -1,226 +1,142 @@
-// Grows the trees of a round, and adds the values of their leaves to the scores. Leaves are split best first; all splits
-// that are certain to be needed are made at once (tree.ts).
+// Grows the trees of a round, and adds the values of their leaves to the scores. A kernel does all the work
+// (assembly/trees/grower/run.ts); this file sets up each round, and provides the barriers and collectives.
 //
-// Every worker of the group takes these steps on its own rows, which it keeps sorted by leaf. All workers learn the same
-// splits, so they build the same trees without a schedule.
+// Several hosts reduce-scatter histograms by column, as in LightGBM's data-parallel learner: each host gets the sums
+// over all rows for its own columns, and searches them.
 import { upTo } from '../../../base/lists.ts';
+import { createPrng } from '../../../base/prng.ts';
 import type { Range } from '../../../base/ranges.ts';
-import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { orderAddress } from './fill.ts';
-import { writeTree } from './forest.ts';
-import type { GrowSteps, RoundParams } from './phases.ts';
-import { computeLeafQuantiles } from './quantiles.ts';
-import { createSplitSearch, type Search } from './search.ts';
-import type { Segment } from './segments.ts';
-import { createChildren, selectSplits, newNode, leafValue } from './tree.ts';
-import type { Node, Split } from './tree.ts';
-import { leafBounds, leafLimit, planHistograms } from './worker-group.ts';
-import type { WorkerContext } from './worker.ts';
+import type { Context, PushContext } from '../../../engine/program/program.ts';
+import { locateWorker } from '../shards.ts';
+import { createRoundCache } from './block-rounds.ts';
+import { planCapacity, planTasks, residualCells, type Capacity } from './grower-plan.ts';
+import { candidateBytes, growerBytes, initGrower, readField, writeFields } from './grower-state.ts';
+import { listHostColumns } from './layout.ts';
+import type { RoundParams } from './phases.ts';
+import type { BoostOptions, GroupContext } from './worker-group.ts';
 
-/** A growing tree: its index in the round, its root, and this worker's rows of each node, by id. */
-type Tree = { readonly k: number; readonly root: Node; readonly segments: Segment[] };
-type SplitTask = { readonly tree: Tree; readonly node: Node };
-type Growth = { readonly trees: readonly Tree[]; readonly round: RoundParams };
+/** Values that a kernel call visits. They take a few milliseconds. */
+const budget = 5_000_000;
 
-type NodeSearch = Omit<Search, 'nodes'> & { readonly nodes: readonly Node[] };
+/** What grower_run returns. */
+const requests = { done: 0, continue: 1, barrier: 2, histograms: 3, candidates: 4, residuals: 5 };
 
-export type Grower = ReturnType<typeof createGrower>;
+/** Samples a tree's columns, seeded by the tree's index, and returns them in ascending order. */
+function sampleColumns(
+  { columns, columnSample: share }: BoostOptions,
+  seed: number,
+  tree: number,
+): readonly number[] {
+  if (share === 1) return columns;
+  const prng = createPrng(seed, tree);
+  const drawn = columns.map((column) => [prng.uniform(), column] as const);
+  const count = Math.max(1, Math.round(share * columns.length));
+  const first = drawn.sort((a, b) => a[0] - b[0]).slice(0, count);
+  return first.map(([, column]) => column).sort((a, b) => a - b);
+}
 
-/** `rows`: those of this worker. */
-export function createGrower(ctx: WorkerContext, rows: Range) {
-  const budget = planHistograms(ctx);
-  return {
-    ctx,
-    rows,
-    budget,
-    /** The places in the pool of histograms that no node has. */
-    free: upTo(budget.poolSize),
-    signs: new Map(ctx.options.signs),
-    search: createSplitSearch(ctx),
-    /** Address of the categories that go left at a split. */
-    set: ctx.arena.allocate(32),
+/** Passes that refine a leaf's quantile. Three reach float32 precision, unless outliers have widened the initial range. */
+function countRefinements(
+  range: number,
+  [min, max]: readonly [least: number, most: number],
+): number {
+  const wider = range / (1024 * (max - min));
+  return 3 + (wider > 1 && wider < Infinity ? Math.ceil(Math.log2(wider) / 8) : 0);
+}
+
+type Group = Readonly<Record<'state' | 'host' | 'workers', number>>;
+
+/** Initializes a grower. Returns a function that begins the trees of some outputs. */
+function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host, workers }: Group) {
+  const { arena, kernels, options, seed } = ctx;
+  const freeBytes = arena.layout.bytes - arena.mark() - capacity.trees * capacity.treeBytes;
+  const tasks = planTasks(ctx, capacity, { workers, freeBytes });
+  initGrower(ctx, state, { ...capacity, ...tasks, host, workers });
+  const choices = readField(arena, state, 'choices') / 4;
+  const listed: (readonly number[])[] = [];
+  return ({ turn, scales, noise, offset, residuals }: RoundParams, first: number, last: number) => {
+    for (let i = 0; i < last - first; i++) {
+      const columns = sampleColumns(options, seed, turn * options.outputs + first + i);
+      if (columns !== listed[i]) arena.i32.set((listed[i] = columns), choices + i * columns.length);
+    }
+    const [min, max] = residuals ?? [0, 0];
+    writeFields(arena, state, {
+      gradientUnit: 1 / scales[0],
+      hessianUnit: 1 / scales[1],
+      noise,
+      offset,
+      minResidual: min,
+      bucketWidth: (max - min) / 255 || Number.MIN_VALUE,
+      refinements: residuals ? countRefinements(max - min, options.loss.usual!) : 0,
+      priors: turn === 0 ? ctx.buffer('prior') : 0,
+      choiceCount: listed[0]!.length,
+    });
+    kernels.grower_begin(first, last, state);
   };
 }
 
-function releaseHistogram({ free }: Grower, node: Node): void {
-  if (node.histogram >= 0) free.push(node.histogram);
-  node.histogram = -1;
-}
-
-/** Address and row stride of a column's bins. For sparse rows, first unpacks the bins of the given rows. */
-function locateBins(ctx: WorkerContext, column: number, count: number, rows: number) {
-  const { width, bins, columnBins } = ctx.options;
-  const isBlock = column >= (ctx.data as Samples).columns;
-  const sparse = isBlock ? ctx.options.blockRows : ctx.options.sparse;
-  const n = ctx.state.rows;
-  if (columnBins !== 0 && !isBlock) return { bins: columnBins + column * n, stride: 1 };
-  if (sparse === undefined) {
-    return {
-      bins: bins + Math.floor(column / width) * n * width + (column % width),
-      stride: width,
+/** Returns a function that grows some trees of a round on this thread alone, one after the other. */
+export const createLocalGrower = (context: Context<BoostOptions>) =>
+  createRoundCache(context, (ctx) => {
+    const group = { state: ctx.arena.allocate(growerBytes), host: 0, workers: 1 };
+    const begin = createTreeStarter(ctx, planCapacity(ctx.options, true), group);
+    return (round: RoundParams & Range) => {
+      for (let k = round.first; k < round.last; k++) {
+        begin(round, k, k + 1);
+        while (ctx.kernels.grower_run(0, budget, group.state) !== requests.done) ctx.poll();
+      }
     };
-  }
-  const { starts, entries, usual: zeroBins } = sparse;
-  ctx.kernels.sparse_column(count, rows, starts, entries, column, zeroBins, ctx.state.codes);
-  return { bins: ctx.state.codes, stride: 1 };
-}
+  });
 
-/** Sorts the rows of a segment by their side of a split. Returns the two sides. */
-function partitionRows(grower: Grower, { k, first, last }: Segment, split: Split): Segment[] {
-  const { ctx } = grower;
-  const [count, rows] = [last - first, orderAddress(ctx, k, first)];
-  const { bins, stride } = locateBins(ctx, split.column, count, rows);
-  if (split.set !== undefined) ctx.arena.i32.set(split.set, grower.set / 4);
-  const [missingLeft, set] = [Number(split.missingLeft), split.set === undefined ? 0 : grower.set];
-  const { spare } = ctx.state;
-  const left = ctx.kernels.boost_part(
-    count,
-    rows,
-    bins,
-    stride,
-    split.bin,
-    missingLeft,
-    set,
-    spare,
-  );
-  return [
-    { k, first, last: first + left },
-    { k, first: first + left, last },
-  ];
-}
+type WorkerContext = PushContext<BoostOptions, unknown>;
 
-/** Gives a node its children. Returns the searches for their splits. */
-function splitNode(grower: Grower, { tree: { segments }, node }: SplitTask): NodeSearch[] {
-  const { options } = grower.ctx;
-  const split = node.split!;
-  const sign = grower.signs.get(split.column) ?? 0;
-  const children = createChildren(node, { split, id: segments.length, sign }, options);
-  node.children = children;
-  segments.push(...partitionRows(grower, segments[node.id]!, split));
-  const nodes = children.filter(({ sums }) => sums.H >= 2 * options.minLeaf);
-  if (node.depth + 1 >= options.depth || nodes.length === 0) {
-    releaseHistogram(grower, node);
-    return [];
-  }
-  const fill = (child: Node, parent: number, searched: readonly Node[]): NodeSearch => {
-    child.histogram = grower.free.pop()!;
-    return { segment: segments[child.id]!, histogram: child.histogram, parent, nodes: searched };
+/** Returns a function that queues the collective of a request, if it has one. The leader contributes the host's terms. */
+function createExchange(ctx: WorkerContext, state: number, isLeader: boolean) {
+  const { arena, options, hosts } = ctx;
+  const hostCells = listHostColumns(options, hosts).map((column) => options.offsets[column]! / 8);
+  const [ranks, sparse] = [upTo(hosts.length + 1), options.sparse !== undefined];
+  const read = readField.bind(undefined, arena, state);
+  return (request: number): void => {
+    if (request === requests.histograms) {
+      const [fills, terms] = [read('fillCount'), isLeader ? read('terms') : undefined];
+      const [into, shards] = [read('reduced'), hostCells.map((cells) => fills * cells)];
+      ctx.reduceScatter({ type: 'i64', length: shards.at(-1)!, terms, into, shards, sparse });
+    } else if (request === requests.candidates) {
+      const bytes = 2 * read('fillCount') * candidateBytes;
+      ctx.allGather({ at: read('hostCandidates'), shards: ranks.map((rank) => rank * bytes) });
+    } else if (request === requests.residuals) {
+      const [into, length] = [read('residuals'), read('leafCount') * residualCells];
+      const terms = isLeader ? into : undefined;
+      ctx.allReduce({ type: 'i64', length, terms, into, sparse: true });
+    }
   };
-  // Fills only the smaller child's histogram, unless the parent's histogram was released.
-  if (node.histogram < 0) return nodes.map((child) => fill(child, -1, [child]));
-  const smaller = children[0].sums.H <= children[1].sums.H ? 0 : 1;
-  const parent = node.histogram;
-  children[1 - smaller]!.histogram = parent;
-  node.histogram = -1;
-  return [fill(children[smaller], parent, nodes)];
 }
 
-/** Splits nodes, and finds the next splits below them. */
-function* splitNodes(
-  grower: Grower,
-  tasks: readonly SplitTask[],
-  round: RoundParams,
-): GrowSteps<void> {
-  const searches = tasks.flatMap((task) => splitNode(grower, task));
-  if (searches.length === 0) return;
-  const results = yield* grower.search(round, searches);
-  searches.flatMap(({ nodes }) => nodes).forEach((node, i) => (node.split = results[i]!.split));
-  for (const child of tasks.flatMap(({ node }) => node.children!)) {
-    if (child.split === undefined) releaseHistogram(grower, child);
-  }
-}
+/** The states of the shared growers, for rounds without and with category blocks. */
+export const growerBuffer = { name: 'growers', bytes: 2 * growerBytes };
 
-/** The next splits that fit into memory: each needs one more histogram, or two if the node's histogram was released. */
-function selectFittingTasks(
-  { ctx: { options }, free, budget }: Grower,
-  next: readonly SplitTask[],
-): readonly SplitTask[] {
-  let available = Math.min(free.length, budget.parts);
-  const tasks = next.filter(({ node: { depth, histogram } }) => {
-    // Children at the maximum depth are not split, and need no histogram.
-    const need = depth + 1 >= options.depth ? 0 : histogram < 0 ? 2 : 1;
-    if (need > available) return false;
-    available -= need;
-    return true;
+/** Returns a function that grows a round's trees with all other workers, in as many stages of the push as that takes. */
+export const createSharedGrower = (context: WorkerContext) =>
+  createRoundCache(context, (ctx) => {
+    const { kernels, options } = ctx;
+    const { host, index, count } = locateWorker(ctx);
+    // On one host, only the workers with a partition get a task.
+    const workers = ctx.hosts.length > 1 ? count : Math.min(count, ctx.partitions);
+    const state = ctx.buffer(growerBuffer.name) + (options.blockRows ? growerBytes : 0);
+    const capacity = planCapacity(options, false);
+    const begin = index === 0 && createTreeStarter(ctx, capacity, { state, host, workers });
+    const exchange = createExchange(ctx, state, index === 0);
+    return function growFrom(round: RoundParams, first = 0): void {
+      const last = Math.min(options.outputs, first + capacity.trees);
+      const resume = () => {
+        let request: number;
+        while ((request = kernels.grower_run(index, budget, state)) === requests.continue)
+          ctx.poll();
+        exchange(request);
+        if (request !== requests.done) ctx.afterCollectives(resume);
+        else if (last < options.outputs) ctx.afterCollectives(() => growFrom(round, last));
+      };
+      if (begin) begin(round, first, last);
+      ctx.afterCollectives(resume);
+    };
   });
-  return tasks.slice(0, budget.poolSize);
-}
-
-function releaseAll(grower: Grower, node: Node): void {
-  releaseHistogram(grower, node);
-  node.children?.forEach((child) => releaseAll(grower, child));
-}
-
-/** Begins some trees, and finds their first splits. */
-function* beginTrees(grower: Grower, trees: Range, round: RoundParams): GrowSteps<readonly Tree[]> {
-  const { ctx, free } = grower;
-  const { first, last } = grower.rows;
-  const bounds = leafBounds(ctx.options);
-  const searches = upTo(trees.last - trees.first).map((i): Search => {
-    const [k, histogram] = [trees.first + i, free.pop()!];
-    ctx.kernels.boost_rows(first, last, orderAddress(ctx, k, first));
-    const nodes = [{ histogram, bounds, groups: undefined }];
-    return { segment: { k, first, last }, histogram, parent: -1, nodes };
-  });
-  return (yield* grower.search(round, searches)).map(({ sums, split }, i): Tree => {
-    const { segment, histogram } = searches[i]!;
-    const root = newNode({ id: 0, depth: 0, sums, bounds, groups: undefined });
-    root.split = split;
-    root.histogram = histogram;
-    return { k: segment.k, root, segments: [segment] };
-  });
-}
-
-/** Splits trees until none can be split further. */
-function* splitTrees(grower: Grower, { trees, round }: Growth): GrowSteps<void> {
-  const leaves = leafLimit(grower.ctx);
-  while (true) {
-    const next = trees.flatMap((tree) =>
-      selectSplits(tree.root, leaves).next.map((node) => ({ tree, node })),
-    );
-    if (next.length === 0) break;
-    const tasks = selectFittingTasks(grower, next);
-    if (tasks.length > 0) yield* splitNodes(grower, tasks, round);
-    // No split fits into memory, so free all histograms. Workers can refill them from the rows.
-    else for (const { root } of trees) releaseAll(grower, root);
-  }
-  for (const { root } of trees) releaseAll(grower, root);
-}
-
-/** Adds the values of a tree's leaves to the scores. The group's first worker also writes the tree. */
-function* finishTree(
-  ctx: WorkerContext,
-  { k, root, segments }: Tree,
-  round: RoundParams,
-): GrowSteps<void> {
-  const { arena, kernels, options } = ctx;
-  const { leaves } = selectSplits(root, leafLimit(ctx));
-  const rows = leaves.map(({ id }) => segments[id]!);
-  const fitted =
-    options.loss.kind === 'quantile'
-      ? yield* computeLeafQuantiles(ctx, rows, round)
-      : leaves.map((leaf) => leafValue(leaf, options.lambda));
-  const [values, scores] = [new Map<Node, number>(), ctx.buffer('scores')];
-  rows.forEach(({ first, last }, i) => {
-    const value = Math.fround(options.rate * fitted[i]!);
-    values.set(leaves[i]!, value);
-    kernels.boost_add(last - first, orderAddress(ctx, k, first), value, options.outputs, k, scores);
-  });
-  if (ctx.worker > 0) return;
-  const prior = round.turn === 0 ? arena.f32[ctx.buffer('prior') / 4 + k]! : 0;
-  writeTree(ctx, root, { k, prior, values });
-}
-
-/** Grows the trees [first, last) of a round whose gradients are computed, as many at once as the memory allows. */
-export function* growTrees(
-  grower: Grower,
-  { first, last }: Range,
-  round: RoundParams,
-): GrowSteps<void> {
-  for (let k = first; k < last; k += grower.budget.trees) {
-    const batch = { first: k, last: Math.min(last, k + grower.budget.trees) };
-    const trees = yield* beginTrees(grower, batch, round);
-    yield* splitTrees(grower, { trees, round });
-    for (const tree of trees) yield* finishTree(grower.ctx, tree, round);
-  }
-}

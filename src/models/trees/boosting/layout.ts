@@ -1,4 +1,4 @@
-// Where the columns lie in a histogram (assembly/trees/histograms.ts), and which host and worker searches them.
+// Where the columns lie in a histogram (assembly/trees/histograms.ts), and which host searches them.
 import type { Range } from '../../../base/ranges.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 
@@ -28,11 +28,10 @@ export function createHistogramLayout(
   return { offsets, offsetsAt, paddedCells: 2 ** Math.ceil(Math.log2(maxCells)) };
 }
 
-/** Some columns, with the offset and the size of their part of a histogram. */
-export type ColumnSlice = Range & Readonly<Record<'offset' | 'bytes', number>>;
+export const histogramBytes = ({ offsets }: HistogramLayout): number => offsets.at(-1)!;
 
 /** The first column that begins at `offset` or later. */
-function findColumnFrom(offsets: readonly number[], offset: number): number {
+export function findColumnFrom(offsets: readonly number[], offset: number): number {
   let [low, high] = [0, offsets.length - 1];
   while (low < high) {
     const middle = (low + high) >> 1;
@@ -42,13 +41,13 @@ function findColumnFrom(offsets: readonly number[], offset: number): number {
   return low;
 }
 
-/** The columns of some of `count` workers. Every worker gets about the same number of cells. */
-export function sliceColumns(
+/** The first column of each host, then the end. A host's share of the cells is its share of the workers. */
+export const listHostColumns = (
   { offsets }: HistogramLayout,
-  workers: Range,
-  count: number,
-): ColumnSlice {
-  const findStart = (worker: number) => findColumnFrom(offsets, (offsets.at(-1)! * worker) / count);
-  const [first, last] = [findStart(workers.first), findStart(workers.last)];
-  return { first, last, offset: offsets[first]!, bytes: offsets[last]! - offsets[first]! };
-}
+  hosts: readonly Range[],
+): number[] => [
+  0,
+  ...hosts.map(({ last }) =>
+    findColumnFrom(offsets, (offsets.at(-1)! * last) / hosts.at(-1)!.last),
+  ),
+];

@@ -30,10 +30,12 @@ import { chooseShape } from './shape.ts';
 import { createTrainer } from './trainer.ts';
 import { tunesRounds, tuneTrees } from './trials.ts';
 import { countOutputs, estimateRoundCost } from './worker-group.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 export const boosting = defineModel({
   name: 'boosting',
   summary: 'gradient-boosted trees',
+  rebalancing: 'exact',
   purpose: 'column',
   formula: [
     '(1/W) Σ_i w_i loss(y_i, s(x_i))',
@@ -89,6 +91,7 @@ export const boosting = defineModel({
     if (validation !== undefined) return '--validation keeps rows';
     return task === 'ranking' ? '--task ranking keeps rows' : undefined;
   },
+  countPartitions: countRowPartitions,
   cutBy: (data, given, hosts) =>
     preferSingleHost(
       data,
@@ -102,8 +105,8 @@ export const boosting = defineModel({
       width: chooseGroupWidth(columns),
       sparse: isMostlyZeros(estimate.data),
     });
-    // Besides the bins: scores, gradients and a row order for each output, and a row list for each thread.
-    return binned + rows * (16 * outputs + 4 * estimate.threads);
+    // Besides the bins: scores, gradients and a row order for each output, and scratch memory for partitioning.
+    return binned + rows * (16 * outputs + 5);
   },
   state: validateStoredTrees,
   // The trees of the classes alternate, so their number is fixed.

@@ -24,6 +24,3 @@ export type Phase =
   | (RoundParams & { readonly kind: 'turn'; readonly grows: boolean });
 
 export type GrowPhase = RoundParams & { readonly kind: 'grow' };
-
-/** A worker's steps in growing trees. At each `yield` it waits for its collectives and for its host's other workers. */
-export type GrowSteps<T> = Generator<void, T, void>;

@@ -7,11 +7,11 @@
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
   defineProgram,
-  type PushContext,
   type ScheduleContext,
   type Setup,
 } from '../../../engine/program/program.ts';
 import { upTo } from '../../../base/lists.ts';
+import type { Range } from '../../../base/ranges.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
@@ -21,14 +21,7 @@ import {
   type ScheduleSteps,
 } from '../../core/parallel/phases.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
-import {
-  createGrowerCache,
-  firstBlockPlan,
-  listBlockBuffers,
-  planBlockRound,
-  type BlockPlan,
-} from './block-rounds.ts';
-import { createLocalGrower, type LocalGrower, type TreesWork } from './local-grower.ts';
+import { firstBlockPlan, planBlockRound, type BlockPlan } from './block-rounds.ts';
 import {
   addTrees,
   beginForest,
@@ -37,28 +30,23 @@ import {
   forestBytes,
   type ForestSizes,
 } from './forest.ts';
-import { createGrower, growTrees, type Grower } from './grow.ts';
+import { createLocalGrower, createSharedGrower, growerBuffer } from './grow.ts';
+import { growsLocally } from './grower-plan.ts';
 import { maxLogStep } from './loss.ts';
-import {
-  type BoostOptions,
-  countGrowers,
-  growsLocally,
-  growerBuffers,
-  roundsPerBatch,
-} from './worker-group.ts';
+import { type BoostOptions, countGrowers, roundsPerBatch } from './worker-group.ts';
 import type { GrowPhase, Phase, RoundParams } from './phases.ts';
 import { describeScores, registerScores } from './scores.ts';
 import { computeHoldoutMetric, evaluateHeldRows, holdoutBuffer, stopsByMetric } from './stop-by.ts';
 import type { HeldRows, HoldoutReply, HoldoutWork } from './stop-by.ts';
-import { rowRange, runWorkerPhase, startWorker, sumCells, type WorkerState } from './worker.ts';
+import { runWorkerPhase, startWorker, sumCells } from './worker.ts';
 
 type Work =
   | PartitionTask<Phase | GrowPhase | { readonly kind: 'register' }>
-  | TreesWork
+  | (RoundParams & Range & { readonly kind: 'trees' })
   | HoldoutWork;
 type Ctx = ScheduleContext<BoostOptions, StepState<Work, HoldoutReply>> & {
   /** Set if the scheduler thread does the work itself. On small tables the work is cheaper than a message. */
-  readonly inline?: LocalGrower;
+  readonly inline?: { run(phase: Phase): void; grow(trees: RoundParams & Range): void };
 };
 type Steps<T> = ScheduleSteps<Work, HoldoutReply, T>;
 
@@ -270,6 +258,14 @@ function finish(ctx: Ctx, { best, turn, offset, objective }: State): void {
   ctx.share('results', 0, 48);
 }
 
+function createInlineWorker(ctx: Ctx): Ctx['inline'] {
+  const worker = { ...ctx, state: startWorker(ctx), share: () => {} };
+  return {
+    run: (phase) => runWorkerPhase(worker, phase, { first: 0, last: ctx.partitions }),
+    grow: createLocalGrower(ctx),
+  };
+}
+
 /** Picks the context for each round. With one worker, the scheduler thread computes most rounds itself. */
 function createContextPicker(ctx: Ctx): (round: number) => Ctx {
   const batchRounds = roundsPerBatch(ctx);
@@ -277,9 +273,7 @@ function createContextPicker(ctx: Ctx): (round: number) => Ctx {
   return (round) => {
     if (round % batchRounds === 0) return ctx;
     // Inherits from the context instead of copying it: a copy would freeze `clock` at its current value.
-    inlineCtx ??= Object.create(ctx, {
-      inline: { value: createLocalGrower(ctx, { worker: 0, state: startWorker(ctx) }) },
-    }) as Ctx;
+    inlineCtx ??= Object.create(ctx, { inline: { value: createInlineWorker(ctx) } }) as Ctx;
     return inlineCtx;
   };
 }
@@ -294,27 +288,12 @@ function buffers(setup: Setup<BoostOptions>) {
     { name: 'gradients', bytes: 2 * scores },
     { name: 'order', bytes: scores },
     { name: 'prior', bytes: options.outputs * 4 },
-    ...growerBuffers(setup),
-    ...listBlockBuffers(setup),
+    growerBuffer,
     { name: 'sums', bytes: partitions * cells },
     { name: 'total', bytes: cells },
     ...forestBuffers(options),
     holdoutBuffer(setup),
   ];
-}
-
-type GrowerCache = ((round: RoundParams) => Grower) | undefined;
-type GrowerContext = PushContext<BoostOptions, WorkerState & { getGrower: GrowerCache }>;
-
-/** Grows a round's trees together with the other workers, in as many stages of this push as that takes. */
-function growTogether(ctx: GrowerContext, work: PartitionTask<RoundParams>): void {
-  ctx.state.getGrower ??= createGrowerCache(ctx, (own) => createGrower(own, rowRange(ctx, work)));
-  const grower = ctx.state.getGrower(work);
-  const steps = growTrees(grower, { first: 0, last: ctx.options.outputs }, work);
-  const resume = () => {
-    if (steps.next().done !== true) ctx.afterCollectives(resume);
-  };
-  resume();
 }
 
 export const boostGrow = defineProgram({
@@ -323,23 +302,19 @@ export const boostGrow = defineProgram({
   tables: () => [],
   buffers,
   pieces: ({ partitions }) => ({ scores: partitions }),
-  start(ctx) {
-    const state = startWorker(ctx);
-    const isGrower = growsLocally(ctx) && ctx.worker < countGrowers(ctx);
-    const localGrower = isGrower
-      ? createLocalGrower(ctx, { worker: ctx.worker, state })
-      : undefined;
-    const getGrower = undefined as GrowerCache;
-    return { ...state, localGrower, getGrower, held: new Map() as HeldRows };
-  },
+  start: (ctx) => ({
+    ...startWorker(ctx),
+    growAlone: createLocalGrower(ctx),
+    growTogether: undefined as ReturnType<typeof createSharedGrower> | undefined,
+    held: new Map() as HeldRows,
+  }),
   push(ctx, work: Work): HoldoutReply {
     if (work.kind === 'holdout') return evaluateHeldRows(ctx, work);
-    if (work.kind === 'trees') ctx.state.localGrower!.grow(work);
+    if (work.kind === 'trees') ctx.state.growAlone(work);
     else if (work.kind === 'register') registerScores(ctx, work);
-    else if (work.kind === 'grow') growTogether(ctx, work);
-    else {
-      runWorkerPhase(ctx, work, work);
-      if (work.kind === 'turn' && work.grows) growTogether(ctx, work);
+    else if (work.kind !== 'grow') runWorkerPhase(ctx, work, work);
+    if (work.kind === 'grow' || (work.kind === 'turn' && work.grows)) {
+      (ctx.state.growTogether ??= createSharedGrower(ctx))(work);
     }
     return undefined;
   },

@@ -1,6 +1,7 @@
 // The scores of the rows as sharded state, with a piece for each partition. They leave their host only for a checkpoint.
+import { findPartitionWorker } from '../../../base/assignment.ts';
 import { upTo } from '../../../base/lists.ts';
-import { findPartIndex, type Range } from '../../../base/ranges.ts';
+import type { Range } from '../../../base/ranges.ts';
 import type { ShardedState } from '../../../engine/program/pass-state.ts';
 import type { Context, Setup } from '../../../engine/program/program.ts';
 import type { BoostOptions } from './worker-group.ts';
@@ -21,8 +22,8 @@ export function registerScores(ctx: Context<BoostOptions>, { first, last }: Rang
 export const describeScores = ({
   options,
   partitions,
-  workers,
+  hosts,
 }: Setup<BoostOptions>): ShardedState => ({
   sizes: { scores: upTo(partitions).map((partition) => countPieceBytes(options, partition)) },
-  home: (partition) => findPartIndex(partitions, workers, partition),
+  home: (partition) => findPartitionWorker(hosts, partitions, partition),
 });

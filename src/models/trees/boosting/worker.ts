@@ -7,7 +7,6 @@ import type { Context, PushContext } from '../../../engine/program/program.ts';
 import { partitionGroups, rankBytes } from '../groups.ts';
 import { lossCode } from './loss.ts';
 import { align } from '../../../engine/memory/address.ts';
-import { allocateCleared } from '../../../engine/memory/arena.ts';
 import { call } from '../../core/parallel/call.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { Phase, RoundParams } from './phases.ts';
@@ -16,33 +15,23 @@ import { encodeHoldout } from '../../core/inner-splits.ts';
 
 export type WorkerState = ReturnType<typeof startWorker>;
 
-export type WorkerContext = GroupContext &
-  Pick<
-    PushContext<BoostOptions, WorkerState>,
-    'state' | 'worker' | 'poll' | 'share' | 'allReduce' | 'reduceScatter' | 'allGather'
-  >;
-type Ctx = WorkerContext;
+type Ctx = GroupContext & Pick<PushContext<BoostOptions, WorkerState>, 'state' | 'poll' | 'share'>;
 
 /** Number of f64 sums per partition: class weights in the `sumPriors` phase, losses and weights in other phases. */
 export const sumCells = ({ classes }: Samples): number => align(Math.max(classes.length, 4), 8);
 
 /** Bytes of work memory for boost_gradients and boost_fill. */
-const workBytes = 36 * 1024;
+export const workBytes = 36 * 1024;
 
 export function startWorker({ arena, data, options, seed }: Context<BoostOptions>) {
   const rows = countLocalRows(data as Samples);
-  const paddedBytes = (data as Samples).columns * options.paddedCells * 8;
   const ranks = options.groups === undefined ? 0 : rankBytes(options.groups);
   return {
     /** Number of rows on this host. */
     rows,
     /** The seed and the held-out rows, as kernels take them. */
     draws: encodeHoldout(options, seed, (data as Samples).first),
-    spare: arena.allocate(Math.max(rows * 4 + 64, ranks, workBytes)),
-    /** For sparse rows: address of a buffer for one column's bins, indexed by row. */
-    codes: (options.sparse ?? options.withBlocks) === undefined ? 0 : arena.allocate(rows + 16),
-    /** For dense rows: address of the padded histogram in which they are added up. It is zero between two fills. */
-    padded: options.sparse === undefined ? allocateCleared(arena, paddedBytes) : 0,
+    spare: arena.allocate(Math.max(ranks, workBytes)),
   };
 }
 

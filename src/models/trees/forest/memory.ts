@@ -1,6 +1,6 @@
 // Memory of a forest. Tree sizes are not known in advance, and the worst case is often a hundred times the actual
-// size. So a worker grows trees in a buffer that doubles when it is full, and the whole forest gets the rest of the
-// host's memory.
+// size. So the forest gets up to half of the host's free memory, whatever the number of threads. As many threads grow
+// trees as fit into the rest, each in a buffer that doubles when it is full.
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -21,6 +21,8 @@ export const countItems = ({ nodes, words }: TreeSize, part: TreePart) =>
 export type ForestBudget = {
   /** Bytes for the whole forest. Every host holds a full copy. */
   readonly forest: number;
+  /** Number of trees that it is for. Trials have fewer. */
+  readonly trees: number;
   /** For each host, the number of threads that grow trees. */
   readonly growers: readonly number[];
 };
@@ -52,38 +54,51 @@ function countMaxGrowers({ host, countFreeBytes }: Session, data: Samples): numb
 /** Bytes that the out-of-bag scores take after the training. */
 const outOfBagBytes = ({ rows, classes }: Samples): number => rows * (8 * classes.length + 24);
 
+export const countTreeBytes = ({ nodes, words }: TreeSize): number =>
+  nodes * (itemBytes.nodes + itemBytes.notes) + words * itemBytes.words;
+
+/** A forest is grown in at least this many phases, because training can stop early only between phases. */
+export const phasesMin = 8;
+
+/** The number of trees, and their worst-case size together. */
+type ForestLimit = TreeSize & { readonly trees: number };
+
 /** Divides `left` bytes of a host between the forest and the threads that grow trees. */
-export function divideMemory(left: number, data: Samples, trees: number, threads: number) {
-  const free = Math.max(0, left - trees * bagBytes(data.rows) - outOfBagBytes(data));
-  const growers = Math.floor(free / 2 / growerBytes(data));
-  const used = Math.max(1, Math.min(threads, growers));
-  return { growers: used, forest: Math.max(0, (free - used * growerBytes(data)) / 2) };
+export function divideMemory(left: number, data: Samples, limit: ForestLimit, threads: number) {
+  const free = Math.max(0, left - limit.trees * bagBytes(data.rows) - outOfBagBytes(data));
+  const forest = Math.max(0, (free - growerBytes(data)) / 2);
+  const used = Math.min(forest, countTreeBytes(limit));
+  // The threads' buffers hold the trees of a phase, rounded up to a whole tree each.
+  const growers = (free - used - used / phasesMin) / (growerBytes(data) + used / limit.trees);
+  return { growers: Math.max(1, Math.min(threads, Math.floor(growers))), forest };
 }
 
 export async function agreeOnBudget(
   session: Session,
   data: Samples,
-  trees: number,
+  limit: ForestLimit,
 ): Promise<ForestBudget> {
   const [{ arena }, threads] = [session.host, countMaxGrowers(session, data)];
-  const localBudget = divideMemory(arena.layout.bytes - arena.mark(), data, trees, threads);
+  const localBudget = divideMemory(arena.layout.bytes - arena.mark(), data, limit, threads);
   const all = await collective(session.world, 'forest', (comm) => comm.allGather(localBudget));
   return {
     forest: Math.min(...all.map(({ forest }) => forest)),
+    trees: limit.trees,
     growers: all.map(({ growers }) => growers),
   };
 }
 
 /** Numbers of nodes and words that fit into `bytes`, in the same ratio as in the worst-case `tree`; at most `maxSize`. */
 export function fitForestSize(bytes: number, tree: TreeSize, maxSize: TreeSize): TreeSize {
-  const treeBytes = tree.nodes * (itemBytes.nodes + itemBytes.notes) + tree.words * itemBytes.words;
+  const treeBytes = countTreeBytes(tree);
   return {
     nodes: Math.floor(Math.min(maxSize.nodes, (bytes / treeBytes) * tree.nodes)),
     words: Math.floor(Math.min(maxSize.words, (bytes / treeBytes) * tree.words)),
   };
 }
 
-const initialCapacity: TreeSize = { nodes: 16_384, words: 32_768 };
+/** Added to a buffer's expected contents. */
+const headroom: TreeSize = { nodes: 16_384, words: 32_768 };
 /** Minimum work per call of forest_grow, in cells. The buffer grows first if that much output might not fit. */
 const cellsMin = 4096;
 
@@ -101,7 +116,11 @@ function safeCellBudget(left: TreeSize, tree: TreeSize, classes: number): number
 export type TreeBuffer = ReturnType<typeof createTreeBuffer>;
 
 /** A growable buffer in which a worker stores its trees back to back. `tree`: the worst-case size of a tree. */
-export function createTreeBuffer(arena: Arena, tree: TreeSize, classes: number) {
+export function createTreeBuffer(
+  arena: Arena,
+  { tree, expected }: Readonly<Record<'tree' | 'expected', TreeSize>>,
+  classes: number,
+) {
   let size: TreeSize = { nodes: 0, words: 0 };
   let used: TreeSize = { nodes: 0, words: 0 };
   const at = { nodes: 0, notes: 0, words: 0 };
@@ -109,8 +128,8 @@ export function createTreeBuffer(arena: Arena, tree: TreeSize, classes: number) 
   /** Doubles the memory: copies all finished trees, and the `grown` part of the next one. */
   const enlarge = (grown: TreeSize) => {
     size = {
-      nodes: Math.max(initialCapacity.nodes, 2 * size.nodes),
-      words: Math.max(initialCapacity.words + 4 * classes, 2 * size.words),
+      nodes: Math.max(expected.nodes + headroom.nodes, 2 * size.nodes),
+      words: Math.max(expected.words + headroom.words + 4 * classes, 2 * size.words),
     };
     for (const part of treeParts) {
       const bytes = (countItems(used, part) + countItems(grown, part)) * itemBytes[part];

@@ -39,7 +39,7 @@ import { remapTrees } from '../remap.ts';
 import { validateStoredTrees, treeTensors } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable, treeWeights } from '../table.ts';
 import { createTargetEncoder, type EncodedColumns } from '../target-encoding/encoder.ts';
-import { forestGrow, type GrowOptions } from './program.ts';
+import { forestGrow, largestForest, type GrowOptions } from './program.ts';
 import { planBootstrap, type BootstrapPlan } from './draws.ts';
 import { resampleBags, type Bagged } from './out-of-bag.ts';
 import { agreeOnBudget, sparseCopyBytes, usesSparseRows } from './memory.ts';
@@ -320,7 +320,7 @@ export const randomForest = defineModel({
       offset: 0,
       ...encoded?.facts,
     } as const;
-    const options: GrowOptions = {
+    const unsized: Omit<GrowOptions, 'room'> = {
       ...binned,
       columns,
       depth: userOptions.depth,
@@ -331,9 +331,10 @@ export const randomForest = defineModel({
       minLeaf: chooseMinLeaf(data, userOptions.minLeaf, isNumber),
       several,
       trees: treeCount,
-      room: await agreeOnBudget(session, data, treeCount),
       tries: userOptions.tries ?? Math.max(1, Math.round(share)),
     };
+    const room = await agreeOnBudget(session, data, largestForest({ data, options: unsized }));
+    const options = { ...unsized, room };
     const trainerFor = (trialSession: Session) =>
       createTrainer(trialSession, request, { facts, encoded });
     const shouldTune = isNumber && treeCount > tuningMinTrees && from === undefined;

@@ -25,6 +25,8 @@ import type { BootstrapPlan } from './draws.ts';
 import type { MultiTarget } from './multi-target.ts';
 import {
   countItems,
+  countTreeBytes,
+  phasesMin,
   fitForestSize,
   createTreeBuffer,
   treeParts,
@@ -56,8 +58,10 @@ export type GrowOptions = BinnedRows & {
   readonly several: MultiTarget | undefined;
 };
 
+type Sizing = Pick<Setup<Omit<GrowOptions, 'room'>>, 'data' | 'options'>;
+
 /** `classes`: number of classes over all targets. `outputs`: length of a leaf's list of numbers or class shares. */
-function countOutputs({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'options'>) {
+function countOutputs({ data, options }: Sizing) {
   const { several } = options;
   if (several === undefined) {
     const { length } = (data as Samples).classes;
@@ -92,11 +96,9 @@ const budget = 2_000_000;
 const phaseBudgetBytes = 64 * 2 ** 20;
 /** Maximum size of a forest. */
 const maxForestSize: TreeSize = { nodes: 40_000_000, words: 80_000_000 };
-/** A forest is grown in at least this many phases, because training can stop early only between phases. */
-const phasesMin = 8;
 
 /** Largest possible numbers of nodes and words of a tree. */
-function largestTree({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'options'>): TreeSize {
+function largestTree({ data, options }: Sizing): TreeSize {
   const { rows } = data as Samples;
   const { depth, hasSets, several } = options;
   const { outputs } = countOutputs({ data, options });
@@ -111,24 +113,35 @@ function largestTree({ data, options }: Pick<Setup<GrowOptions>, 'data' | 'optio
 
 /** Number of trees that a worker grows in a phase. */
 function treesPerPhase(setup: Setup<GrowOptions>, growers: number): number {
-  const { nodes, words } = largestTree(setup);
-  const bytes = nodes * (itemBytes.nodes + itemBytes.notes) + words * itemBytes.words;
+  const bytes = countTreeBytes(largestTree(setup));
   const fair = Math.ceil(setup.options.trees / (growers * phasesMin));
   return Math.max(1, Math.min(Math.floor(phaseBudgetBytes / bytes), fair));
 }
 
-/** Capacity of the whole forest, in nodes and words. */
-function forestSize(setup: Setup<GrowOptions>): TreeSize {
-  const { trees, first, room } = setup.options;
+/** Largest possible size of the whole forest. */
+export function largestForest(setup: Sizing) {
+  const { trees, first } = setup.options;
   const tree = largestTree(setup);
-  return fitForestSize(room.forest, tree, {
+  return {
+    trees,
     nodes: Math.min(trees * tree.nodes + (first?.nodes ?? 0), maxForestSize.nodes),
     words: Math.min(trees * tree.words + (first?.words ?? 0), maxForestSize.words),
-  });
+  };
 }
 
-/** Writes the fields of assembly/trees/job.ts, in their order, and allocates the worker's memory. */
-function createGrower(ctx: PushContext<GrowOptions, State>): Grower {
+/** Capacity of the whole forest, in nodes and words. */
+const forestSize = (setup: Pick<Setup<GrowOptions>, 'data' | 'options'>): TreeSize =>
+  fitForestSize(setup.options.room.forest, largestTree(setup), largestForest(setup));
+
+/** The part of the budgeted forest's capacity that falls to some trees. */
+function shareOfForest({ data, options }: Setup<GrowOptions>, trees: number): TreeSize {
+  const { nodes, words } = forestSize({ data, options: { ...options, trees: options.room.trees } });
+  const share = trees / options.room.trees;
+  return { nodes: Math.ceil(share * nodes), words: Math.ceil(share * words) };
+}
+
+/** Writes the fields of assembly/trees/job.ts, in their order, and allocates the worker's memory for `trees` trees. */
+function createGrower(ctx: PushContext<GrowOptions, State>, trees: number): Grower {
   const { arena, data, options } = ctx;
   const { rows } = data as Samples;
   const { bins, kinds, cuts, directory, weights, columns, tries, depth, minLeaf, several } =
@@ -179,7 +192,11 @@ function createGrower(ctx: PushContext<GrowOptions, State>): Grower {
     job,
     counts: list(),
     columns: unshuffled,
-    room: createTreeBuffer(arena, largestTree(ctx), outputs),
+    room: createTreeBuffer(
+      arena,
+      { tree: largestTree(ctx), expected: shareOfForest(ctx, trees) },
+      outputs,
+    ),
   };
 }
 
@@ -391,7 +408,8 @@ export const forestGrow = defineProgram({
     }
     const grown: TreeSize[] = [];
     for (let tree = work.first; tree < work.last; tree++) {
-      grown.push(growTree(ctx, (ctx.state.grower ??= createGrower(ctx)), tree));
+      ctx.state.grower ??= createGrower(ctx, work.last - work.first);
+      grown.push(growTree(ctx, ctx.state.grower, tree));
     }
     return grown;
   },

@@ -7,7 +7,7 @@ import { upTo } from '../../../base/lists.ts';
 import type { World } from '../../../base/world.ts';
 import { MAX_CODES } from '../../../engine/dataset/schema.ts';
 import { allocateCleared, type Arena } from '../../../engine/memory/arena.ts';
-import { scanHosts } from '../../core/parallel/host-scan.ts';
+import { boundIntegers, sumHostRows } from '../../core/parallel/host-scan.ts';
 import type { SparseBins } from '../bins.ts';
 import type { Encoding } from '../encodings.ts';
 import { foldCount, type Categories } from './statistics.ts';
@@ -36,7 +36,8 @@ async function divideCategories(
   { codes, count }: Categories,
   { folds, weights }: BlockRequest,
 ): Promise<readonly number[][]> {
-  const { total: rows } = await scanHosts(world, count, (sums) => {
+  const integerBound = folds.length * boundIntegers(weights);
+  const rows = await sumHostRows(world, { length: count, integerBound }, (sums) => {
     for (let row = 0; row < folds.length; row++)
       if (folds[row] !== foldCount) sums[codes[row]!]! += weights?.[row] ?? 1;
   });

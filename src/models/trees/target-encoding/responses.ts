@@ -1,7 +1,9 @@
 // The values whose means are a category's target statistics: a number, or the indicators of the classes.
+import { sumBy } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import { boundIntegers } from '../../core/parallel/host-scan.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { countWeights } from '../../core/sample-weights.ts';
 import { readLabels } from '../../core/read-labels.ts';
@@ -17,6 +19,8 @@ export type Responses = {
   readonly dimensions: number;
   /** The weights of this host's rows; undefined if all are 1. */
   readonly weights: Float64Array | undefined;
+  /** For `sumHostRows`: bounds the sums of weights, responses and their squares over this host's rows. */
+  readonly integerBound: number;
   /** Adds a row's response, times `factor`, to the `dimensions` sums from `at` on. */
   add(row: number, factor: number, sums: Float64Array, at: number): void;
 };
@@ -92,12 +96,17 @@ export function readResponses(
   const dimensions = Math.min(outputs, max, fitting);
   const project = createProjection(outputs, dimensions, options.isLegacy);
   const [counts, { exposures }] = [countWeights(arena, data), options];
+  const weights = exposures
+    ? Float64Array.from(exposures, (exposure, row) => exposure * (counts?.[row] ?? 1))
+    : counts;
+  const responseBound = sumBy(columns, ({ values, scale }) =>
+    scale === 1 && outputs === dimensions ? boundIntegers(values) : Infinity,
+  );
   return {
     outputs,
     dimensions,
-    weights: exposures
-      ? Float64Array.from(exposures, (exposure, row) => exposure * (counts?.[row] ?? 1))
-      : counts,
+    weights,
+    integerBound: countLocalRows(data) * (boundIntegers(weights) * responseBound) ** 2,
     add(row, factor, sums, at) {
       for (let t = 0; t < columns.length; t++) {
         const { values, classes, scale } = columns[t]!;

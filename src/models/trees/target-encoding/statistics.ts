@@ -6,7 +6,7 @@
 // which is estimated by the method of moments.
 import { MAX_CODES } from '../../../engine/dataset/schema.ts';
 import type { World } from '../../../base/world.ts';
-import { scanHosts } from '../../core/parallel/host-scan.ts';
+import { sumHostRows } from '../../core/parallel/host-scan.ts';
 import { fitQuantizer } from './quantizer.ts';
 import type { Responses } from './responses.ts';
 
@@ -30,9 +30,9 @@ const sumSquares = (values: Float64Array) => values.reduce((sum, x) => sum + x *
 
 /** The moments of the training rows of all hosts. */
 export async function computePrior(world: World, { responses, folds }: Rows): Promise<Prior> {
-  const { dimensions, weights } = responses;
+  const { dimensions, weights, integerBound } = responses;
   const response = new Float64Array(dimensions);
-  const { total } = await scanHosts(world, 3 + dimensions, (sums) => {
+  const total = await sumHostRows(world, { length: 3 + dimensions, integerBound }, (sums) => {
     for (let row = 0; row < folds.length; row++) {
       if (folds[row] === foldCount) continue;
       const weight = weights?.[row] ?? 1;
@@ -61,9 +61,10 @@ async function sumResponses(
   { responses, folds, means }: Rows & Pick<Prior, 'means'>,
   { codes, count }: Categories,
 ): Promise<Float64Array> {
-  const { dimensions, weights } = responses;
+  const { dimensions, weights, integerBound } = responses;
   const size = 1 + dimensions;
-  const { total: sums } = await scanHosts(world, count * (foldCount + 1) * size, (cells) => {
+  const length = count * (foldCount + 1) * size;
+  const sums = await sumHostRows(world, { length, integerBound }, (cells) => {
     for (let row = 0; row < folds.length; row++) {
       if (folds[row] === foldCount) continue;
       const at = (codes[row]! * (foldCount + 1) + folds[row]!) * size;

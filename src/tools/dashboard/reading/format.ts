@@ -1,5 +1,6 @@
 // Numbers in the page's style: short, with a non-breaking space before the unit.
 import { formatBytes } from '../../../base/format.ts';
+import { formatCount } from '../../../models/metrics/format.ts';
 
 const space = '\u00a0';
 
@@ -12,16 +13,16 @@ export function formatNumber(value: number): string {
   // Round before comparing with 1000: at three digits, 999.7 becomes 1,000.
   const digits = size >= 100 || size < 0.01 ? 3 : 4;
   if (Number(size.toPrecision(digits)) >= 1000) {
-    return Math.round(Number(value.toPrecision(4)))
-      .toLocaleString('en')
-      .replace('-', '−');
+    return formatInteger(Number(value.toPrecision(4))).replace('-', '−');
   }
   return value.toPrecision(digits).replace('-', '−');
 }
 
 export const fileName = (path: string): string => path.split(/[\\/]/).at(-1) ?? path;
 
-export const formatInteger = (value: number): string => Math.round(value).toLocaleString('en');
+/** Avoids `toLocaleString` where it can: its first call loads locale data, which would slow the start of every training. */
+export const formatInteger = (value: number): string =>
+  Math.abs(value) < 1e21 ? formatCount(value) : value.toLocaleString('en');
 
 /** 38%, 2.4%, 0.03%. */
 export function formatPercent(part: number): string {

@@ -150,6 +150,7 @@ export class Run {
       case 'warning':
         return this.#note({ at, rank, kind: 'warning', text: line.text });
       case 'facts':
+      case 'rebalance':
         if (isFirstHost) this.trainingSize ??= dataSize.exec(line.text)?.[1];
         return isFirstHost ? this.#note({ at, rank, kind: 'facts', text: line.text }) : undefined;
     }

@@ -6,8 +6,8 @@
 //
 // The intercept is the weight of a constant feature of value B. The centre of its penalty moves by B² Σ β / l2 until
 // Σ β = 0 (method of multipliers), so in the end it is not penalized. Each one-vs-rest class is a problem of its own.
+import { findPartitionWorker } from '../../../../base/assignment.ts';
 import { maxBy, sumBy, upTo } from '../../../../base/lists.ts';
-import { findPartIndex } from '../../../../base/ranges.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import {
@@ -184,7 +184,7 @@ function* runPass(
 }
 
 export const dualProgram = solver.program(['results'], function* (ctx) {
-  const { shape, buffers, partitions, workers } = ctx;
+  const { shape, buffers, partitions, hosts } = ctx;
   const moments = yield* computeMoments(ctx);
   const saved = ['solution', 'weights', 'implied', 'velocity', 'start', 'steps'] as const;
   const { problems } = yield* walkPasses(ctx, {
@@ -202,7 +202,7 @@ export const dualProgram = solver.program(['results'], function* (ctx) {
     gather: () => gatherWeights(ctx),
     spread: {
       sizes: { [dualsPiece]: upTo(partitions).map((p) => shape.slots * countSlotBytes(shape, p)) },
-      home: (partition) => findPartIndex(partitions, workers, partition),
+      home: (partition) => findPartitionWorker(hosts, partitions, partition),
     },
   });
   if (partitions === 1) ctx.share('solution', 0, buffers.solution.byteLength);

@@ -34,6 +34,8 @@ import { locateOnHost } from './tasks.ts';
 
 /** Measured on text and click data. */
 const tuning = {
+  /** The steps below are for up to so many replicas. */
+  replicas: 16,
   /**
    * `damping` is k₀ · l2 · rounds. Text can diverge at a third of it; larger values slow down the rare columns.
    * `minStep` is `step` · √strength, up to `maxStep`: short steps of frequent columns leave longer ones to the duals.
@@ -46,6 +48,9 @@ const tuning = {
   backoff: 4,
   shortestStep: 0.005,
 } as const;
+
+/** The factor on `minStep` that keeps θ ≥ `minStep` / N from shrinking with more replicas, which would cost passes. */
+const scaleSteps = ({ replicas }: Driver['shape']) => Math.max(1, replicas / tuning.replicas);
 
 /**
  * The rounds of a pass, and the initial steps. A round costs time in proportion to the columns, so data with many entries
@@ -62,7 +67,7 @@ function planMerges({ data, shape }: Driver, { meanNorm }: Moments) {
     Math.min(max, Math.round(Math.sqrt(countEntries(data) / (d || 1)) / 7)),
   );
   const { damping, momentum, step, maxStep } = hasMargin ? tuning.margin : tuning.entropy;
-  const minStep = Math.min(maxStep, step * Math.sqrt(strength));
+  const minStep = scaleSteps(shape) * Math.min(maxStep, step * Math.sqrt(strength));
   return { rounds, initial: { minStep, damping: damping / (l2 * rounds), momentum } };
 }
 
@@ -184,7 +189,7 @@ export const advanceReplicas: Schedule = function* (ctx, [state], moments) {
   const { squares, residuals } = addSums(replies.at(-1)!.flatMap(({ chunks }) => chunks));
   const coupling = (shape.l2 / 2) * residuals;
   if (coupling > tuning.maxCouplingRatio * sums.rowGaps)
-    steps.minStep = Math.min(1, 2 * steps.minStep);
+    steps.minStep = Math.min(scaleSteps(shape), 2 * steps.minStep);
   // The second pass still corrects the overshoot of the first.
   if (pass > 1 && sums.rowGaps + coupling > steps.lastGap) {
     steps.damping *= tuning.backoff;

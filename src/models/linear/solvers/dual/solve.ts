@@ -22,6 +22,7 @@ import {
 import { dualProgram } from './program.ts';
 
 import { residentBlocks } from './rows.ts';
+import { estimateRowPartitions } from '../../../core/parallel/partition-count.ts';
 
 /**
  * What a replica needs: vector operations in a pass, rows, and entries for each vector of weights that it merges. With
@@ -62,9 +63,8 @@ function choosePartitions({ world, keeping }: Session, data: Samples, loss: Loss
 
 /** Bytes that the solver allocates on one host. */
 export function estimateDualBytes(estimate: SizeEstimate, loss: Loss): number {
-  const { data, threads, workers = threads, hosts = 1 } = estimate;
-  const partitions =
-    hosts > 1 ? defaultPartitionCount({ threads: [workers] }) : countReplicas(data, loss);
+  const { data, threads, hosts = 1 } = estimate;
+  const partitions = hosts > 1 ? estimateRowPartitions(estimate) : countReplicas(data, loss);
   const setup = { data, partitions, options: { loss } as DualOptions };
   const shape = computeShape(setup);
   // The all-reduce stages about two more vectors.

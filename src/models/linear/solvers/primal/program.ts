@@ -4,8 +4,9 @@
 //   certificate.ts ─▶ newton.ts, or proximal.ts with L1 ─▶ line-search.ts ─▶ multipliers.ts, for hinge-like losses
 //
 // The values of λ on a path, and the classes of one-vs-rest, are solved one after the other.
+import { findPartitionWorker } from '../../../../base/assignment.ts';
 import { upTo } from '../../../../base/lists.ts';
-import { findPartIndex, splitRange } from '../../../../base/ranges.ts';
+import { splitRange } from '../../../../base/ranges.ts';
 import type { ShardedState } from '../../../../engine/program/pass-state.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
@@ -188,7 +189,7 @@ function* runPass(run: Run): Steps<boolean> {
 
 /** `owned`: the number of features in each shard. */
 function describePieces(
-  { shape, partitions, workers }: Driver,
+  { shape, partitions, hosts }: Driver,
   owned: readonly number[],
 ): ShardedState | undefined {
   const { rows, width, isSharded, hasMultipliers } = shape;
@@ -203,7 +204,7 @@ function describePieces(
         multipliers: ranges.map(({ first, last }) => (last - first) * width * 8 + 16),
       }),
     },
-    home: (partition) => findPartIndex(partitions, workers, partition),
+    home: (partition) => findPartitionWorker(hosts, partitions, partition),
   };
 }
 

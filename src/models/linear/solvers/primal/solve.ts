@@ -25,6 +25,7 @@ import {
 } from './layout.ts';
 import { primalProgram } from './program.ts';
 import { countPanelBytes, countRowBytes, countNarrowBytes } from './row-state.ts';
+import { estimateRowPartitions } from '../../../core/parallel/partition-count.ts';
 
 export type PrimalProblem = Omit<PrimalOptions, 'isSharded' | 'maxCells'>;
 
@@ -64,8 +65,7 @@ export function estimatePrimalBytes(
 ): number {
   const { data, threads, hosts = 1 } = estimate;
   const partitions =
-    (hosts === 1 ? countPrimalPartitions(data) : undefined) ??
-    defaultPartitionCount({ threads: [estimate.workers ?? threads] });
+    (hosts === 1 ? countPrimalPartitions(data) : undefined) ?? estimateRowPartitions(estimate);
   const isSharded = shouldShard(data, { partitions, hosts, alpha });
   const options = { loss, alpha, path: 0, isSharded, maxCells } as PrimalOptions;
   const shape = computeShape({ data, options, partitions, hosts: { length: hosts } });

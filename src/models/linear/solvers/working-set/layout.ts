@@ -1,5 +1,5 @@
 // Options, shapes and buffers of the lasso's solver.
-import { splitRange } from '../../../../base/ranges.ts';
+import { hostPartitions } from '../../../../base/assignment.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import type { Setup } from '../../../../engine/program/program.ts';
@@ -107,9 +107,9 @@ type Shape = {
 const slotsPerRow = 4;
 const minSlots = 512;
 
-function countHostPartitions({ partitions, workers, hosts }: Setup<unknown>): number {
-  const boundary = (worker: number) => splitRange(partitions, workers, worker).first;
-  return Math.max(...hosts.map(({ first, last }) => boundary(last) - boundary(first)));
+function countHostPartitions({ partitions, hosts }: Setup<unknown>): number {
+  const shares = hosts.map((_, host) => hostPartitions(hosts, partitions, host));
+  return Math.max(...shares.map(({ first, last }) => last - first));
 }
 
 function getShape(setup: Setup<LassoOptions>): Shape {

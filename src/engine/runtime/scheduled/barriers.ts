@@ -1,0 +1,44 @@
+// The ways in which a host's workers meet in a collective operation, as steps of a worker's loop.
+import { soloBarriers, type Barriers } from '../../collectives/group.ts';
+import type { ActorContext } from '../context.ts';
+import type { Step } from '../loop.ts';
+import type { Board } from './board.ts';
+
+/** Barriers of the first `members` workers. */
+export function createBarriers(
+  { control, thread }: ActorContext,
+  board: Board,
+  members: number,
+): Barriers<Step> {
+  if (members === 1) return soloBarriers;
+  const wait = (isReady: () => boolean): Step => ({
+    kind: 'wait',
+    activity: 'waitingForWork',
+    isReady,
+  });
+  const untilReleased = wait(() => board.isReleased());
+  const untilArrived = wait(() => board.haveArrived());
+  const release = (words: readonly number[] = []) => {
+    board.release(words);
+    control.wakeWorkers(members);
+  };
+  function* barrier(words: readonly number[] = []) {
+    if (board.arrive(words) && board.haveArrived()) release();
+    else yield untilReleased;
+    control.setActivity(thread, 'folding');
+  }
+  return {
+    barrier,
+    *publish(words) {
+      yield* barrier(words);
+      return board.readLists();
+    },
+    *runOnLeader(action, words = []) {
+      if (board.arrive(words)) control.wakeThread(0);
+      yield thread === 0 ? untilArrived : untilReleased;
+      control.setActivity(thread, 'folding');
+      if (thread === 0) release((yield* action(board.readLists())) ?? []);
+      return board.readResult();
+    },
+  };
+}

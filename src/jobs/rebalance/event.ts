@@ -1,0 +1,23 @@
+// Tells the user what a move has changed.
+import { sumBy } from '../../base/lists.ts';
+import type { Snapshot } from '../../engine/program/passes.ts';
+import type { JobEvent } from '../job.ts';
+import type { Move } from './policy.ts';
+
+const percent = (fraction: number) => `${Math.round(100 * fraction)}%`;
+const toFractions = (counts: readonly number[]) => counts.map((count) => count / sumBy(counts));
+
+/** `state`: of the paused run; undefined while the data is loading. */
+export function describeMove(
+  move: Move,
+  state: Pick<Snapshot, 'pass'> | undefined,
+): Extract<JobEvent, { kind: 'rebalance' }> {
+  const [before, shares, { speeds }] = [toFractions(move.before), toFractions(move.shares), move];
+  const changes = shares.map((share, rank) => Math.abs(Math.log(share / before[rank]!)));
+  const rank = changes.indexOf(Math.max(...changes));
+  const pass = state?.pass ?? 0;
+  const cause = `rank ${rank} runs at ${percent(speeds[rank]!)} of the fastest host's speed`;
+  const effect = `its share of the rows goes from ${percent(before[rank]!)} to ${percent(shares[rank]!)}`;
+  const text = `rebalancing ${state ? `after pass ${pass}` : 'while loading'}: ${cause}; ${effect}`;
+  return { kind: 'rebalance', pass, speeds, before, shares, text };
+}

@@ -1,0 +1,54 @@
+// Saves the finished trials of a search in the job's checkpoint folder, as the state of a single run. Used on rank 0.
+import type { SearchState } from '../../models/search/tune.ts';
+import { openCheckpoint, type ResumeInfo } from '../checkpoint/checkpoint.ts';
+import type { TrainJob } from '../job.ts';
+import type { LoadedTraining } from '../train-result.ts';
+
+export type SearchCheckpoint = {
+  readonly resume: SearchState | undefined;
+  readonly save: (state: SearchState) => void;
+  /** Removes the states of a complete job; otherwise writes the latest one. */
+  end(isComplete: boolean): Promise<void>;
+};
+
+/** Each write contains all trials, so the interval between writes grows with their number, up to --every. */
+const intervalMsPerTrial = 1;
+
+/** Undefined for a job without --checkpoint. @throws ERR_CONFIG if the folder belongs to another job */
+export async function openSearchCheckpoint(
+  { job, resumed }: { readonly job: TrainJob; readonly resumed: ResumeInfo | undefined },
+  { host, world, hooks }: LoadedTraining,
+): Promise<SearchCheckpoint | undefined> {
+  if (job.checkpoint === undefined || resumed === undefined) return undefined;
+  const checkpoint = await openCheckpoint(
+    { ...job, checkpoint: job.checkpoint },
+    { ...resumed, world },
+    { kernels: host.variant ?? 'release', hooks, arena: host.arena },
+  );
+  const { checkpointer } = checkpoint;
+  const run = checkpointer.begin('search');
+  const resume = run.resume?.state as SearchState | undefined;
+  let [state, trials] = [resume, run.resume?.clock ?? 0];
+  let timer: NodeJS.Timeout | undefined;
+  const write = () => {
+    clearTimeout(timer);
+    timer = undefined;
+    if (state) run.keep({ clock: trials, partitions: 1, hosts: 1, state, parts: {} });
+  };
+  hooks.onCanCheckpoint?.(() => {
+    checkpoint.announce();
+    write();
+  });
+  return {
+    resume,
+    save(latest) {
+      [state, trials] = [latest, trials + 1];
+      timer ??= setTimeout(write, Math.min(checkpointer.everyMs, trials * intervalMsPerTrial));
+    },
+    end(isComplete) {
+      if (timer !== undefined) write();
+      state = undefined;
+      return checkpoint.end(isComplete);
+    },
+  };
+}

@@ -1,0 +1,88 @@
+// The default number of partitions of synchronous models. Results depend on it, so it follows the size of the data and
+// not the machine. It is a power of 2: partitions then nest, and divide evenly among the usual numbers of workers.
+import { limits } from '../../../base/limits.ts';
+import {
+  defaultPartitionCount,
+  minPartitions,
+  type DataSize,
+  type World,
+} from '../../../base/world.ts';
+import type { Dataset } from '../../../engine/dataset/dataset.ts';
+import type { LooseModel, Session } from '../model.ts';
+import type { ModelOptions } from '../options.ts';
+import { countEntries } from '../run.ts';
+import type { SizeEstimate } from '../size-estimate.ts';
+
+/** The largest power of 2 up to `count`, but at least `min`. */
+export const roundPartitions = (count: number, min: number): number =>
+  2 ** Math.floor(Math.log2(Math.max(min, Math.min(count, limits.partitionsMax))));
+
+/**
+ * Entries of a partition: `min` outweigh the call of a task, and `perColumn` the vector that it clears and adds. Wide data
+ * is split anyway from `wide` on. The driver adds up all results, so a partition also has `perPartition` for each other one.
+ */
+const partitionEntries = { min: 2 ** 18, perColumn: 512, wide: 2 ** 23, perPartition: 2 ** 11 };
+
+/** For solvers that sum over rows. A mini-batch is divided among all partitions, so it gets the fewest. */
+export function countRowPartitions(
+  { entries, columns }: DataSize,
+  { batchSize }: Readonly<Record<string, unknown>> = {},
+): number {
+  if (typeof batchSize === 'number' && batchSize > 0) return minPartitions;
+  const { min, perColumn, wide, perPartition } = partitionEntries;
+  const size = Math.max(min, Math.min(perColumn * columns, wide));
+  const count = Math.min(entries / size, Math.sqrt(entries / perPartition));
+  return roundPartitions(count, minPartitions);
+}
+
+/**
+ * The side G of a rotation's grid: 16 from 8 million entries on, 32 from 67 million, 64 from 537 million. It grows slowly,
+ * because a pass has G² blocks and G barriers, and reads each parameter G times.
+ */
+export const countGridPartitions = ({ entries }: Pick<DataSize, 'entries'>): number =>
+  roundPartitions(Math.cbrt(entries / 2 ** 11), 8);
+
+export const measureData = (data: Dataset): DataSize => ({
+  entries: countEntries(data),
+  columns:
+    data.kind === 'samples' ? data.columns : data.kind === 'corpus' ? data.words : data.items,
+});
+
+/** `countRowPartitions` for a memory estimate, which has the rows of one host. */
+export const estimateRowPartitions = ({ data, hosts = 1 }: SizeEstimate): number =>
+  Math.max(
+    hosts,
+    countRowPartitions({ entries: hosts * countEntries(data), columns: data.columns }),
+  );
+
+type Training = {
+  readonly model: Pick<LooseModel, 'countPartitions'>;
+  readonly options: ModelOptions;
+  readonly world: World;
+};
+
+/** The partitions of a training; undefined if they follow the workers. Every host gets one, to hold its share of the rows. */
+export function countDataPartitions(
+  { model, options, world }: Training,
+  size: DataSize,
+): number | undefined {
+  const count = model.countPartitions?.(size, options);
+  return world.partitions ?? (count && Math.max(count, world.size));
+}
+
+/** Fixes the partitions of a training that no job has loaded, such as a trial of a search. */
+export function withDataPartitions(
+  session: Session,
+  model: Training['model'],
+  { data, options }: { readonly data: Dataset; readonly options: ModelOptions },
+): Session {
+  const { world } = session;
+  const min = model.countPartitions?.({ entries: 0, columns: 0 }, options);
+  if (min === undefined || world.partitions !== undefined) return session;
+  // Several hosts have divided the rows without knowing their size.
+  const partitions =
+    world.size > 1
+      ? defaultPartitionCount(world, min)
+      : model.countPartitions!(measureData(data), options)!;
+  return { ...session, world: { ...world, partitions } };
+}

@@ -1,0 +1,131 @@
+// Sizes the memory of a grower (assembly/trees/grower), and divides its work into tasks. The budgets are per host,
+// whatever its number of workers. No choice made here changes a tree.
+import { upTo } from '../../../base/lists.ts';
+import { splitRange, type Range } from '../../../base/ranges.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Setup } from '../../../engine/program/program.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
+import { findColumnFrom, histogramBytes } from './layout.ts';
+import { countFillPasses, countGrowers, fillNs, isFasterAlone } from './worker-group.ts';
+import type { BoostOptions, GroupContext } from './worker-group.ts';
+
+type Input = Pick<GroupContext, 'data' | 'options'>;
+
+/** Budget for the nodes and histograms of the trees that grow at once. */
+const treeBudgetBytes = 256 * 2 ** 20;
+/** A tree that grows best first keeps this many histograms even beyond the budget, or it would refill them too often. */
+const minBestFirstPool = 64;
+const [maxPoolSize, maxSpeculativeSplits] = [4096, 16_384];
+export const nodeBytes = 152;
+/** Number of 8-byte counters for a leaf's residuals. */
+export const residualCells = 258;
+
+export type Capacity = ReturnType<typeof planCapacity>;
+
+/**
+ * The capacities of a grower, which are the same on all hosts. `isLocal`: for a single worker, which splits one node
+ * at a time. `trees` grow at once, and `maxFills` histograms are filled at once.
+ */
+export function planCapacity(options: BoostOptions, isLocal: boolean) {
+  const { outputs, depth, leaves } = options;
+  const isBestFirst = leaves < 2 ** depth;
+  const maxSpeculative = isLocal ? 0 : Math.min(3 * leaves, maxSpeculativeSplits);
+  const maxNodes = 2 * Math.min(2 ** depth, leaves + maxSpeculative + 1);
+  const bytes = histogramBytes(options);
+  const fitting = Math.min(Math.floor(treeBudgetBytes / bytes), isLocal ? Infinity : maxPoolSize);
+  const localNeed = isBestFirst ? leaves : depth;
+  const need = Math.max(2, isLocal ? localNeed : Math.min(2 ** (depth - 1), 3 * leaves));
+  const pool = Math.min(need, Math.max(fitting, isBestFirst ? minBestFirstPool : depth + 1));
+  // Depth first, each fill of a batch can leave a histogram behind on every level.
+  const fills = Math.min(leaves, Math.floor(pool / (pool < need && !isBestFirst ? depth : 2)));
+  const treeBytes = pool * bytes + maxNodes * nodeBytes;
+  const maxTrees = isLocal ? 1 : Math.max(1, Math.floor(treeBudgetBytes / treeBytes));
+  const trees = Math.ceil(outputs / Math.ceil(outputs / maxTrees));
+  const [poolSize, maxFills] = [trees * pool, isLocal ? 1 : trees * fills];
+  return { trees, treeBytes, isBestFirst, maxSpeculative, maxNodes, poolSize, maxFills };
+}
+
+/** True if each worker grows whole trees alone, and so never waits for another. */
+export function growsLocally(setup: Setup<BoostOptions>): boolean {
+  const { options, workers, hosts } = setup;
+  if (hosts.length > 1) return false;
+  if (workers === 1) return true;
+  const growers = countGrowers(setup);
+  const { treeBytes } = planCapacity({ ...options, ...options.withBlocks }, true);
+  return (growers === 1 || growers * treeBytes <= 2 * treeBudgetBytes) && isFasterAlone(setup);
+}
+
+export const countDenseColumns = ({ data, options }: Input): number =>
+  options.sparse === undefined ? (data as Samples).columns : 0;
+
+/** The ranges of columns that are stored together: groups of dense columns, sparse features, and category blocks. */
+function listColumnGroups({ data, options }: Input): readonly Range[] {
+  const { columns } = data as Samples;
+  const width = options.sparse === undefined ? options.width : columns;
+  const starts = [...upTo(Math.ceil(columns / width)).map((group) => group * width), columns];
+  return starts
+    .map((first, i) => ({ first, last: starts[i + 1] ?? options.offsets.length - 1 }))
+    .filter(({ first, last }) => first < last);
+}
+
+/** Divides each group into at most `parts` slices. Returns their first columns, then the end. */
+function sliceColumns(input: Input, parts: number): readonly number[] {
+  const { offsets } = input.options;
+  const starts = listColumnGroups(input).flatMap(({ first, last }) =>
+    upTo(parts).map((part) => {
+      if (first < countDenseColumns(input))
+        return first + splitRange(last - first, parts, part).first;
+      const bytes = offsets[last]! - offsets[first]!;
+      return findColumnFrom(offsets, offsets[first]! + (bytes * part) / parts);
+    }),
+  );
+  return [...new Set([...starts, offsets.length - 1])];
+}
+
+/** Cost in ns of finding a slice in a dense row and in a sparse one, and of a cell in a copy of a histogram. */
+const [denseSeekNs, sparseSeekNs, copyNs] = [3, 20, 1.5];
+/** Copies beyond those that keep all workers busy may cost this share of the time. They leave tasks to steal. */
+const extraCopyShare = 0.02;
+const minShardRows = 1024;
+
+/**
+ * Divides the filling of histograms among a host's workers: by rows, which takes `copies` of each histogram, and by
+ * slices of columns, each of which visits the rows again. Chooses the fastest mix that `freeBytes` allow.
+ */
+export function planTasks(
+  input: Input,
+  { trees, maxFills, maxNodes }: Capacity,
+  { workers, freeBytes }: Readonly<Record<'workers' | 'freeBytes', number>>,
+) {
+  const { options } = input;
+  const [rows, bytes] = [countLocalRows(input.data as Samples), histogramBytes(options)];
+  const countFitting = (size: number, max: number) =>
+    Math.max(1, Math.floor(Math.min(max, Math.min(treeBudgetBytes, freeBytes / 2) / 2 / size)));
+  const counters = options.loss.kind === 'quantile' ? options.leaves * residualCells : 0;
+  const shardBytes = 8 * (trees * maxNodes + counters);
+  // Every worker has scratch memory for a shard's rows, so up to this number more shards save memory.
+  const smallest = Math.ceil(Math.sqrt((5 * rows * workers) / shardBytes));
+  const maxShards = Math.max(
+    countFitting(shardBytes, rows / minShardRows),
+    Math.min(workers, smallest),
+  );
+  const maxCopies = countFitting(maxFills * bytes, maxShards);
+  const workNs = (fillNs(input) * rows) / (input.data as Samples).rows;
+  const perSliceNs =
+    (options.sparse ? sparseSeekNs : denseSeekNs) * rows * countFillPasses(options);
+  const perCopyNs = (copyNs * (bytes / 8) * options.leaves) / 2;
+  const groups = listColumnGroups(input).length;
+  let best = { ns: Infinity, copies: 1, parts: 1 };
+  for (let copies = 1; copies <= Math.min(workers, maxCopies); copies++) {
+    for (let parts = 1; parts <= workers; parts++) {
+      const tiles = copies * groups * parts;
+      const tileNs = (workNs + groups * parts * perSliceNs + copies * perCopyNs) / tiles;
+      const ns = Math.ceil((trees * tiles) / workers) * tileNs;
+      if (ns < best.ns) best = { ns, copies, parts };
+    }
+  }
+  const cheap = workers === 1 ? 1 : Math.min(maxCopies, (extraCopyShare * workNs) / perCopyNs);
+  const copies = best.copies * Math.max(1, Math.floor(cheap / best.copies));
+  const shards = copies * Math.min(Math.ceil(workers / copies), Math.floor(maxShards / copies));
+  return { copies, shards, sliceColumns: sliceColumns(input, best.parts) };
+}

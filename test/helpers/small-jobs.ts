@@ -1,0 +1,45 @@
+// A small training with a test file for every model of the registry.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { upTo } from '../../src/base/lists.ts';
+import { createPrng } from '../../src/base/prng.ts';
+import { models } from './registry.ts';
+
+const options: Readonly<Record<string, string>> = {
+  boosting: '--trees 2',
+  'random-forest': '--trees 2',
+  neighbours: '',
+  lasso: '--lambda 0.01 --passes 1',
+  'elastic-net': '--lambda 0.01 --passes 1',
+  dnn: '--layers 8 --passes 1',
+  kmeans: '--clusters 3 --passes 1',
+  pca: '--components 2 --passes 1',
+  nmf: '--rank 2 --passes 1',
+  'sparse-coding': '--atoms 4 --passes 1',
+  lda: '--topics 3 --passes 1',
+  medlda: '--topics 3 --passes 1',
+};
+
+/** Writes the data into `folder`, and returns the arguments of `train` by model. */
+export function writeSmallJobs(folder: string): ReadonlyMap<string, string> {
+  const prng = createPrng(1);
+  const write = (name: string, createLine: (row: number) => string) => {
+    writeFileSync(join(folder, name), `${upTo(200).map(createLine).join('\n')}\n`);
+    return join(folder, name);
+  };
+  const files = {
+    samples: write('table.csv', (row) =>
+      [...upTo(64).map(() => prng.below(99) / 8 + (row % 2)), row % 2].join(),
+    ),
+    ratings: write('ratings.txt', (row) => `${row % 20} ${row % 23} ${1 + prng.below(5)}`),
+    corpus: write('corpus.svm', (row) =>
+      [row % 2, ...upTo(8).map((j) => `${1 + 5 * j + prng.below(5)}:2`)].join(' '),
+    ),
+  };
+  return new Map(
+    models.map(({ name, input }) => [
+      name,
+      `${name} ${files[input]} --test ${files[input]} ${options[name] ?? '--passes 1'}`,
+    ]),
+  );
+}

@@ -1,0 +1,172 @@
+// Real hosts move partitions in the middle of a training, by a policy that does not depend on their speeds.
+import { appendFileSync, copyFileSync, existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { sumBy } from '../../../src/base/lists.ts';
+import type { JobEvent, JobHooks } from '../../../src/jobs/job.ts';
+import type { Move, Situation } from '../../../src/jobs/rebalance/policy.ts';
+import { SystemError } from '../../../src/base/errors.ts';
+import type { Host } from '../../../src/engine/supervisor/host.ts';
+import { openBalancer } from '../../../src/jobs/rebalance/balancer.ts';
+import type { LooseModel } from '../../../src/models/core/model.ts';
+import { findModel } from '../../../src/models/registry.ts';
+import { trainJob } from '../../../src/jobs/train.ts';
+import { withCluster } from '../../helpers/joined-hosts.ts';
+import { some } from '../../helpers/long.ts';
+import { parseTrainJob } from '../../helpers/resumed.ts';
+import { smallData } from '../../helpers/small-data.ts';
+
+const files = smallData('moves');
+const { broad, broadClasses, classes, numbers, texts, wide } = files;
+
+/** Leaves one partition on rank 0, and then two on rank 1. */
+function moveTwice({ shares: before, moves }: Situation): Move | undefined {
+  const total = sumBy(before);
+  const shares = [
+    [1, total - 1],
+    [total - 2, 2],
+  ][moves];
+  return shares && { before, shares, speeds: [1, 1] };
+}
+
+function train(line: string, policy = moveTwice, onMove?: (host: Host) => void) {
+  return withCluster([1, 2], async (hosts) => {
+    const events: JobEvent[] = [];
+    const jobs = hosts.map(async (host) => {
+      const hooks: JobHooks = {
+        onEvent(event) {
+          events.push(event);
+          if (event.kind === 'rebalance') onMove?.(host);
+        },
+        signal: new AbortController().signal,
+        // The next test uses the same threads.
+        makeHost: () => Object.assign(host, { close: () => Promise.resolve() }),
+        rebalancing: { policy, intervalMs: 1 },
+      };
+      const job = { ...parseTrainJob(line), threads: host.threads };
+      return trainJob(job, hooks).finally(() => Reflect.deleteProperty(host, 'close'));
+    });
+    await Promise.allSettled(jobs);
+    const [done] = await Promise.all(jobs);
+    return { ...done!, events, moves: events.filter((event) => event.kind === 'rebalance') };
+  });
+}
+
+const exact = '--consistency bsp --partitions 16';
+const boosting = `boosting ${classes} --trees 40 ${exact}`;
+
+const lines = [
+  `boosting ${classes} --trees 40 --validation ${classes} --test ${classes}`,
+  `kmeans ${wide} --clusters 6 --restarts 8 --standardize`,
+  `nmf ${wide} --rank 2 --passes 30 --tolerance 0`,
+  `fm ${numbers} --passes 40`,
+  `svm ${broad} --tolerance 1e-6`,
+  `mlr ${classes} --solver sgd --passes 40`,
+  `logistic ${broad} --lambda 1e-4`,
+  `mlr ${broadClasses} --lambda 2e-3 --class-weight balanced`,
+  `svr ${numbers} --loss hinge --tolerance 1e-6`,
+  `lda ${texts} --topics 8 --passes 12`,
+  `medlda ${texts} --topics 4 --passes 8 --samples 3`,
+  `pca ${files.sparse} --components 3 --tolerance 0 --passes 20`,
+  `sparse-coding ${wide} --atoms 3 --batch-size 30 --passes 15 --tolerance 0`,
+  `dml ${classes} --rank 2 --tolerance 0 --passes 20`,
+];
+
+for (const line of some(lines, 3)) {
+  test(`moves keep the model: ${line.replace(/\/\S*\//g, '')}`, async () => {
+    const still = await train(`${line} ${exact} --no-rebalance`);
+    const moved = await train(`${line} ${exact} --rebalance`);
+    assert.equal(still.moves, []);
+    assert.equal(moved.moves[0]?.shares, [1 / 16, 15 / 16]);
+    assert.equal([moved.modelHash, moved.passes], [still.modelHash, still.passes]);
+  });
+}
+
+test('a move repeats no pass and no message, also with checkpoints', async () => {
+  const folder = `${classes}.state`;
+  const still = await train(`${boosting} --no-rebalance`);
+  const moved = await train(`${boosting} --rebalance --checkpoint ${folder} --every 0.01s`);
+  const summarize = ({ events }: typeof still) =>
+    events.flatMap((event): unknown[] =>
+      event.kind === 'progress'
+        ? [event.values['pass']]
+        : event.kind === 'facts' || event.kind === 'warning'
+          ? [event.kind]
+          : [],
+    );
+  assert.ok(moved.moves.length > 0);
+  assert.equal(summarize(moved), summarize(still));
+  assert.is(moved.modelHash, still.modelHash);
+  assert.not(existsSync(folder));
+});
+
+test('models that are not bit-identical end with nearly the same objective', async () => {
+  for (const line of [
+    `lasso ${wide} --path 9`,
+    `mlr ${classes} --solver sgd --passes 60 --staleness 2`,
+  ]) {
+    const still = await train(`${line} --partitions 16 --no-rebalance`);
+    const moved = await train(`${line} --partitions 16 --rebalance`);
+    assert.ok(moved.moves.length > 0, line);
+    assert.ok(Math.abs(moved.objective / still.objective - 1) < 0.05, line);
+  }
+});
+
+test('nothing moves once a file has changed', async () => {
+  const path = `${classes}.copy.csv`;
+  copyFileSync(classes, path);
+  const { moves } = await train(`${boosting.replace(classes, path)} --rebalance`, (situation) => {
+    appendFileSync(path, '0,0,0,low\n');
+    return moveTwice(situation);
+  });
+  assert.equal(moves, []);
+});
+
+test('--rebalance warns if it has no effect', async () => {
+  const { events, moves } = await train(`${boosting} --rebalance --audit`);
+  assert.equal(moves, []);
+  assert.ok(
+    events.some(
+      (event) => event.kind === 'warning' && event.text.includes('no effect with --audit'),
+    ),
+  );
+});
+
+test('a host that loads slowly loses rows before the training begins', async () => {
+  const job = parseTrainJob(`${boosting} --rebalance`);
+  const model = (await findModel('boosting')) as LooseModel;
+  const load = async (host: Host) => {
+    const speed = host.world.rank === 0 ? 100 : 1;
+    const read = async ({ signal, onEvent }: JobHooks) => {
+      for (let step = 1; !signal.aborted; step++) {
+        assert.ok(step < 1000, 'the load is cancelled');
+        onEvent({
+          kind: 'load',
+          bytesDone: step * speed,
+          bytesTotal: 1000 * speed,
+        });
+        await sleep(20);
+      }
+      throw new SystemError('ERR_ABORTED', 'cancelled');
+    };
+    const hooks = { onEvent: () => undefined, signal: new AbortController().signal };
+    const balancer = (await openBalancer({ job, model, host, hooks, world: host.world }))!;
+    return balancer.repeat(async ({ shares }, own) => shares ?? balancer.load(own, read));
+  };
+  for (const shares of await withCluster([1, 2], (hosts) => Promise.all(hosts.map(load))))
+    assert.equal(shares, [14, 2]);
+});
+
+// Last, because the hosts remember the request.
+test('a request to stop during a move ends the resumed run with a model', async () => {
+  const { moves, passes, stoppedEarly } = await train(
+    `nmf ${wide} --rank 2 --passes 60 --tolerance 0 ${exact} --rebalance`,
+    moveTwice,
+    (host) => host.endEarly('SIGTERM'),
+  );
+  assert.equal([moves.length, stoppedEarly], [1, 'SIGTERM']);
+  assert.ok(passes <= moves[0]!.pass + 1, `${passes} passes`);
+});
+
+test.run();

@@ -1,0 +1,149 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createPrng } from '../../../src/base/prng.ts';
+import { describeMove } from '../../../src/jobs/rebalance/event.ts';
+import { chooseMove, type Period, type Situation } from '../../../src/jobs/rebalance/policy.ts';
+import { ProgressMeter } from '../../../src/jobs/rebalance/progress.ts';
+
+type Job = Partial<Situation> & { readonly iterations?: number; readonly networkMs?: number };
+
+/** Runs a job whose partitions take 25 ms times `slowdown`, with ±10% of noise. Returns its moves. */
+function simulate(slowdown: (rank: number, seconds: number) => number, job: Job = {}) {
+  const { iterations = 1500, networkMs = 0, threads = [1, 1], costMs = 2000 } = job;
+  const { capacities = threads.map(() => Infinity) } = job;
+  const prng = createPrng(1);
+  const moves: { seconds: number; shares: readonly number[] }[] = [];
+  let { shares = [8, 8] } = job;
+  let [nowMs, periods] = [0, [] as Period[]];
+  for (let left = iterations - 1; left >= 0; left--) {
+    const busyMs = shares.map(
+      (count, rank) =>
+        Math.ceil(count / threads[rank]!) *
+        slowdown(rank, nowMs / 1000) *
+        (22.5 + 5 * prng.uniform()),
+    );
+    const ms = Math.max(...busyMs) + networkMs;
+    nowMs += ms;
+    periods.push({ ms, busyMs });
+    const move = chooseMove({
+      periods,
+      threads,
+      shares,
+      capacities,
+      costMs,
+      remainingMs: job.remainingMs ?? left * ms,
+      moves: moves.length,
+    });
+    if (move === undefined) continue;
+    moves.push({ seconds: nowMs / 1000, shares: move.shares });
+    [shares, periods, nowMs] = [move.shares, [], nowMs + costMs];
+  }
+  return moves;
+}
+
+const listShares = (...args: Parameters<typeof simulate>) =>
+  simulate(...args).map(({ shares }) => shares);
+const halfSpeed = (rank: number) => (rank === 1 ? 2 : 1);
+
+test('a host at half speed loses partitions once, and early', () => {
+  assert.equal(listShares(halfSpeed), [[11, 5]]);
+  assert.ok(simulate(halfSpeed, { iterations: 150 })[0]!.seconds < 2.5);
+});
+
+test('nothing moves on equal or nearly equal hosts', () => {
+  assert.equal(
+    simulate(() => 1),
+    [],
+  );
+  assert.equal(
+    simulate((rank) => 1 + 0.2 * rank),
+    [],
+  );
+  assert.equal(
+    simulate(() => 1, { threads: [3, 1], shares: [12, 4] }),
+    [],
+  );
+});
+
+test('nothing moves for short slowdowns or a single long stall', () => {
+  assert.equal(
+    simulate((rank, seconds) => (rank === 1 && seconds % 5 < 1 ? 3 : 1), { remainingMs: 60_000 }),
+    [],
+  );
+  assert.equal(
+    simulate((rank, seconds) => (rank === 1 && seconds > 9 && seconds < 10 ? 50 : 1), {
+      remainingMs: 60_000,
+    }),
+    [],
+  );
+});
+
+test('a long job sits out a slowdown of several seconds', () => {
+  assert.equal(
+    simulate((rank, seconds) => (seconds > 20 && seconds < 26 ? halfSpeed(rank) : 1), {
+      remainingMs: 600_000,
+    }),
+    [],
+  );
+});
+
+test('nothing moves if the rest of the job does not pay for it', () => {
+  assert.equal(simulate(halfSpeed, { iterations: 20 }), []);
+  assert.equal(simulate(halfSpeed, { iterations: 20, networkMs: 5000 }), []);
+  assert.equal(simulate(halfSpeed, { costMs: 150_000 }), []);
+});
+
+test('a host that recovers gets its partitions back', () => {
+  assert.equal(
+    listShares((rank, seconds) => (seconds < 60 ? halfSpeed(rank) : 1)),
+    [
+      [11, 5],
+      [8, 8],
+    ],
+  );
+});
+
+test('moves die out if the hosts take turns at being slow', () => {
+  const moves = simulate((rank, seconds) => (Math.floor(seconds / 10) % 2 === rank ? 2 : 1), {
+    remainingMs: 60_000,
+  });
+  assert.ok(moves.length <= 4 && moves.every(({ seconds }) => seconds < 60), JSON.stringify(moves));
+});
+
+test('shares respect memory and threads', () => {
+  assert.equal(listShares(halfSpeed, { capacities: [10.5, 16] }), [[10, 6]]);
+  assert.equal(
+    listShares((rank) => 1 + 99 * rank, { threads: [2, 2] }),
+    [[14, 2]],
+  );
+  assert.equal(simulate(halfSpeed, { threads: [8, 8] }), []);
+  assert.equal(listShares(halfSpeed, { threads: [1, 1, 1], shares: [5, 5, 5] }), [[6, 3, 6]]);
+});
+
+test('progress gives the latest pace, the mean once complete, and the remaining time', () => {
+  const meter = new ProgressMeter();
+  const paces = [
+    [1, 100],
+    [3, 120],
+    [4, 160],
+    [4, 160],
+    [10, 235],
+    [1, 300],
+    [2, 305],
+  ].map(([done = 0, atMs = 0]) => {
+    meter.add({ done, total: 10, atMs });
+    return meter.takePace();
+  });
+  assert.equal(paces, [0, 10, 40, 0, 15, 0, 5]);
+  assert.is(meter.remainingMs, 40);
+});
+
+test('the message names the host whose share changes most', () => {
+  const { text } = describeMove({ before: [8, 8], shares: [11, 5], speeds: [1, 0.5] }, { pass: 7 });
+  assert.is(
+    text,
+    "rebalancing after pass 7: rank 1 runs at 50% of the fastest host's speed; its share of the rows goes from 50% to 31%",
+  );
+});
+
+test.run();
