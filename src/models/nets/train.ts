@@ -320,7 +320,9 @@ export function estimateNetMemory(
   const holdout = { held: chooseHoldoutShare(data, options), heldFrom: undefined, hosts: 1 };
   const input = { data, options, partitions: undefined, passes: undefined, ...holdout };
   const plainOptions = { ...resolveNetOptions(input, facts, design), means: 0, scales: 0 };
-  const programOptions = addLocalSteps(hosts, { data, policy: lockStep }, plainOptions);
+  const planned = addLocalSteps(hosts, { data, policy: lockStep }, plainOptions);
+  // `data` is one host's share, and the planned batch is that of all hosts together.
+  const programOptions = { ...planned, batchSize: planned.batchSize / hosts };
   const window = windowBytes(data, countSteps(data.rows, programOptions));
   return (
     momentBytes(sizeEstimate) +
