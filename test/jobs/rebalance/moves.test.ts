@@ -158,10 +158,10 @@ test('a host that loads slowly loses rows before the training begins', async () 
     assert.equal(shares, [14, 2]);
 });
 
-// Last, because the hosts remember the request.
+// Last, because the hosts remember the request. lda has no preliminary run that the move could fall into.
 test('a request to stop during a move ends the resumed run with a model', async () => {
   const { moves, passes, stoppedEarly } = await train(
-    `nmf ${wide} --rank 2 --passes 60 --tolerance 0 ${exact} --rebalance`,
+    `lda ${texts} --topics 8 --passes 60 ${exact} --rebalance`,
     moveTwice,
     (host) => host.endEarly('SIGTERM'),
   );
