@@ -6,10 +6,14 @@ import { isProgramPath } from '../../base/program-path.ts';
 import { commandNames, listCommandOptions } from './arguments/commands.ts';
 import { commonOptions } from './arguments/option.ts';
 import type { ModelInfo } from './arguments/request.ts';
-import { generalTrainOptions } from './arguments/train.ts';
+import { generalTrainOptions, overridableOptions } from './arguments/train.ts';
 
 const builtInOptions = [...commonOptions, ...commandNames.flatMap(listCommandOptions)];
-const known = new Set(builtInOptions.flatMap(({ name }) => [name, `no-${name}`]));
+const known = new Set(
+  builtInOptions
+    .filter(({ name }) => !overridableOptions.includes(name))
+    .flatMap(({ name }) => [name, `no-${name}`]),
+);
 const trainCommandOptions = [...commonOptions, ...generalTrainOptions];
 
 const isUnknown = (argument: string) => {
@@ -38,8 +42,9 @@ export async function listAvailableModels(
   if (!needsOptions && !(await mayClash(path))) return models;
   const { loadUserModel } = await import('../../jobs/user-program.ts');
   const program = await loadUserModel(path);
-  const clash = program.options.find(({ name }) =>
-    trainCommandOptions.some((each) => each.name === name),
+  const clash = program.options.find(
+    ({ name }) =>
+      !overridableOptions.includes(name) && trainCommandOptions.some((each) => each.name === name),
   );
   if (clash !== undefined) {
     const rule = `${path}: --${clash.name} is an option of perpetuum train`;

@@ -343,6 +343,24 @@ test('an option of a program that train has, too, is refused when it is loaded',
     assert.match(refused, '--label is an option of perpetuum train');
   }));
 
+test('a custom algorithm keeps its options that train gained later', () =>
+  withFolder(async (folder) => {
+    const path = join(folder, 'older.mjs');
+    const options = "{ rebalance: { default: 1, help: '' }, timeGap: { default: 1, help: '' } }";
+    const functions = 'tables: () => [], start() {}, push() {}, clocks: () => 1';
+    writeFileSync(
+      path,
+      `export const program = { name: 'p', ${functions}, model: { options: ${options} } };`,
+    );
+    const args = ['train', path, 'data', '--rebalance', '3', '--time-gap', '5'];
+    const parsed = parseCommandLine(args, await listAvailableModels(args, fakeModels));
+    assert.ok('job' in parsed && parsed.job.command === 'train');
+    assert.equal(
+      [parsed.job.options, parsed.job.rebalance],
+      [{ rebalance: 3, 'time-gap': 5 }, undefined],
+    );
+  }));
+
 test('--threads stays an upper limit for dnn with --passes, but not with --layers', () => {
   const isLimit = (options: string) => parseTrainJob(`dnn a --threads 2 ${options}`).byWork;
   assert.equal(['--passes 20', '--layers 512'].map(isLimit), [true, false]);

@@ -58,9 +58,12 @@ const listUnsupportedOptions = ({ name, input = 'samples' }: ModelInfo) => ({
 
 /** Advice for a user who types the name of a file where a command or a model belongs; '' for other names. */
 export function suggestForFile(name: string): string {
-  const isFile = /[\\/]|\.[a-z]\w{1,6}$/i.test(name);
-  return isFile ? `perpetuum train auto ${quoteForShell(name)} selects a model for a table\n` : '';
+  return looksLikePath(name)
+    ? `perpetuum train auto ${quoteForShell(name)} selects a model for a table\n`
+    : '';
 }
+
+export const looksLikePath = (word: string): boolean => /[\\/]|\.[a-z]\w{1,6}$/i.test(word);
 
 const groups = [...inputGroups, ...trainGroups];
 
@@ -69,8 +72,17 @@ export const generalTrainOptions: readonly CommandOption[] = groups.flatMap(
   ({ options }) => options,
 );
 
+/** Options that custom algorithms could declare before `train` had them. The algorithm's own meaning prevails. */
+export const overridableOptions: readonly string[] = ['rebalance', 'time-gap'];
+
 /** Options of a training that a model may replace by its own. */
-const replaceable = new Set(['group', 'cost']);
+const replaceable = new Set(['group', 'cost', ...overridableOptions]);
+
+function omitOverridden(given: Flags, model: ModelInfo | undefined): Flags {
+  const isOverridden = (flag: string) =>
+    overridableOptions.includes(flag) && model?.options.some(({ name }) => name === flag);
+  return Object.fromEntries(Object.entries(given).filter(([flag]) => !isOverridden(flag)));
+}
 
 function listModelOptions(model: ModelInfo): readonly CommandOption[] {
   const reserved = generalTrainOptions.filter(({ name }) => !replaceable.has(name));
@@ -264,7 +276,7 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
     ...(model && { missing: listUnsupportedOptions(model) }),
     ...(!model && { unknownHint: "pass a custom algorithm's options as --set NAME=VALUE" }),
   });
-  const options = resolveValues(trainOptions, given);
+  const options = resolveValues(trainOptions, omitOverridden(given, model));
   const [setting] = options.set;
   if (!isCustom && setting !== undefined) {
     const rule = `--set is for custom algorithms, got "${setting}"`;
