@@ -107,7 +107,7 @@ export const limits = {
   remoteFirstContactMs: 10_000,
   /** Times that a load starts over because a save has replaced the model meanwhile. */
   reloadsMax: 100,
-  /** Bytes of an error response's body that are searched for the reason. */
+  /** Bytes that are read of an error response or of temporary credentials. */
   remoteErrorBodyBytes: 16 * KiB,
   /** Maximum images per data set, pixels per image, and length of an image's longer side. */
   imagesMax: 1_000_000,

@@ -19,6 +19,7 @@ import {
 } from './failure.ts';
 import { createRetryPolicy, type RetryPolicy, type RetryTimes } from './retry.ts';
 import { resolveTarget, type RemoteTarget } from './target.ts';
+import { assumeRole } from './web-identity.ts';
 
 export type HttpReply = {
   readonly status: number;
@@ -27,12 +28,14 @@ export type HttpReply = {
 };
 
 export type HttpRequest = {
-  readonly method: 'GET' | 'PUT' | 'DELETE';
+  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
   readonly headers?: Readonly<Record<string, string>>;
   /** Return a 404 or 410 response to the caller instead of throwing. */
   readonly allowsMissing?: boolean;
   /** Query of a ListObjectsV2 request, which goes to the bucket of the address. */
   readonly listing?: URLSearchParams;
+  /** The body, if it is not a file. */
+  readonly text?: string;
   /** File to upload. */
   readonly content?: { readonly place: string; readonly bytes: number };
 };
@@ -57,15 +60,18 @@ const knownServers = new Set<string>();
 
 const chooseErrorCode = ({ method }: HttpRequest) => (method === 'GET' ? 'ERR_DATA' : 'ERR_CONFIG');
 
-/** Extracts only the error code from an S3 error body; the rest may contain secrets. */
-async function readErrorCode(body: IncomingMessage): Promise<string> {
+async function readShortBody(body: IncomingMessage): Promise<string> {
   let text = '';
   for await (const chunk of body as AsyncIterable<Buffer>) {
     text += chunk.toString('latin1');
     if (text.length > limits.remoteErrorBodyBytes) break;
   }
-  return /<Code>(\w{1,100})<\/Code>/.exec(text)?.[1] ?? '';
+  return text;
 }
+
+/** Extracts only the error code from an S3 error body; the rest may contain secrets. */
+const readErrorCode = async (body: IncomingMessage): Promise<string> =>
+  /<Code>(\w{1,100})<\/Code>/.exec(await readShortBody(body))?.[1] ?? '';
 
 /** Returns an error that may be retried. @throws ERR_ABORTED if aborted; rethrows a `SystemError`, which is final */
 function toRetryableError(thrown: unknown, signal: AbortSignal): Error {
@@ -92,15 +98,22 @@ type Transport = {
 
 /** Sends one request, and resolves when the response headers arrive. */
 async function request(
-  { method, headers = {}, content, listing }: HttpRequest,
+  { method, headers = {}, content, text, listing }: HttpRequest,
   target: RemoteTarget,
   { agents, signal, silenceMs }: Transport,
 ): Promise<HttpReply> {
+  const { webIdentity } = target;
   const length = content === undefined ? {} : { 'content-length': String(content.bytes) };
   const signed = await target.sign(
     method,
     { 'user-agent': 'perpetuum', ...length, ...headers },
     listing,
+    webIdentity &&
+      (await assumeRole(
+        webIdentity,
+        (url, form) => postToken(url, form, target, signal),
+        Date.now(),
+      )),
   );
   const isPlain = signed.url.protocol === 'http:';
   return new Promise((resolve, reject) => {
@@ -119,7 +132,7 @@ async function request(
     sent.on('timeout', () => sent.destroy(new Error(`no data received for ${seconds} s`)));
     sent.on('response', () => knownServers.add(target.server));
     sent.on('error', reject);
-    if (content === undefined) sent.end();
+    if (content === undefined) sent.end(text);
     else pipeline(createReadStream(content.place), sent).catch(reject);
   });
 }
@@ -142,7 +155,41 @@ export function openConnection(
   signal: AbortSignal,
   times: RetryTimes = limits,
 ): Connection {
-  const target = resolveTarget(address, readAwsAccount);
+  return connect(resolveTarget(address, readAwsAccount), signal, times);
+}
+
+/** Posts a form to the token service of a bucket. Redirects are not followed, since the form holds a secret. */
+async function postToken(
+  url: string,
+  form: URLSearchParams,
+  { ca, firstContactMs }: RemoteTarget,
+  signal: AbortSignal,
+): Promise<string> {
+  const service: RemoteTarget = {
+    name: url,
+    server: url,
+    ca,
+    firstContactMs,
+    sign: (_, headers) => Promise.resolve({ url: new URL(url), headers }),
+    applyRedirect: () => false,
+    remedy: 'check that the role in AWS_ROLE_ARN trusts this service account',
+  };
+  const connection = connect(service, signal, limits);
+  const headers = { 'content-type': 'application/x-www-form-urlencoded' };
+  try {
+    return await connection.send(
+      () => ({ method: 'POST', headers, text: form.toString() }),
+      ({ body }) => readShortBody(body),
+    );
+  } catch (thrown) {
+    // Other connections may be waiting for this exchange. They retry a plain error.
+    throw signal.aborted ? new Error('the request for credentials was cancelled') : thrown;
+  } finally {
+    connection.close();
+  }
+}
+
+function connect(target: RemoteTarget, signal: AbortSignal, times: RetryTimes): Connection {
   const { name } = target;
   const agents = createAgents(target);
   const transport = { agents, signal, silenceMs: times.remoteSilenceMs };

@@ -1,12 +1,19 @@
-// Finds S3 credentials as the AWS tools do: in environment variables, then in the profile in ~/.aws. No metadata
-// service is queried; container and instance roles need `aws configure export-credentials`.
+// Finds S3 credentials: in environment variables, then in the profile in ~/.aws, then by a web identity token. No
+// metadata service is queried; container and instance roles need `aws configure export-credentials`.
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { parseAwsConfig, type Section } from './aws-config.ts';
-import { resolveEndpoint, type Endpoint, type Environment } from './endpoint.ts';
+import {
+  checkUrl,
+  defaultRegion,
+  formatAmazonHost,
+  resolveEndpoint,
+  type Endpoint,
+  type Environment,
+} from './endpoint.ts';
 
 export type AwsKeys = {
   readonly accessKeyId: string;
@@ -14,9 +21,15 @@ export type AwsKeys = {
   readonly sessionToken?: string;
 };
 
+/** A role, and the token that entitles this process to it at the token service `endpoint`. */
+export type WebIdentity = Readonly<
+  Record<'endpoint' | 'role' | 'sessionName' | 'tokenFile', string>
+>;
+
 export type AwsAccount = Endpoint & {
-  /** Undefined: requests are not signed, as public buckets allow. */
+  /** Without keys or a web identity, requests are not signed, as public buckets allow. */
   readonly keys: AwsKeys | undefined;
+  readonly webIdentity?: WebIdentity;
   readonly region: string | undefined;
   /** PEM certificates to trust instead of Node's. */
   readonly ca?: string | undefined;
@@ -29,6 +42,20 @@ function extractKeys(section: Section): AwsKeys | undefined {
   if (!accessKeyId || !secretAccessKey) return undefined;
   const { aws_session_token: sessionToken } = section;
   return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
+}
+
+/** The token goes to Amazon only if the data does: a private store needs its token service named. */
+function findWebIdentity(
+  env: Environment,
+  { endpoint }: Endpoint,
+  region = defaultRegion,
+): WebIdentity | undefined {
+  const { AWS_ROLE_ARN: role, AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile } = env;
+  const amazon = endpoint === undefined && `https://${formatAmazonHost('sts', region)}`;
+  const service = env['AWS_ENDPOINT_URL_STS'] || amazon;
+  if (!role || !tokenFile || !service) return undefined;
+  const sessionName = env['AWS_ROLE_SESSION_NAME'] || 'perpetuum';
+  return { endpoint: checkUrl('AWS_ENDPOINT_URL_STS', service), role, tokenFile, sessionName };
 }
 
 /** Paths of the AWS config and credentials files. The defaults are omitted if the home folder is unknown. */
@@ -83,10 +110,19 @@ export function resolveAwsAccount(env: Environment, read: ReadFile): AwsAccount 
   }
   const profile = found ?? {};
   const profileFlag = named ? ` --profile ${named}` : '';
+  const keys = envKeys ?? extractKeys(profile);
+  const region = AWS_REGION || AWS_DEFAULT_REGION || profile['region'];
+  const endpoint = resolveEndpoint({
+    env,
+    profile,
+    services: merge(`services ${profile['services']}`),
+  });
+  const webIdentity = keys ? undefined : findWebIdentity(env, endpoint, region);
   return {
-    keys: envKeys ?? extractKeys(profile),
-    region: AWS_REGION || AWS_DEFAULT_REGION || profile['region'],
-    ...resolveEndpoint({ env, profile, services: merge(`services ${profile['services']}`) }),
+    keys,
+    region,
+    ...endpoint,
+    ...(webIdentity && { webIdentity }),
     ca: readCaBundle(env['AWS_CA_BUNDLE'] || profile['ca_bundle'], read),
     exportCommand: `eval "$(aws configure export-credentials${profileFlag} --format env)"`,
   };

@@ -24,6 +24,11 @@ export type Endpoint = {
   readonly service?: string;
 };
 
+export const defaultRegion = 'us-east-1';
+
+export const formatAmazonHost = (service: string, region: string): string =>
+  `${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
+
 /** Variables of other S3 clients, and misspellings. */
 const foreignVariable = /^(AWS_S3|S3|AWS)_ENDPOINT(_?URL)?(_S3)?$/i;
 const foreignKey = /^(s3[._-])?(aws_)?endpoint([_-]?url)?(_s3)?$/;
@@ -35,7 +40,7 @@ function endpointError(problem: string): SystemError {
 }
 
 /** @throws ERR_CONFIG unless `value` is the URL of a server */
-function checkUrl(setting: string, value: string): string {
+export function checkUrl(setting: string, value: string): string {
   if (/^https?:\/\/[^\s/?#@][^\s?#@]*$/i.test(value) && URL.canParse(value)) return value;
   const rule = `${setting} must be an http:// or https:// URL without a user or query`;
   throw endpointError(`${rule}, got "${redactAddress(value)}"`);

@@ -4,7 +4,8 @@ import { AwsV4Signer } from 'aws4fetch';
 import { SystemError } from '../../base/errors.ts';
 import { isS3, redactAddress } from '../../base/files/address.ts';
 import { limits } from '../../base/limits.ts';
-import type { AwsAccount } from './credentials.ts';
+import type { AwsAccount, AwsKeys, WebIdentity } from './credentials.ts';
+import { defaultRegion, formatAmazonHost } from './endpoint.ts';
 
 type Headers = Readonly<Record<string, string>>;
 type Refusal = { readonly status: number; readonly headers: IncomingHttpHeaders };
@@ -18,11 +19,14 @@ export type RemoteTarget = {
   readonly firstContactMs: number;
   /** Certificates to trust instead of Node's. */
   readonly ca?: string | undefined;
+  /** If present, `sign` needs the temporary keys of this identity. */
+  readonly webIdentity?: WebIdentity | undefined;
   /** URL and headers of the next request. With `listing`, it goes to the bucket, with this query. */
   sign(
     method: string,
     headers: Headers,
     listing?: URLSearchParams,
+    keys?: AwsKeys,
   ): Promise<{ readonly url: URL; readonly headers: Headers }>;
   /** Applies the redirect, or the corrected region or time, from a response. True if the request should be repeated. */
   applyRedirect(refusal: Refusal): boolean;
@@ -70,8 +74,6 @@ function createWebTarget(address: string): RemoteTarget {
   };
 }
 
-const DEFAULT_REGION = 'us-east-1';
-
 /** S3 refuses a signature whose time is off by 15 minutes. Like the AWS SDKs, correct a clock that is off by 5. */
 const CLOCK_SKEW_MAX_MS = 300_000;
 
@@ -115,13 +117,14 @@ export function objectUrl(
   if (endpoint !== undefined) {
     return new URL(`${endpoint.replace(/\/+$/, '')}/${bucket}/${path}`);
   }
-  const host = `${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
+  const host = formatAmazonHost(service, region);
   // Amazon's certificate does not cover a bucket with a dot in its name.
   if (bucket.includes('.')) return new URL(`https://${host}/${bucket}/${path}`);
   return new URL(`https://${bucket}.${host}/${path}`);
 }
 
-function formatRemedy({ keys, exportCommand }: AwsAccount): string {
+function formatRemedy({ keys, webIdentity, exportCommand }: AwsAccount): string {
+  if (webIdentity !== undefined) return `check the permissions of the role ${webIdentity.role}`;
   if (keys !== undefined) return 'check the permissions and the region of these credentials';
   const rule = 'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
   return `${rule}, name a profile in AWS_PROFILE, or run ${exportCommand}`;
@@ -134,15 +137,16 @@ function createS3Target(address: string, account: AwsAccount): RemoteTarget {
   if (key === '' || key.endsWith('/')) {
     throw new SystemError('ERR_CONFIG', `${name}: must name a file, as in s3://bucket/data.csv`);
   }
-  const { keys, endpoint, ca } = account;
-  let region = account.region ?? DEFAULT_REGION;
+  const { endpoint, ca, webIdentity } = account;
+  let region = account.region ?? defaultRegion;
   const server = endpoint ?? `s3://${bucket}`;
   return {
     name,
     server,
     firstContactMs: limits.remoteFirstContactMs,
     ca,
-    async sign(method, headers, listing) {
+    webIdentity,
+    async sign(method, headers, listing, keys = account.keys) {
       const url = objectUrl(bucket, listing ? '' : key, { ...account, region });
       if (listing) {
         url.pathname = url.pathname.replace(/\/$/, '');
@@ -162,7 +166,7 @@ function createS3Target(address: string, account: AwsAccount): RemoteTarget {
       return { url, headers: Object.fromEntries(signed.headers) };
     },
     applyRedirect(refusal) {
-      if (keys !== undefined && correctClock(server, refusal)) return true;
+      if ((account.keys ?? webIdentity) && correctClock(server, refusal)) return true;
       const bucketRegion = refusal.headers['x-amz-bucket-region'];
       if (typeof bucketRegion !== 'string' || bucketRegion === region || endpoint !== undefined)
         return false;
