@@ -4,7 +4,7 @@
 //   pod 0 … N − 1    one host each; RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT say which, as for torchrun
 //   Service          headless: gives pods names, by which they find rank 0
 //   Secret           the shared secret that authenticates the hosts
-//   volume           data, models and checkpoints, at /data in every pod
+//   volume           data, models and checkpoints, at /data in every pod; none if all of them are in buckets
 //
 // If a host is lost, the others exit within seconds. All pods then restart, and resume from the checkpoint.
 //
@@ -24,8 +24,11 @@ export type KubernetesOptions = {
   /** Prefix of the names of all objects in the manifest: letters, digits and hyphens. */
   readonly name: string;
   readonly image: string;
-  /** PersistentVolumeClaim with the data. */
-  readonly claim: string;
+  /** PersistentVolumeClaim with the data, if the job needs one. */
+  readonly claim: string | undefined;
+  /** An existing Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID. */
+  readonly envSecret?: string | undefined;
+  readonly serviceAccount?: string | undefined;
   /** The unchanged arguments of the training. */
   readonly line: readonly string[];
   readonly secret: Uint8Array;
@@ -82,8 +85,9 @@ function createArguments(options: KubernetesOptions): readonly string[] {
 }
 
 function createPodSpec(options: KubernetesOptions, master: string): Manifest {
-  const { name, hosts, image, claim } = options;
+  const { name, hosts, image, claim, envSecret, serviceAccount } = options;
   return {
+    ...(serviceAccount && { serviceAccountName: serviceAccount }),
     subdomain: name,
     restartPolicy: 'Never',
     terminationGracePeriodSeconds: graceSeconds,
@@ -95,7 +99,7 @@ function createPodSpec(options: KubernetesOptions, master: string): Manifest {
         name: 'train',
         image,
         args: createArguments(options),
-        workingDir: '/data',
+        workingDir: claim ? '/data' : '/tmp',
         resources: createResources(options),
         env: [
           { name: 'RANK', valueFrom: { fieldRef: { fieldPath: rankField } } },
@@ -104,14 +108,15 @@ function createPodSpec(options: KubernetesOptions, master: string): Manifest {
           { name: 'MASTER_PORT', value: `${port}` },
           { name: jobUidVariable, valueFrom: { fieldRef: { fieldPath: jobUidField } } },
         ],
+        ...(envSecret && { envFrom: [{ secretRef: { name: envSecret } }] }),
         volumeMounts: [
-          { name: 'data', mountPath: '/data' },
+          ...(claim ? [{ name: 'data', mountPath: '/data' }] : []),
           { name: 'secret', mountPath: secretMount, readOnly: true },
         ],
       },
     ],
     volumes: [
-      { name: 'data', persistentVolumeClaim: { claimName: claim } },
+      ...(claim ? [{ name: 'data', persistentVolumeClaim: { claimName: claim } }] : []),
       { name: 'secret', secret: { secretName: name, defaultMode: 0o400 } },
     ],
   };

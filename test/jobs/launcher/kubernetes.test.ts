@@ -24,6 +24,8 @@ const options = {
   name: 'run',
   image: 'perpetuum',
   claim: 'data',
+  envSecret: 'lake',
+  serviceAccount: 'trainer',
   line: ['train', 'mlr', 'data.csv', '--json'],
   secret: new Uint8Array(32).fill(7),
   threads: undefined,
@@ -68,6 +70,7 @@ const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   Codes: { containerName: 'text', operator: 'text', values: '[number]' },
   PodTemplate: { spec: 'Pod' },
   Pod: {
+    serviceAccountName: 'text',
     subdomain: 'text',
     restartPolicy: 'text',
     terminationGracePeriodSeconds: 'number',
@@ -84,8 +87,10 @@ const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     workingDir: 'text',
     resources: 'Resources',
     env: '[Variable]',
+    envFrom: '[EnvSource]',
     volumeMounts: '[Mount]',
   },
+  EnvSource: { secretRef: 'Meta' },
   Variable: { name: 'text', value: 'text', valueFrom: 'Source' },
   Source: { fieldRef: 'Field' },
   Field: { fieldPath: 'text' },
@@ -148,6 +153,20 @@ for (const isPlainJob of [false, true]) {
     assert.match(text, /\n *- name: "RANK"\n *valueFrom:\n *fieldRef:\n/);
   });
 }
+
+test('kubernetes: a volume is mounted only for local paths or a named claim', async () => {
+  const print = async (launch: string, train: string) => {
+    const line = `launch --kubernetes 2 ${launch} -- train mlr s3://lake/events/ ${train}`;
+    return (await perpetuum(line.split(/ +/))).out;
+  };
+  const remote = await print('--env-secret lake --service-account ml', '--out=s3://lake/model');
+  assert.not.match(remote, /Claim|"\/data"/);
+  assert.match(remote, /envFrom:\n *- secretRef:\n *name: "lake"/);
+  assert.match(remote, 'serviceAccountName: "ml"');
+  for (const local of ['--out model', '--checkpoint state', '--log runs', '--test rows'])
+    assert.match(await print('', local), 'claimName: "data"', local);
+  assert.match(await print('--claim big', '--out s3://lake/model'), 'claimName: "big"');
+});
 
 test('kubernetes: words of the command reach the pods as they are', () => {
   const line = ['train', './own.mjs', '--set', 'a=$(B) "c" $$5'];

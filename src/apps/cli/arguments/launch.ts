@@ -23,8 +23,10 @@ const options = {
   }),
   image: text('NAME', 'with --kubernetes: container image', { defaultText: 'perpetuum' }),
   claim: text('NAME', 'with --kubernetes: persistent volume claim to mount at /data', {
-    defaultText: 'data',
+    defaultText: 'data; none if all paths are URLs',
   }),
+  envSecret: text('NAME', 'with --kubernetes: Secret with environment variables, such as S3 keys'),
+  serviceAccount: text('NAME', 'with --kubernetes: service account of the pods'),
   plainJob: flag('with --kubernetes: use an Indexed Job, for clusters without JobSet'),
   port: integer('port of rank 0', { defaultText: 'any free port', min: 1, max: 65535 }),
   secret: text('FILE', "file with the hosts' shared secret: 16 bytes or more", {
@@ -55,14 +57,27 @@ function parseHostSource(values: OptionValues<typeof options>): Launch['hosts'] 
     const rule = `perpetuum launch needs one of ${ways}`;
     throw usageError(`${rule}, got ${count === 0 ? 'none' : count}`, example);
   }
-  const { image, claim, plainJob } = values;
+  const { image, claim, envSecret, serviceAccount, plainJob } = values;
   if (size !== undefined) {
-    const pods = { image: image ?? 'perpetuum', claim: claim ?? 'data', isPlainJob: plainJob };
+    const pods = {
+      image: image ?? 'perpetuum',
+      claim,
+      envSecret,
+      serviceAccount,
+      isPlainJob: plainJob,
+    };
     return { kind: 'kubernetes', size, ...pods };
   }
-  const podOption = image ? '--image' : claim ? '--claim' : plainJob ? '--plain-job' : undefined;
+  const podOptions = {
+    image,
+    claim,
+    'env-secret': envSecret,
+    'service-account': serviceAccount,
+    'plain-job': plainJob,
+  };
+  const [podOption] = Object.entries(podOptions).find(([, value]) => value) ?? [];
   if (podOption !== undefined) {
-    throw usageError(`${podOption} needs --kubernetes N`, 'add --kubernetes 3');
+    throw usageError(`--${podOption} needs --kubernetes N`, 'add --kubernetes 3');
   }
   if (local !== undefined) return { kind: 'local', size: local };
   return host === undefined ? { kind: 'file', path: hosts! } : { kind: 'list', text: host };

@@ -60,7 +60,9 @@ export type Launch = {
         readonly kind: 'kubernetes';
         readonly size: number;
         readonly image: string;
-        readonly claim: string;
+        readonly claim: string | undefined;
+        readonly envSecret: string | undefined;
+        readonly serviceAccount: string | undefined;
         readonly isPlainJob: boolean;
       };
   readonly port: number | undefined;

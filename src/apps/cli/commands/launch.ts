@@ -8,6 +8,8 @@ import { SystemError, type Fault } from '../../../base/errors.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import { limits } from '../../../base/limits.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
+import { isAddress } from '../../../base/files/address.ts';
+import { listJobPaths } from '../../../jobs/job-files.ts';
 import { parseHostFile, parseHostList } from '../../../jobs/launcher/hosts.ts';
 import { launch } from '../../../jobs/launcher/launch.ts';
 import {
@@ -20,6 +22,7 @@ import {
 import { sshCommand, splitShellWords } from '../../../jobs/launcher/remote/ssh.ts';
 import { generateSecret, readSecret } from '../../../jobs/launcher/secret.ts';
 import type { Launch, LaunchRequest, TrainingRequest } from '../arguments/request.ts';
+import { looksLikePath } from '../arguments/train.ts';
 import { createScreen, type Environment } from '../environment.ts';
 import { formatCommand } from './demo.ts';
 import { quoteForShell } from '../../../base/format.ts';
@@ -65,18 +68,37 @@ function resolvePaths(options: Launch): Launch {
   };
 }
 
+/** False if everything that the job reads and writes is at a URL. */
+function usesLocalFiles({ job, watch }: TrainingRequest, line: readonly string[]): boolean {
+  const { out, outElse, checkpoint, spill, record, warmStart } = job;
+  const folders = [out, outElse, checkpoint?.directory, spill, record, warmStart, watch?.log];
+  // Custom algorithms and some options of models name files, too.
+  const files = line.map((word) => word.replace(/^--[\w-]+=/, '')).filter(looksLikePath);
+  return [...listJobPaths(job), ...folders, ...files].some((path) => path && !isAddress(path));
+}
+
 async function printManifests(
   { hosts, secret, line }: Omit<Launch, 'hosts'> & { readonly hosts: KubernetesHosts },
-  { job, threads, join, view }: TrainingRequest,
+  request: TrainingRequest,
   environment: Environment,
 ): Promise<number> {
   const { backoffMaxMs, createManifests, formatYaml } =
     await import('../../../jobs/launcher/kubernetes.ts');
+  const { job, threads, join, view } = request;
+  const claim = hosts.claim ?? (usesLocalFiles(request, line) ? 'data' : undefined);
   const name = isProgramPath(job.model) ? 'perpetuum' : `perpetuum-${job.model}`;
   const sharedSecret = secret === undefined ? generateSecret() : readSecret(secret).secret;
   const { memory } = job;
   const resources = { threads, memory, joinTimeoutMs: join?.joinTimeoutMs };
-  const pods = { ...hosts, ...resources, hosts: hosts.size, name, line, secret: sharedSecret };
+  const pods = {
+    ...hosts,
+    ...resources,
+    hosts: hosts.size,
+    claim,
+    name,
+    line,
+    secret: sharedSecret,
+  };
   if (hosts.size > 1 && (join?.joinTimeoutMs ?? Infinity) <= backoffMaxMs) {
     const risk = `Kubernetes waits up to ${backoffMaxMs / 1000} s before it replaces a pod`;
     const text = `${risk}: with this --join-timeout, the other hosts may time out first`;
