@@ -340,7 +340,6 @@ function writeNotices() {
     'comlink',
     '@msgpack/msgpack',
     'xz-decompress',
-    'fzstd',
     'hyparquet',
     'hyparquet-compressors',
     'pngjs',

@@ -114,7 +114,6 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   '@msgpack/msgpack': ['src/engine/transport/values.ts'],
   comlink: ['src/engine/supervisor/', 'actors/'],
   piscina: ['src/data/loader-pool.ts'],
-  fzstd: ['src/data/convert/compression/'],
   'xz-decompress': ['src/data/convert/compression/'],
   hyparquet: ['src/data/convert/tables/'],
   'hyparquet-compressors': ['src/data/convert/tables/'],

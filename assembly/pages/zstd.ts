@@ -1,12 +1,12 @@
-// Decompresses Zstandard frames without dictionaries (RFC 8878). Checksums are skipped. A compressed block has literals,
+// Decodes Zstandard blocks (RFC 8878) for src/data/convert/compression/zstd.ts. A compressed block has literals,
 // and sequences that each copy some literals and then a match from the earlier output.
-import { check, copyLiterals, copyMatch, loadBits, loadBytes } from './bytes';
+import { check, copyLiterals, copyMatch, loadBits } from './bytes';
 import {
   FSE_TABLE_BYTES, buildFseTable, countStreamBits, decodeFourStreams, finishStream, followState, forgetHuffmanTable, locateState,
   readFseTable, readHuffmanTable,
 } from './entropy';
 
-const FRAME_MAGIC: u32 = 0xfd2fb528, SKIPPABLE_MAGIC: u32 = 0x184d2a50, BLOCK_BYTES_MAX: usize = 128 << 10;
+const BLOCK_BYTES_MAX: usize = 128 << 10;
 /** Types of blocks, of literals, and of tables, for which RAW means the predefined one. */
 const RAW: i32 = 0, REPEATED_BYTE: i32 = 1, COMPRESSED: i32 = 2;
 
@@ -134,35 +134,17 @@ function decodeBlock(at: usize, end: usize, start: usize, to: usize, toEnd: usiz
   return executeSequences(count, at, end, start, to, toEnd);
 }
 
-/** Resets the state for the frame at `at`. Returns the end of its header. */
-function beginFrame(at: usize): usize {
-  const flags: usize = load<u8>(at, 4), isOneSegment = flags >> 5 & 1, idBytes = <usize>1 << (flags & 3) >> 1, id = at + 6 - isOneSegment;
-  check(load<u32>(at) == FRAME_MAGIC && loadBytes(id, idBytes) == 0);
+/** Resets the state that the blocks of a frame share. */
+export function beginZstdFrame(): void {
   v128.store(DISTANCES, i32x4(1, 4, 8, 0));
   for (let table = LITERAL_TABLE; table <= MATCH_TABLE; table += FSE_TABLE_BYTES) store<i32>(table, -1);
   forgetHuffmanTable();
-  return id + idBytes + (flags < 64 ? isOneSegment : <usize>1 << (flags >> 6));
 }
 
-/** Fills exactly `size` bytes at `to`. */
-export function unpackZstd(at: usize, bytes: usize, to: usize, size: usize): void {
-  const end = at + bytes, toEnd = to + size;
-  while (at < end) {
-    if ((load<u32>(at) & ~15) == SKIPPABLE_MAGIC) {
-      check(load<usize>(at, 4) < end - at);
-      at += 8 + load<usize>(at, 4);
-      continue;
-    }
-    const start = to, checksumBytes: usize = load<u8>(at, 4) & 4;
-    at = beginFrame(at);
-    for (let isLast = 0; isLast == 0; ) {
-      const type = loadBits(at, 1, 2), count: usize = loadBits(at, 3, 21), body = at + 3;
-      isLast = loadBits(at, 0, 1);
-      check(type == COMPRESSED ? body + count <= end : type < COMPRESSED && count <= toEnd - to);
-      at = type == COMPRESSED ? body + count : copyPlain(type, body, end, to, count);
-      to = type == COMPRESSED ? decodeBlock(body, at, start, to, toEnd) : to + count;
-    }
-    at += checksumBytes;
-  }
-  check(at == end && to == toEnd);
+/** Decodes the block at `at`, whose header has this type and count. Returns the size of its output. */
+export function decodeZstdBlock(type: i32, count: usize, at: usize, start: usize, to: usize, toEnd: usize): usize {
+  if (type == COMPRESSED) return decodeBlock(at, at + count, start, to, toEnd) - to;
+  check(type < COMPRESSED && count <= toEnd - to);
+  copyPlain(type, at, at + max<usize>(count, 1), to, count);
+  return count;
 }

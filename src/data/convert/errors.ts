@@ -18,9 +18,16 @@ export function unsupportedFormatError(
   );
 }
 
+/** For decoders, which do not know the path: the file is valid, but they cannot read it. */
+export function unsupportedFeatureError(description: string, remedy: string): Error {
+  return Object.assign(new Error(description), { description, remedy });
+}
+
 /** Errors of this library and of the file system are kept as they are; all others are reported as damaged data. */
 export function toDamagedFileError(path: string, error: unknown): unknown {
   if (error instanceof SystemError || (error instanceof Error && 'syscall' in error)) return error;
+  if (error instanceof Error && 'remedy' in error)
+    return unsupportedFormatError(path, error as Error & UnsupportedFormat);
   const reason = error instanceof Error ? error.message : String(error);
   const rule = 'the compressed file is corrupt or truncated; download it again';
   return new SystemError('ERR_DATA', `${path}: ${rule} (${reason})`, { cause: error });

@@ -1,6 +1,6 @@
 // The decoders of Parquet pages, and the reusable memory that they fill.
 import { readFileSync } from 'node:fs';
-import { decompress } from 'fzstd';
+import { crc32 } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { attempt } from '../../../src/base/attempt.ts';
@@ -22,7 +22,7 @@ function packRun(values: readonly number[], width: number): Uint8Array {
 }
 
 test('packed runs of every width and length must be complete, and below their limit', () => {
-  for (let width = 1; width <= 24; width++) {
+  for (let width = 1; width <= 32; width++) {
     for (const count of [1, 2, 7, 8, 9, 33, 64]) {
       const values = upTo(count).map((i) => ((i + 1) * 2_654_435_761) % 2 ** width);
       const [size, limit] = [1 + Math.ceil((count * width) / 8), Math.max(...values) + 1];
@@ -32,7 +32,7 @@ test('packed runs of every width and length must be complete, and below their li
           count,
           limit: below,
         });
-      assert.equal([...decode(size, limit)], values, `${count} of ${width} bits`);
+      assert.equal([...new Uint32Array(decode(size, limit))], values, `${count} of ${width} bits`);
       assert.throws(() => decode(size, limit - 1), /out of range/);
       assert.throws(() => decode(size - 1, limit), /cannot be decoded/);
     }
@@ -83,7 +83,9 @@ function createSnappyBlock() {
 function readZstdFrames() {
   const frames = readFileSync(new URL('../../test/testdata/parquet/frames.zst', import.meta.url));
   const skippable = [0x53, 0x2a, 0x4d, 0x18, 1, 0, 0, 0, 9];
-  return { packed: Uint8Array.from([...skippable, ...frames]), page: decompress(frames) };
+  const page = decoder.unpack('ZSTD', frames, new Uint8Array(912_528));
+  assert.is(crc32(page), 0x5cc306dd, 'the output of zstd -d');
+  return { packed: Uint8Array.from([...skippable, ...frames]), page };
 }
 
 for (const codec of ['SNAPPY', 'ZSTD'] as const) {
@@ -95,7 +97,10 @@ for (const codec of ['SNAPPY', 'ZSTD'] as const) {
     assert.is(Buffer.compare(unpack(packed, page.length), page), 0);
     assert.throws(() => unpack(packed, page.length - 1), /cannot be decoded/);
     assert.throws(() => unpack(packed, page.length + 1), /cannot be decoded/);
-    assert.throws(() => unpack(packed.subarray(0, -1), page.length), /cannot be decoded/);
+    assert.throws(
+      () => unpack(packed.subarray(0, -1), page.length),
+      /cannot be decoded|unexpected end/,
+    );
   });
 
   test(`${codec}: a damaged page harms neither other arrays nor later pages`, () => {

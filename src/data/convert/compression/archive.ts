@@ -49,12 +49,6 @@ async function extractSingleFile(
       remedy,
     });
   }
-  if (entry.encrypted) {
-    throw unsupportedFormatError(path, {
-      description: 'a password-protected zip',
-      remedy: 'unpack it: 7z x FILE',
-    });
-  }
   assertNoZipBomb(path, zip);
   await withOutput(task, async (output) => {
     for await (const chunk of readEntry(zip, entry)) output.write(chunk);

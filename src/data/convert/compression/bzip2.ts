@@ -214,8 +214,11 @@ function createOutput(write: (chunk: Uint8Array) => void) {
   };
 }
 
-function inflateBlock(bits: BitReader, sorted: Uint32Array, out: Output): void {
-  const expectedCrc = (bits.read(16) << 16) | bits.read(16);
+const readCrc = (bits: BitReader) => (bits.read(16) << 16) | bits.read(16);
+
+/** Returns the CRC of the block. */
+function inflateBlock(bits: BitReader, sorted: Uint32Array, out: Output): number {
+  const expectedCrc = readCrc(bits);
   // Randomized blocks are not supported; bzip2 has not written them since 1999.
   if (bits.read(1) === 1) throw damaged();
   const first = bits.read(24);
@@ -229,6 +232,7 @@ function inflateBlock(bits: BitReader, sorted: Uint32Array, out: Output): void {
     sorted[index]! |= i << 8;
   }
   if (writeBlock(sorted, size, first, out) !== expectedCrc) throw damaged();
+  return expectedCrc;
 }
 
 /** Inflates one or more concatenated streams, read from `nextChunk`. @throws RangeError for damaged or truncated data */
@@ -243,14 +247,14 @@ export function inflateBzip2(
     const level = bits.read(8) - 48;
     if (level < 1 || level > 9) throw damaged();
     const sorted = new Uint32Array(level * 100_000);
+    let crc = 0;
     for (;;) {
       const [begins, ends] = [bits.read(24), bits.read(24)];
       if (begins === END && ends === END_END) break;
       if (begins !== BLOCK || ends !== BLOCK_END) throw damaged();
-      inflateBlock(bits, sorted, out);
+      crc = ((crc << 1) | (crc >>> 31)) ^ inflateBlock(bits, sorted, out);
     }
-    bits.read(16);
-    bits.read(16);
+    if (readCrc(bits) !== crc) throw damaged();
     bits.align();
   }
   out.flush();

@@ -24,11 +24,7 @@ const unpackers: Readonly<Record<string, Unpacker>> = {
     (await import('./bzip2.ts')).inflateBzip2(() => chunks.next().value, write);
   },
   xz: async (chunks, write) => (await import('./xz.ts')).unxz(chunks, write),
-  async zstd(chunks, write) {
-    const decoder = new (await import('fzstd')).Decompress((chunk) => write(chunk));
-    for await (const chunk of chunks) decoder.push(chunk);
-    decoder.push(new Uint8Array(0), true);
-  },
+  zstd: async (_, write, file) => (await import('./zstd.ts')).inflateZstd(file, write),
 };
 
 export async function unpack(task: OpenTask, file: ByteReader): Promise<ConversionResult> {

@@ -1,8 +1,10 @@
 // The directory of a zip file, and the bytes of its entries.
 import { pipeline, Readable } from 'node:stream';
 import { crc32, createInflateRaw } from 'node:zlib';
+import { formatBytes } from '../../../base/format.ts';
 import { limits } from '../../../base/limits.ts';
 import { isCancelled } from '../../parse/stream.ts';
+import { unsupportedFeatureError } from '../errors.ts';
 import { readChunks, readExactly, type ByteReader } from '../../../base/files/bytes.ts';
 
 export type ZipEntry = {
@@ -33,6 +35,8 @@ const LOCAL_BYTES = 30;
 const ZIP64_MARKER = 0xffffffff;
 const STORED = 0;
 const DEFLATED = 8;
+
+const EXTRACT = 'unpack it: 7z x FILE';
 
 const damaged = (what: string) => new RangeError(`zip: ${what}`);
 
@@ -96,7 +100,9 @@ function parseEntries(directory: Buffer): ZipEntry[] {
 /** @throws RangeError when the file has no directory. */
 export function readZip(file: ByteReader, control: SharedArrayBuffer): Zip {
   const { at, bytes } = locateDirectory(file);
-  if (bytes > limits.zipDirectoryBytes) throw damaged('its directory is too large');
+  if (bytes > file.size) throw damaged('its directory is too large');
+  if (bytes > limits.zipDirectoryBytes)
+    throw unsupportedFeatureError('a zip with too many files', EXTRACT);
   return { file, entries: parseEntries(readExactly(file, at, bytes)), control };
 }
 
@@ -106,12 +112,12 @@ export async function* readEntry(
   entry: ZipEntry,
 ): AsyncGenerator<Uint8Array> {
   const { method, packed, bytes, crc, at } = entry;
+  if (entry.encrypted) throw unsupportedFeatureError('a password-protected zip', EXTRACT);
   if (method !== STORED && method !== DEFLATED) {
-    throw damaged(
-      `compression method ${method} of ${entry.name} is not supported; extract it first`,
-    );
+    const description = `a zip with the unsupported compression method ${method} for ${entry.name}`;
+    throw unsupportedFeatureError(description, EXTRACT);
   }
-  if (packed === 0) return;
+  if (packed === 0 && bytes === 0) return;
   // Skip the local header that precedes the entry's data.
   const head = readExactly(file, at, LOCAL_BYTES);
   const start = at + LOCAL_BYTES + head.readUInt16LE(26) + head.readUInt16LE(28);
@@ -137,9 +143,12 @@ export async function* readEntry(
   if (received !== bytes || sum !== crc) throw damaged(`${entry.name} is corrupt`);
 }
 
-/** Reads a whole entry into memory. @throws RangeError if it has more than `maxBytes` bytes, or is damaged */
+/** Reads a whole entry into memory. @throws if it has more than `maxBytes` bytes, or is damaged */
 export async function readEntryBytes(zip: Zip, entry: ZipEntry, maxBytes: number): Promise<Buffer> {
-  if (entry.bytes > maxBytes) throw damaged(`${entry.name} is too large`);
+  if (entry.bytes > maxBytes) {
+    const description = `an archive whose ${entry.name} is too large, above ${formatBytes(maxBytes)}`;
+    throw unsupportedFeatureError(description, 'save the data as CSV or Parquet');
+  }
   const chunks: Uint8Array[] = [];
   for await (const chunk of readEntry(zip, entry)) chunks.push(chunk);
   return Buffer.concat(chunks);

@@ -4,42 +4,23 @@
 //   │ work area of the module │ arrays, up to limits.decodingBufferBytes │ copies of other arrays, during a call │
 import { limits } from '../../../base/limits.ts';
 import { allocateNewArray, type AllocateArray } from '../../columns/buffers.ts';
-import { pagesModule } from './parquet-packages.ts';
+import { instantiateDecoders, padArray, WORK_AREA_BYTES } from '../compression/decoder-module.ts';
+import { decodeZstdBlocks } from '../compression/zstd.ts';
 
-type Decoders = Record<
-  'decodeHybrid' | 'gatherNumbers' | 'numberValues' | 'unpackSnappy' | 'unpackZstd',
-  (...args: number[]) => number
->;
-
-const PAGE_BYTES = 2 ** 16;
-const ARRAYS_AT = 2 ** 20;
-const COPIES_AT = ARRAYS_AT + limits.decodingBufferBytes;
-
-/** Decoders may write 32 bytes beyond an array. */
-const pad = (bytes: number) => Math.ceil(bytes / 16) * 16 + 32;
+const COPIES_AT = WORK_AREA_BYTES + limits.decodingBufferBytes;
+const DAMAGED_PAGE = 'a page cannot be decoded';
 
 const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
   new Uint8Array(buffer, byteOffset, byteLength);
 
 /** The decoder of this thread while no reader has it. It is collected once loading has ended. */
 let idle: WeakRef<PageDecoder> | undefined;
-let compiled: WebAssembly.Module | undefined;
 
 export class PageDecoder {
-  // Unlike other memory, shared memory keeps its arrays valid when it grows.
-  readonly #memory = new WebAssembly.Memory({
-    initial: COPIES_AT / PAGE_BYTES,
-    maximum: 2 ** 16,
-    shared: true,
-  }) as WebAssembly.Memory & { grow(pages: number): number };
-  readonly #buffer: ArrayBufferLike = this.#memory.buffer;
-  readonly #decoders = new WebAssembly.Instance(
-    (compiled ??= new WebAssembly.Module(pagesModule)),
-    {
-      env: { memory: this.#memory },
-    },
-  ).exports as Decoders;
-  #used = ARRAYS_AT;
+  readonly #module = instantiateDecoders();
+  readonly #decoders = this.#module.decoders;
+  readonly #buffer = this.#module.view(0, COPIES_AT).buffer;
+  #used = WORK_AREA_BYTES;
 
   /** Borrows the thread's decoder. Its arrays are valid until `release`. */
   static borrow(): PageDecoder {
@@ -49,13 +30,13 @@ export class PageDecoder {
   }
 
   release(): void {
-    this.#used = ARRAYS_AT;
+    this.#used = WORK_AREA_BYTES;
     idle = new WeakRef(this);
   }
 
   /** Arrays that do not fit are allocated as usual. */
   readonly allocate: AllocateArray = (Type, length) => {
-    const bytes = pad(length * Type.BYTES_PER_ELEMENT);
+    const bytes = padArray(length * Type.BYTES_PER_ELEMENT);
     if (this.#used + bytes > COPIES_AT) return allocateNewArray(Type, length);
     const array = new Type(this.#buffer as ArrayBuffer, this.#used, length);
     this.#used += bytes;
@@ -63,35 +44,43 @@ export class PageDecoder {
   };
 
   /** Calls a decoder with the addresses of the arrays in `args`. The last of them is its output. */
-  #call(name: keyof Decoders, ...args: (ArrayBufferView | number)[]): number {
-    const memory = this.#memory;
+  #call(decode: (...args: number[]) => number, ...args: (ArrayBufferView | number)[]): number {
+    const { view } = this.#module;
     const last = args.findLastIndex((arg) => typeof arg !== 'number');
     let end = COPIES_AT;
     const numbers = args.map((arg, i) => {
       if (typeof arg === 'number') return arg;
       if (arg.buffer === this.#buffer) return arg.byteOffset;
       const at = end;
-      end += pad(arg.byteLength);
-      const lacking = end - memory.buffer.byteLength;
-      if (lacking > 0) memory.grow(Math.ceil(lacking / PAGE_BYTES));
-      if (i < last) new Uint8Array(memory.buffer, at).set(toBytes(arg));
+      end += padArray(arg.byteLength);
+      const copy = view(at, arg.byteLength);
+      if (i < last) copy.set(toBytes(arg));
       return at;
     });
     try {
-      const result = this.#decoders[name](...numbers);
+      const result = decode(...numbers);
       const output = args[last] as ArrayBufferView;
       if (output.buffer !== this.#buffer)
-        toBytes(output).set(new Uint8Array(memory.buffer, numbers[last], output.byteLength));
+        toBytes(output).set(view(numbers[last]!, output.byteLength));
       return result;
     } catch (cause) {
-      throw new RangeError('a page cannot be decoded', { cause });
+      throw cause instanceof WebAssembly.RuntimeError
+        ? new RangeError(DAMAGED_PAGE, { cause })
+        : cause;
     }
   }
 
   /** Fills `page`, and returns it. @throws RangeError unless that is the size of the data */
   unpack(codec: 'SNAPPY' | 'ZSTD', packed: Uint8Array, page: Uint8Array): Uint8Array {
-    const name = codec === 'SNAPPY' ? 'unpackSnappy' : 'unpackZstd';
-    this.#call(name, packed, packed.length, page, page.length);
+    const unpackZstd = (from: number, size: number, to: number) => {
+      const load = (at: number, bytes: number) => this.#module.view(from + at, bytes);
+      const output = { start: to, to, end: to + page.length };
+      Array.from(decodeZstdBlocks(this.#decoders, { size, load }, output));
+      if (output.to < output.end) throw new RangeError(DAMAGED_PAGE);
+      return page.length;
+    };
+    const unpack = codec === 'SNAPPY' ? this.#decoders.unpackSnappy : unpackZstd;
+    this.#call(unpack, packed, packed.length, page, page.length);
     return page;
   }
 
@@ -100,20 +89,20 @@ export class PageDecoder {
     bytes: Uint8Array,
     { width, count, limit }: Record<'width' | 'count' | 'limit', number>,
   ): Int32Array {
-    if (width > 24) throw new RangeError(`codes have ${width} bits`);
+    if (width > 32) throw new RangeError(`codes have ${width} bits`);
     const values = this.allocate(Int32Array, count);
     const largest =
       width === 0
-        ? (values.fill(0)[0] ?? -1)
-        : this.#call('decodeHybrid', bytes, bytes.length, values, count, width);
-    if (largest >= limit) throw new RangeError('a code is out of range');
+        ? (values.fill(0)[0] ?? 0)
+        : this.#call(this.#decoders.decodeHybrid, bytes, bytes.length, values, count, width);
+    if (count > 0 && largest >>> 0 >= limit) throw new RangeError('a code is out of range');
     return values;
   }
 
   /** From definition levels: the number of values, and for each row the index of its value, or −1 for a null. */
   locateValues(levels: Uint8Array, rows: number) {
     const places = this.decodeHybrid(levels, { width: 1, count: rows, limit: 2 });
-    const count = this.#call('numberValues', places, rows, places);
+    const count = this.#call(this.#decoders.numberValues, places, rows, 1, places);
     return { count, places: count === rows ? undefined : places };
   }
 
@@ -121,7 +110,7 @@ export class PageDecoder {
   gatherNumbers(from: Float64Array, indices: Int32Array): Float64Array | undefined {
     if (from.buffer !== this.#buffer && from.length > indices.length) return undefined;
     const values = this.allocate(Float64Array, indices.length);
-    this.#call('gatherNumbers', indices, indices.length, from, values);
+    this.#call(this.#decoders.gatherNumbers, indices, indices.length, from, values);
     return values;
   }
 }
