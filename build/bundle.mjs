@@ -131,9 +131,11 @@ const parquetDeltaPlugin = {
  * Sources that each become a file of their own: CommonJS without `require`, which programs, threads and bundlers can
  * include.
  */
-const shared = ['src/data/images/codecs.ts', 'src/data/convert/tables/parquet-packages.ts'].map(
-  (path) => ({ in: join(root, path), out: basename(path, '.ts') }),
-);
+const shared = [
+  'src/data/images/codecs.ts',
+  'src/data/convert/tables/parquet-packages.ts',
+  'src/jobs/writers/writer-packages.ts',
+].map((path) => ({ in: join(root, path), out: basename(path, '.ts') }));
 
 const externalSharedPlugin = {
   name: 'stays-shared',

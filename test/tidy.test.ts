@@ -117,6 +117,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   'xz-decompress': ['src/data/convert/compression/'],
   hyparquet: ['src/data/convert/tables/'],
   'hyparquet-compressors': ['src/data/convert/tables/'],
+  'hyparquet-writer': ['src/jobs/writers/'],
   pngjs: ['src/data/images/'],
   '@jsquash/jpeg': ['src/data/images/'],
   '@jsquash/webp': ['src/data/images/'],

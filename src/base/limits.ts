@@ -28,6 +28,8 @@ export const limits = {
   loadersMax: 12,
   /** Threads that format output: one writer cannot keep more of them busy. */
   formattersMax: 4,
+  /** Cells of a Parquet row group or an Arrow record batch that a job writes. Each is encoded in memory. */
+  rowGroupCells: 2 ** 22,
   /** A prediction runs on the caller's thread up to this many rows, and this product of rows and model parameters. */
   inlineRowsMax: 64,
   inlineWorkMax: 2 ** 22,

@@ -8,28 +8,37 @@ import type { FormatPool } from '../data/loader-pool.ts';
 export const inlineTasks = 64;
 const tasksPerThread = 4;
 
-/** Runs `body`, which submits tasks. Their text goes to `write`. `threads`: those of the job. */
-export async function withFormatQueue<T>(
+type FormatQueue = {
+  /** Queues a task, or text that is already formatted. */
+  readonly submit: (task: FormatTask | Uint8Array) => Promise<void>;
+  /** Writes all that is pending. */
+  readonly finish: () => Promise<void>;
+  readonly close: () => Promise<void>;
+};
+
+/** The text goes to `write`. `threads`: those of the job. */
+export function openFormatQueue(
   threads: number,
   write: (bytes: Uint8Array) => Promise<void>,
-  body: (submit: (task: FormatTask) => Promise<void>) => Promise<T>,
-): Promise<T> {
+): FormatQueue {
   const poolThreads = Math.min(threads, limits.formattersMax);
   const pending: Promise<Uint8Array>[] = [];
   let pool: FormatPool | undefined;
   let submitted = 0;
-  try {
-    const result = await body(async (task) => {
+  const finish = async () => {
+    for (const text of pending.splice(0)) await write(await text);
+  };
+  return {
+    async submit(task) {
+      if (task instanceof Uint8Array) return finish().then(() => write(task));
       if (threads === 1 || submitted++ < inlineTasks) return write(formatRows(task));
       pool ??= (await import('../data/loader-pool.ts')).createFormatPool(poolThreads);
       const text = pool.run(task);
       // A failure is thrown when its turn comes.
       text.catch(() => undefined);
       if (pending.push(text) > tasksPerThread * poolThreads) await write(await pending.shift()!);
-    });
-    for (const text of pending) await write(await text);
-    return result;
-  } finally {
-    await pool?.close();
-  }
+    },
+    finish,
+    close: async () => pool?.close(),
+  };
 }

@@ -1,5 +1,6 @@
 // Jobs, their events and their results, as plain data. The monitor sends one Job to a host process over IPC. It
 // receives JobEvents, then one JobDone or one fault.
+import type { TableFormat } from '../base/files/output-formats.ts';
 import type { chooseMove } from './rebalance/policy.ts';
 import type { SizeEstimate } from '../data/load/spill-policy.ts';
 import type { Cluster, Factor, TopicsQuery, TopicsListing } from '../models/core/listings.ts';
@@ -154,7 +155,7 @@ export type PredictJob = ScoringJob & {
   readonly out: string | undefined;
   readonly probabilities: boolean;
   /** Output format; plain lines by default. */
-  readonly as?: 'csv' | 'jsonl' | undefined;
+  readonly as?: TableFormat | undefined;
   /** If set, returns a preview of this many rows instead of writing a line for every row. */
   readonly previewRows?: number | undefined;
   /** For csv: do not escape cells that a spreadsheet would evaluate as formulas. */
@@ -242,6 +243,10 @@ export type RecommendJob = ScoringJob & {
   /** File to write; undefined is standard output. */
   readonly out: string | undefined;
   readonly json: boolean;
+  /** Output format. By default: text for people, or with `json` JSON events. */
+  readonly as?: TableFormat | undefined;
+  /** For csv: do not escape cells that a spreadsheet would evaluate as formulas. */
+  readonly raw?: boolean | undefined;
 };
 
 /** Repeats a recorded run on this machine, in one thread. */

@@ -1,21 +1,8 @@
-// Writes the lines of a job's result to standard output or a file.
+// Writes the bytes of a job's result to standard output or a file.
 import { SystemError } from '../base/errors.ts';
 import { openAtomicFile, type AtomicFile } from '../base/files/atomic-file.ts';
 import type { JobHooks } from './job.ts';
-
-/** Lines are joined into chunks of about this size. Each chunk is one message or write. */
-const chunkChars = 1 << 16;
-
-function* toChunks(lines: Iterable<string>): Generator<string> {
-  let chunk = '';
-  for (const line of lines) {
-    chunk += line + '\n';
-    if (chunk.length < chunkChars) continue;
-    yield chunk;
-    chunk = '';
-  }
-  if (chunk !== '') yield chunk;
-}
+import type { ByteSink } from './writers/table-writer.ts';
 
 /** Destination of the text. */
 type Sink = Pick<AtomicFile, 'write' | 'finish' | 'discard'>;
@@ -32,22 +19,20 @@ const createStdoutSink = (hooks: JobHooks): Sink => ({
   discard: () => Promise.resolve(),
 });
 
-/** Runs `body`, which passes its lines, or their UTF-8, to the file `out` or to standard output. */
+/** Runs `body`, which passes its bytes to the file `out` or to standard output. */
 export async function withOutput<T>(
   out: string | undefined,
   hooks: JobHooks,
-  body: (write: (lines: Iterable<string> | Uint8Array) => Promise<void>) => Promise<T>,
+  body: (write: ByteSink) => Promise<T>,
 ): Promise<T> {
   // Opened before any input is read, so that a bad path fails at once.
   const sink =
     out === undefined ? createStdoutSink(hooks) : await openAtomicFile(out, `--out ${out}`);
   try {
-    const result = await body(async (lines) => {
-      for (const text of lines instanceof Uint8Array ? [lines] : toChunks(lines)) {
-        await sink.write(text);
-        await new Promise((resolve) => setImmediate(resolve));
-        if (hooks.signal.aborted) throw new SystemError('ERR_ABORTED', 'the output was stopped');
-      }
+    const result = await body(async (bytes) => {
+      await sink.write(bytes);
+      await new Promise((resolve) => setImmediate(resolve));
+      if (hooks.signal.aborted) throw new SystemError('ERR_ABORTED', 'the output was stopped');
     });
     await sink.finish();
     return result;

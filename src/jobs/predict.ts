@@ -21,9 +21,10 @@ import { readRatings, readSamples, withLoaders, type ReadContext } from './input
 import type { EvaluateJob, JobDone, JobHooks, PredictJob } from './job.ts';
 import { computeRankingBudget, createScoringSpillPolicy } from './memory/scoring.ts';
 import { preloadTables } from './memory/preload-tables.ts';
-import { withFormatQueue } from './format-queue.ts';
+import { parseOutputName } from '../base/files/output-formats.ts';
+import { openTableWriter, withTableWriter } from './writers/table-writer.ts';
 import { withOutput } from './output.ts';
-import { listFormatTasks, type PredictionFormat, type RowNames } from './predictions.ts';
+import { layOutPredictions, type RowNames } from './predictions.ts';
 import { selectTableOptions } from './training-data.ts';
 import { predictsByRows } from './saved-model.ts';
 import { withSpillCleanup } from './spill.ts';
@@ -315,7 +316,7 @@ function warnAboutSpreadsheets({ out, as }: PredictJob, data: Dataset, { warn }:
 const groupBy = () => undefined;
 
 export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =>
-  withOutput(job.out, hooks, (write) =>
+  withOutput(job.out, hooks, (sink) =>
     withModel(
       job,
       hooks,
@@ -343,7 +344,13 @@ export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =
             dataset.kind === 'corpus'
               ? [[0, dataset] as const]
               : iterateParts(session.host, dataset);
-          await withFormatQueue(session.host.threads, write, async (submit) => {
+          const format = {
+            as,
+            gzip: parseOutputName(job.out).gzip,
+            threads: session.host.threads,
+          } as const;
+          const layout = layOutPredictions({ as, raw, probabilities });
+          await withTableWriter(await openTableWriter(layout, format, sink), async (write) => {
             for (const [first, part] of parts) {
               const predictions =
                 inverse === true
@@ -352,9 +359,8 @@ export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =
                       probabilities: probabilities || ids,
                     });
               const names = findRowNames(dataset, first);
-              const form: PredictionFormat = { as, raw, probabilities, follows: first > 0 };
               if (preview) preview.add(predictions, names, first);
-              else for (const task of listFormatTasks(predictions, form, names)) await submit(task);
+              else await write({ predictions, names });
             }
           });
           const shown = preview && { preview: preview.end() };

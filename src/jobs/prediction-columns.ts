@@ -1,7 +1,7 @@
 // Predictions of any kind as named columns, which predictions.ts arranges in lines.
 import { roundToDigits } from '../base/decimal.ts';
 import type { CellFormat, Cells } from '../base/files/format-rows.ts';
-import { formatDay } from '../base/format-day.ts';
+import { formatDay, isDay } from '../base/format-day.ts';
 import type {
   ExtraColumn,
   NumberPredictions,
@@ -9,10 +9,17 @@ import type {
   TargetPredictions,
   TopicPredictions,
 } from '../models/core/predictions.ts';
+import type { Values, ValueType } from './writers/encoder.ts';
+import type { TypedRows } from './writers/table-writer.ts';
 
 /** Copies the cells of the rows [first, last). Several columns may share a source. */
 export type Source = (first: number, last: number) => Cells;
-export type Column = CellFormat & { readonly name: string; readonly read: Source };
+export type Column = CellFormat & {
+  readonly name: string;
+  readonly read: Source;
+  /** The type and the values for binary formats, if they are not those of the cells. */
+  readonly typed?: { readonly type: ValueType; read(first: number, last: number): Values };
+};
 export type OnePrediction = Exclude<Predictions, TargetPredictions>;
 
 type Table = {
@@ -46,6 +53,15 @@ function listMatrixColumns(
   return names.map((name, index) => ({ name, index, read, ...format }));
 }
 
+const toDateColumn = (days: Float32Array | Float64Array): Column => ({
+  ...toColumn({ name: 'prediction', of: (row) => formatDay(days[row]!) }),
+  typed: {
+    type: { kind: 'date' },
+    read: (first, last) =>
+      Array.from(days.subarray(first, last), (day) => (isDay(day) ? Math.floor(day) : null)),
+  },
+});
+
 function tabulateNumbers({
   values,
   ends,
@@ -60,7 +76,7 @@ function tabulateNumbers({
     ends ? listMatrixColumns(ends[name], [name], { digits }) : [],
   );
   const predicted = dated
-    ? [toColumn({ name: 'prediction', of: (row) => formatDay(values[row]!) })]
+    ? [toDateColumn(values)]
     : listMatrixColumns(values, ['prediction'], { digits });
   return { predicted, beside: [...bounds, ...beside.map(toColumn)], vector: [] };
 }
@@ -152,3 +168,45 @@ export function readCell({ read, index, labels, digits }: Column, row: number): 
   if (labels) return labels[cell as number] ?? '';
   return digits === undefined ? cell : roundToDigits(cell as number, digits);
 }
+
+/** In a typed array, numbers without a precision are indices, such as a topic. */
+function findCellType({ read, labels, digits }: Column): ValueType {
+  if (labels !== undefined) return { kind: 'string' };
+  const cells = read(0, 0);
+  if (!ArrayBuffer.isView(cells))
+    return typeof read(0, 1)[0] === 'string' ? { kind: 'string' } : { kind: 'float64' };
+  if (digits === undefined) return { kind: 'int32' };
+  return cells instanceof Float32Array ? { kind: 'float32' } : { kind: 'float64' };
+}
+
+/** Picks a column's values from the cells of its source. */
+function gatherValues({ index, labels, digits }: Column, cells: Cells, rows: number): Values {
+  if (!ArrayBuffer.isView(cells)) return cells;
+  if (labels !== undefined) {
+    const texts = new Array<string | null>(rows);
+    for (let row = 0; row < rows; row++) texts[row] = labels[cells[row]!] ?? null;
+    return texts;
+  }
+  const width = cells.length / rows;
+  const values = digits === undefined ? new Int32Array(rows) : cells.slice(0, rows);
+  for (let row = 0; row < rows; row++) values[row] = cells[row * width + index]!;
+  return values;
+}
+
+/** The columns for a binary format. Numbers are not rounded. */
+export const toTypedRows = (columns: readonly Column[], rows: number): TypedRows => ({
+  rows,
+  fields: columns.map((column) => ({
+    name: column.name,
+    type: column.typed?.type ?? findCellType(column),
+  })),
+  read(first, last) {
+    const sources = new Map<Source, Cells>();
+    return columns.map((column) => {
+      const { typed, read } = column;
+      if (typed !== undefined) return typed.read(first, last);
+      if (!sources.has(read)) sources.set(read, read(first, last));
+      return gatherValues(column, sources.get(read)!, last - first);
+    });
+  },
+});

@@ -1,11 +1,12 @@
-// Predictions as text, in one of these forms:
+// Predictions as rows, in one of these forms:
 //
 //   lines   one a line: `spam`, `3.5`, `0.12 -3.4`, `0:0.93 4:0.07`; probabilities as a table with tabs
 //   csv     RFC 4180, lines end with LF:             id,label,ham,spam
 //           The last column has the probability of the class of interest: id,label,ja,nein,chance of ja
 //   jsonl   an object a line:     {"id":"17","label":"spam","probabilities":{"ham":0.07, …}}
 //
-// csv and jsonl include the names of the rows in their file, the prediction, and its probabilities.
+// csv and jsonl include the names of the rows in their file, the prediction, and its probabilities. Parquet and
+// Arrow have the columns of csv.
 import { roundToDigits } from '../base/decimal.ts';
 import {
   escapes,
@@ -14,6 +15,7 @@ import {
   type Field,
   type FormatTask,
 } from '../base/files/format-rows.ts';
+import type { TableFormat } from '../base/files/output-formats.ts';
 import { probabilityHeader } from '../models/metrics/positive-class.ts';
 import type { Predictions, TargetPredictions } from '../models/core/predictions.ts';
 import {
@@ -21,13 +23,15 @@ import {
   listColumns,
   tabulate,
   toColumn,
+  toTypedRows,
   type Column,
   type OnePrediction,
   type Source,
 } from './prediction-columns.ts';
+import type { RowLayout } from './writers/table-writer.ts';
 
 export type PredictionFormat = {
-  readonly as: 'lines' | 'csv' | 'jsonl';
+  readonly as: 'lines' | TableFormat;
   /** For plain lines: the probability of every class instead of the class. */
   readonly probabilities: boolean;
   /** For csv: cells that a spreadsheet would take for formulas are not escaped. */
@@ -114,7 +118,10 @@ function layOutLines(
 }
 
 /** The probability of the class of interest is repeated as the last column, unless it is last already. */
-function layOutCsv(predictions: Predictions, names: RowNames | undefined, raw: boolean): Layout {
+function listTableColumns(
+  predictions: Predictions,
+  names: RowNames | undefined,
+): readonly Column[] {
   const columns = [...listColumns(predictions, true)];
   if (predictions.kind === 'classes' && predictions.probabilities !== undefined) {
     const { classes, wanted = -1 } = predictions;
@@ -129,7 +136,7 @@ function layOutCsv(predictions: Predictions, names: RowNames | undefined, raw: b
     names,
     columns.map(({ name }) => name),
   );
-  return layOutTable([...ids, ...columns], ',', raw ? 'rawCsv' : 'csv');
+  return [...ids, ...columns];
 }
 
 type Member = readonly [name: string, value: Template];
@@ -188,7 +195,8 @@ function layOut(
   { as, raw, probabilities }: PredictionFormat,
   names: RowNames | undefined,
 ): Layout {
-  if (as === 'csv') return layOutCsv(predictions, names, raw);
+  if (as === 'csv')
+    return layOutTable(listTableColumns(predictions, names), ',', raw ? 'rawCsv' : 'csv');
   if (as === 'jsonl') return layOutJson(predictions, names);
   return layOutLines(predictions, probabilities, names?.always ? listIds(names, []) : []);
 }
@@ -211,7 +219,7 @@ export function* listFormatTasks(
       text += part;
       continue;
     }
-    const { name: _, read, ...cell } = part;
+    const { name: _, typed: __, read, ...cell } = part;
     if (!readers.includes(read)) readers.push(read);
     fields.push({ ...cell, before: text, source: readers.indexOf(read) });
     text = '';
@@ -239,3 +247,12 @@ export function* formatPredictions(
     yield Buffer.from(formatRows(task)).toString().slice(0, -1);
   }
 }
+
+type PredictionBatch = { readonly predictions: Predictions; readonly names: RowNames | undefined };
+
+export const layOutPredictions = (format: PredictionFormat): RowLayout<PredictionBatch> => ({
+  toText: ({ predictions, names }, isFirst) =>
+    listFormatTasks(predictions, { ...format, follows: !isFirst }, names),
+  toColumns: ({ predictions, names }) =>
+    toTypedRows(listTableColumns(predictions, names), countPredictions(predictions)),
+});

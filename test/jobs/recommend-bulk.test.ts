@@ -162,8 +162,8 @@ test('recommend --all-users and --users: the output of repeated --user, and the 
       },
     );
     assert.ok(piped.toString() === repeated.out);
-    const misnamed = await run('--user', 'user', '--out', 'top.csv');
-    assert.match(misnamed.err, /top.csv will be plain text: add --json/);
+    const misnamed = await run('--user', 'user', '--out', 'top.xlsx');
+    assert.match(misnamed.err, /top.xlsx will be plain text: add --as csv/);
     assert.not.match(all.err, /plain text/);
     write('none.txt', 'user_id\n');
     for (const [words, message] of [

@@ -1,6 +1,9 @@
-// The output of the recommend job, as text or as JSON lines. Lists are formatted a batch at a time.
+// The output of the recommend job, as text, JSON lines or a table with a row for each item. Lists are formatted a batch at a time.
+import { escapes } from '../../base/files/format-rows.ts';
 import { printable } from '../../base/printable.ts';
 import type { ScoredItem } from '../../models/core/model.ts';
+import type { RecommendJob } from '../job.ts';
+import type { RowLayout, TypedRows } from '../writers/table-writer.ts';
 
 /** The best items for a user, or the items most similar to an item. */
 export type RankedList = {
@@ -14,6 +17,8 @@ export type ListBatch = {
   readonly getItemId: (item: number) => string;
   /** Leading digits of a score that belong to the model's label offset. */
   readonly offsetDigits?: number;
+  /** See `createLastBatch`. */
+  readonly done?: object;
 };
 
 function formatHeading(of: RankedList['of']): string {
@@ -48,19 +53,110 @@ export function* formatText(
   }
 }
 
-export const formatJsonValue = (value: unknown): string => printable(JSON.stringify(value));
+const formatJsonValue = (value: unknown): string => printable(JSON.stringify(value));
 
 /** The same precision as for predictions. */
 const formatScore = (score: number, offsetDigits = 0) =>
   Number.isFinite(score) ? Number(score.toPrecision(6 + offsetDigits)) : null;
 
 /** An object for each item: { event, user, known, place, item, score }, or with `like` in place of the user. */
-export function* formatJson({ lists, getItemId, offsetDigits }: ListBatch): Generator<string> {
+export function* formatJson(
+  { lists, getItemId, offsetDigits }: ListBatch,
+  isEvent = true,
+): Generator<string> {
   const formatItem = cacheItems((item) => formatJsonValue(getItemId(item)));
   for (const { of, items } of lists) {
-    const head = formatJsonValue({ event: 'item', ...of }).slice(0, -1);
+    const head = formatJsonValue(isEvent ? { event: 'item', ...of } : of).slice(0, -1);
     for (const [i, { item, score }] of items.entries()) {
       yield `${head},"place":${i + 1},"item":${formatItem(item)},"score":${formatScore(score, offsetDigits)}}`;
     }
   }
+}
+
+/** The columns of a table. `isSimilar`: the lists are those of items, not of users. */
+const listFields = (isSimilar: boolean): TypedRows['fields'] => [
+  { name: isSimilar ? 'like' : 'user', type: { kind: 'string' } },
+  ...(isSimilar ? [] : [{ name: 'known', type: { kind: 'boolean' } } as const]),
+  { name: 'place', type: { kind: 'int32' } },
+  { name: 'item', type: { kind: 'string' } },
+  { name: 'score', type: { kind: 'float64' } },
+];
+
+function* formatCsv(
+  { lists, getItemId, offsetDigits }: ListBatch,
+  escape: (text: string) => string,
+): Generator<string> {
+  const formatItem = cacheItems((item) => escape(getItemId(item)));
+  for (const { of, items } of lists) {
+    const head = 'like' in of ? escape(of.like) : `${escape(of.user)},${of.known}`;
+    for (const [i, { item, score }] of items.entries())
+      yield `${head},${i + 1},${formatItem(item)},${formatScore(score, offsetDigits) ?? ''}`;
+  }
+}
+
+function tabulateLists({ lists, getItemId }: ListBatch, isSimilar: boolean): TypedRows {
+  const getId = cacheItems(getItemId);
+  const [owners, known, places, ids, scores]: [string[], boolean[], number[], string[], number[]] =
+    [[], [], [], [], []];
+  for (const { of, items } of lists) {
+    for (const [i, { item, score }] of items.entries()) {
+      owners.push('like' in of ? of.like : of.user);
+      known.push('known' in of && of.known);
+      places.push(i + 1);
+      ids.push(getId(item));
+      scores.push(score);
+    }
+  }
+  const columns = [owners, ...(isSimilar ? [] : [known]), places, ids, scores];
+  return {
+    rows: owners.length,
+    fields: listFields(isSimilar),
+    read: (first, last) => columns.map((values) => values.slice(first, last)),
+  };
+}
+
+/** Lines are joined into chunks of about this size. Each chunk is one message or write. */
+const chunkChars = 1 << 16;
+
+function* toChunks(lines: Iterable<string>): Generator<Uint8Array> {
+  let chunk = '';
+  for (const line of lines) {
+    chunk += line + '\n';
+    if (chunk.length < chunkChars) continue;
+    yield Buffer.from(chunk);
+    chunk = '';
+  }
+  if (chunk !== '') yield Buffer.from(chunk);
+}
+
+/** The batch that ends the output. It has no rows; among JSON events, it is the event `done`. */
+export const createLastBatch = (done: object): ListBatch => ({
+  lists: [],
+  getItemId: String,
+  done,
+});
+
+export function layOutLists({
+  as,
+  json,
+  raw,
+  items = [],
+}: Pick<RecommendJob, 'as' | 'json' | 'raw' | 'items'>): RowLayout<ListBatch> {
+  const isSimilar = items.length > 0;
+  function* listLines(batch: ListBatch, isFirst: boolean): Generator<string> {
+    if (as === 'csv') {
+      if (isFirst)
+        yield listFields(isSimilar)
+          .map(({ name }) => name)
+          .join(',');
+      yield* formatCsv(batch, raw === true ? escapes.rawCsv : escapes.csv);
+    } else if (as === 'jsonl') yield* formatJson(batch, false);
+    else if (!json) yield* formatText(batch, isFirst);
+    else
+      yield* batch.done ? [formatJsonValue({ event: 'done', ...batch.done })] : formatJson(batch);
+  }
+  return {
+    toText: (batch, isFirst) => toChunks(listLines(batch, isFirst)),
+    toColumns: (batch) => tabulateLists(batch, isSimilar),
+  };
 }

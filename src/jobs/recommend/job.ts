@@ -9,13 +9,9 @@ import { withLoaders } from '../input.ts';
 import type { JobDone, JobHooks, RecommendJob } from '../job.ts';
 import { withOutput } from '../output.ts';
 import { recommendsByRows } from '../saved-model.ts';
-import {
-  formatJson,
-  formatJsonValue,
-  formatText,
-  type ListBatch,
-  type RankedList,
-} from './format.ts';
+import { createLastBatch, layOutLists, type ListBatch, type RankedList } from './format.ts';
+import { parseOutputName } from '../../base/files/output-formats.ts';
+import { openTableWriter, withTableWriter } from '../writers/table-writer.ts';
 import { findIds, readUsers, resolveIds, type Side } from './users.ts';
 
 type WriteBatch = (batch: ListBatch) => Promise<void>;
@@ -105,7 +101,7 @@ async function recommendForUsers(
 
 /** @throws ERR_CONFIG if the model was not trained on ratings */
 export const recommendJob = (job: RecommendJob, hooks: JobHooks): Promise<JobDone> =>
-  withOutput(job.out, hooks, (writeLines) =>
+  withOutput(job.out, hooks, (sink) =>
     withModel(
       job,
       hooks,
@@ -118,23 +114,29 @@ export const recommendJob = (job: RecommendJob, hooks: JobHooks): Promise<JobDon
             (candidate) => candidate.recommend !== undefined,
           );
         }
-        if (!job.json && /\.(csv|tsv|xlsx?|jsonl?|parquet)$/i.test(job.out ?? '')) {
-          applied.session.warn(`${job.out} will be plain text: add --json for JSON Lines`);
+        const { as = 'lines', items = [] } = job;
+        if (as === 'lines' && !job.json && /\.(tsv|xlsx?|json)$/i.test(job.out ?? '')) {
+          applied.session.warn(`${job.out} will be plain text: add --as csv or --as jsonl`);
         }
-        let written = 0;
-        const write: WriteBatch = async (batch) => {
-          await writeLines(job.json ? formatJson(batch) : formatText(batch, written === 0));
-          written += batch.lists.length;
-        };
-        const { items = [] } = job;
-        if (items.length > 0) await write(await findSimilarItems(items, job, applied));
-        else await recommendForUsers(job, applied, { hooks, write });
-        const done = {
-          event: 'done',
-          model: trained.model,
-          [items.length > 0 ? 'items' : 'users']: written,
-        };
-        if (job.json) await writeLines([formatJsonValue(done)]);
+        const format = { as, gzip: parseOutputName(job.out).gzip, threads: 1 } as const;
+        await withTableWriter(
+          await openTableWriter(layOutLists(job), format, sink),
+          async (writeBatch) => {
+            let written = 0;
+            const write: WriteBatch = (batch) => {
+              written += batch.lists.length;
+              return writeBatch(batch);
+            };
+            if (items.length > 0) await write(await findSimilarItems(items, job, applied));
+            else await recommendForUsers(job, applied, { hooks, write });
+            await write(
+              createLastBatch({
+                model: trained.model,
+                [items.length > 0 ? 'items' : 'users']: written,
+              }),
+            );
+          },
+        );
         return { command: 'recommend', model: trained.model, out: job.out ?? null };
       },
       recommendsByRows,

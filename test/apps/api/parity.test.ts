@@ -154,6 +154,8 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
     'predict as',
     'predict raw',
     'recommend out',
+    'recommend as',
+    'recommend raw',
   ],
   'it writes a page for people, from a saved model': [
     'predict page',

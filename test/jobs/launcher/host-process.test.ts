@@ -10,7 +10,7 @@ import type { FromHost, ToHost } from '../../../src/jobs/launcher/channel.ts';
 import { serveMonitor, type HostEnvironment } from '../../../src/jobs/launcher/host-process.ts';
 
 function* endless(): Generator<string> {
-  for (;;) yield 'x'.repeat(10_000);
+  for (;;) yield 'x'.repeat(70_000);
 }
 
 /** Serves a guardian, which hears `said`, until the process ends. */
@@ -38,7 +38,7 @@ function serve(runJob: HostEnvironment['runJob']) {
 test('host: a job waits for the reader of its output, and not when it shall stop', async () => {
   const { said, ended, tell } = serve((_, hooks) =>
     withOutput<JobDone>(undefined, hooks, async (give) => {
-      await give(endless());
+      for (const text of endless()) await give(Buffer.from(text));
       return { command: 'predict', rows: 0, out: null };
     }),
   );

@@ -1,4 +1,5 @@
 // perpetuum predict and perpetuum evaluate: apply a saved model to rows.
+import { tableFormats } from '../../../base/files/output-formats.ts';
 import { dataDependent, choice } from '../../../models/core/options.ts';
 import { formatFlagList } from '../../../models/core/unused.ts';
 import {
@@ -18,6 +19,7 @@ import {
   listExplicitInput,
 } from './input.ts';
 import { commonOptions, flag, text, texts } from './option.ts';
+import { checkRaw, chooseOutputFormat, listExtensionWarnings, rawOption } from './output-format.ts';
 import { top } from './recommend.ts';
 import { deadline, json, memory, threads } from './train-options.ts';
 import { usageError } from './values.ts';
@@ -70,7 +72,7 @@ export const predict = defineCommand({
   usage: ['predict MODELDIR FILE… [options]', 'predict MODELDIR --page FILE'],
   about: [
     'MODELDIR is a model saved by perpetuum train --out. On a terminal, shows a preview of ' +
-      'ten rows; otherwise prints one prediction per line. --as csv and --as jsonl include row IDs.',
+      'ten rows; otherwise prints one prediction per line. --as writes a table with row IDs.',
     '--page writes a standalone prediction page: an HTML file that works offline.',
   ],
   everyday: ['out', 'as', 'probabilities', 'page', 'json'],
@@ -79,18 +81,15 @@ export const predict = defineCommand({
     'predict churn --page churn.html',
   ],
   options: {
-    out: text('FILE', 'output file, one prediction per line', { defaultText: 'stdout' }),
+    out: text('FILE', 'output file; .parquet, .arrow and .gz set its format', {
+      defaultText: 'stdout',
+    }),
     probabilities: flag('output class probabilities instead of labels'),
     as: dataDependent(
-      choice('CSV with a header, or JSON Lines, with row IDs, predictions and probabilities', [
-        'csv',
-        'jsonl',
-      ]),
+      choice('write a table of row IDs, predictions and probabilities', tableFormats),
       'one prediction per line',
     ),
-    raw: flag(
-      "with --as csv: do not escape cells that a spreadsheet would run as formulas, such as '=1+1'",
-    ),
+    raw: rawOption,
     inverse: flag('pca, nmf, sparse-coding, autoencoders: reconstruct rows from the codes in FILE'),
     page: text('FILE', 'write a standalone prediction page; takes no data FILE'),
     title: text('TEXT', 'with --page: page title'),
@@ -102,26 +101,23 @@ export const predict = defineCommand({
   },
   groups: inputGroups,
   read(parsed) {
-    const { out, probabilities, as, raw, inverse, page, title, yes } = parsed.options;
+    const { out, probabilities, raw, inverse, page, title, yes } = parsed.options;
     if (page !== undefined)
       return createPageRequest(parsed, { file: page, title, isConfirmed: yes });
     const pageOption = title !== undefined ? '--title' : yes ? '--yes' : undefined;
     if (pageOption !== undefined)
       throw usageError(`${pageOption} needs --page FILE`, 'add --page, or remove this option');
     const rows = parseModelInput(parsed);
-    if (raw && as !== 'csv') {
-      const rule = '--raw needs --as csv: other formats are not escaped for spreadsheets';
-      throw usageError(rule, 'remove it');
-    }
+    const as = chooseOutputFormat(parsed.options);
+    checkRaw(raw, as);
     const outputOptions = { out, probabilities, as, raw, inverse };
     const ignored = inverse
       ? listNoEffectWarnings(parsed.given, ['probabilities'], 'with --inverse')
       : [];
-    return createJobRequest(
-      parsed.given,
-      { command: 'predict', ...rows, ...outputOptions },
-      ignored,
-    );
+    return createJobRequest(parsed.given, { command: 'predict', ...rows, ...outputOptions }, [
+      ...ignored,
+      ...listExtensionWarnings(out),
+    ]);
   },
 });
 

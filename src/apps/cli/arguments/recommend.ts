@@ -1,9 +1,11 @@
 // perpetuum recommend: the top items for a user, or the items most similar to an item.
+import { parseOutputName, tableFormats } from '../../../base/files/output-formats.ts';
 import { limits } from '../../../base/limits.ts';
-import { integer } from '../../../models/core/options.ts';
+import { choice, dataDependent, integer } from '../../../models/core/options.ts';
 import { defineCommand, listNoEffectWarnings, createJobRequest } from './command.ts';
 import { fileOptions, parseInputOptions, resolveResources, splitModelArgument } from './input.ts';
 import { flag, text, texts } from './option.ts';
+import { checkRaw, chooseOutputFormat, listExtensionWarnings, rawOption } from './output-format.ts';
 import { deadline, memory, threads } from './train-options.ts';
 import { usageError } from './values.ts';
 
@@ -62,7 +64,11 @@ export const recommend = defineCommand({
       default: 1,
       min: 1,
     }),
-    out: text('FILE', 'output file', { defaultText: 'stdout' }),
+    out: text('FILE', 'output file; .csv, .jsonl, .parquet, .arrow and .gz set its format', {
+      defaultText: 'stdout',
+    }),
+    as: dataDependent(choice('write a table with one row per item', tableFormats), 'plain text'),
+    raw: rawOption,
     threads,
     memory,
     deadline,
@@ -103,6 +109,8 @@ export const recommend = defineCommand({
     }
     // `parseInputOptions` would take --user and --item for column names, as in `train`, so they are removed.
     const { user: _, item: __, ...inputFlags } = given;
+    const as = chooseOutputFormat(options) ?? (json ? undefined : parseOutputName(out).format);
+    checkRaw(options.raw, as);
     const job = {
       command: 'recommend',
       modelDirectory,
@@ -116,12 +124,14 @@ export const recommend = defineCommand({
       leastRatings,
       out,
       json,
+      ...(as && { as, raw: options.raw }),
       input: parseInputOptions(inputFlags),
       ...resolveResources(given),
     } as const;
     const files = ['format', 'delimiter', 'header'];
     const hasNone = ratings.length + excludeKnown.length === 0;
     const reason = 'without --ratings and --exclude-known';
-    return createJobRequest(given, job, hasNone ? listNoEffectWarnings(given, files, reason) : []);
+    const ignored = hasNone ? listNoEffectWarnings(given, files, reason) : [];
+    return createJobRequest(given, job, [...ignored, ...listExtensionWarnings(out)]);
   },
 });
