@@ -115,6 +115,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   comlink: ['src/engine/supervisor/', 'actors/'],
   piscina: ['src/data/loader-pool.ts'],
   'xz-decompress': ['src/data/convert/compression/'],
+  '@uwdata/flechette': ['src/data/convert/tables/', 'src/jobs/writers/'],
   hyparquet: ['src/data/convert/tables/'],
   'hyparquet-compressors': ['src/data/convert/tables/'],
   'hyparquet-writer': ['src/jobs/writers/'],

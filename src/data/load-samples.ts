@@ -11,6 +11,7 @@ import { withSession, type LoadHost, type Session } from './load/session.ts';
 import { textColumn } from './convert/splits.ts';
 import {
   sourceColumnName,
+  hasLegacyTypes,
   mapColumns,
   uniqueBySourceColumn,
   type Schema,
@@ -173,7 +174,9 @@ export async function loadSamplesInSession(
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
   const { like, extend, labels, rowColumns = {} } = options;
-  const read = warnOfMissingGroups(await readSamples(session, paths, options), options);
+  let read = warnOfMissingGroups(await readSamples(session, paths, options), options);
+  if (like === undefined && read.schema !== undefined && !session.legacyTypes)
+    read = { ...read, schema: { ...read.schema, logicalTypes: true } };
   const columnOffsets = like === undefined || read.schema !== undefined ? [] : listOffsets(like);
   const samples = columnOffsets.length > 0 ? { ...read, columnOffsets } : read;
   const [option] = Object.keys(rowColumns);
@@ -229,6 +232,7 @@ async function readSamples(
     everyLine: like !== undefined && !dropsFooter,
     names: schema?.named === true ? listExpectedNames(schema) : undefined,
     scalars: schema === undefined ? listScalarColumns(options) : undefined,
+    legacyTypes: session.legacyTypes || hasLegacyTypes(schema),
     isUnnamed: schema?.named === false,
     columns: schema && listValidWidths(schema),
   });

@@ -134,6 +134,8 @@ export type ProbeTask = FileFormatOptions & {
   readonly names?: readonly string[] | undefined;
   /** Columns that options use as one value, such as a category. Their cells are not expanded as vectors. */
   readonly scalars?: readonly string[] | undefined;
+  /** See `TypedSource`. */
+  readonly legacyTypes?: boolean | undefined;
   /** The training data had no names of columns. */
   readonly isUnnamed?: boolean;
   /** Possible numbers of columns, for a model that knows them. */
@@ -193,6 +195,8 @@ export type Wrapped = {
   readonly part?: { readonly probe: Probe; readonly sources: readonly ColumnSource[] };
   /** For the wrapping `json`: do not decode Extended JSON. */
   readonly keepsWrappers?: boolean | undefined;
+  /** See `TypedSource`. */
+  readonly legacyTypes?: boolean | undefined;
   /** Columns of a model or of an earlier file. They decide whether a list of integers is a vector or holds tags. */
   readonly knownColumns?: readonly string[] | undefined;
   /** A table whose labels are in a file of their own, a line each. */

@@ -43,7 +43,8 @@ export type InputOptions = FileFormatOptions & {
   /** Size to which images are scaled. */
   readonly imageSize?: SamplesOptions['imageSize'];
   /** How to open compressed and converted files. `given`: input that is passed as text in memory. */
-  readonly opening?: OpenOptions & Pick<LoadOptions, 'given' | 'namesWrappers' | 'keepsPositions'>;
+  readonly opening?: OpenOptions &
+    Pick<LoadOptions, 'given' | 'namesWrappers' | 'keepsPositions' | 'legacyTypes'>;
   readonly corpus?: CorpusInputOptions;
   /** Names or numbers of the columns of ratings. */
   readonly columns?: RatingNames;
@@ -117,6 +118,8 @@ export type TrainJob = {
   readonly dropsRareCategories?: true;
   /** The job continues a checkpoint from before lists of integers could be tags. */
   readonly positionalLists?: true;
+  /** The checkpoint predates `Schema.logicalTypes`. */
+  readonly legacyTypes?: true;
   /** Why this training fits no column offsets, although its model allows them. */
   readonly needsOrigin?: string | undefined;
   /** Standardise the columns of a table if their units differ: see standardize.ts. */

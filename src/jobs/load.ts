@@ -91,6 +91,7 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
       dropsRareCategories: true as const,
     }),
     ...(resumed?.hasIntegerTags === false && { positionalLists: true as const }),
+    ...(resumed?.legacyTypes && { legacyTypes: true as const }),
     ...(resumed?.hasOffsets === false && {
       needsOrigin: 'the checkpoint was created without offsets',
     }),

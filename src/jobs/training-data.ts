@@ -49,13 +49,14 @@ export function selectTableOptions(
 /** Keeps the wrappers of Extended JSON, or the positions in lists, if an option of the model or split names one. */
 function keepNamedColumns(
   input: TrainJob['input'],
-  { options, apart, positionalLists }: TrainJob,
+  { options, apart, positionalLists, legacyTypes }: TrainJob,
 ): TrainJob['input'] {
   const names = Object.values({ ...options, ...apart }).filter(
     (value) => typeof value === 'string',
   );
   const opening = {
     ...input.opening,
+    ...(legacyTypes && { legacyTypes }),
     ...(hasWrapperColumn(names) && { namesWrappers: true }),
     ...((positionalLists ?? hasItemColumn(names)) && { keepsPositions: true }),
   };

@@ -36,7 +36,7 @@ function createBatchReader(names: readonly string[]): ColumnReader {
 /** Runs `use` with the reader of a table. `path`: its name in messages. @throws ERR_DATA for a damaged file */
 export async function withColumnReader<R>(
   { path, place }: { readonly path: string; readonly place: ByteSource },
-  { format, names, keepsWrappers, knownColumns }: TypedSource,
+  { format, names, keepsWrappers, knownColumns, legacyTypes }: TypedSource,
   use: (reader: ColumnReader) => Promise<R>,
 ): Promise<R> {
   if (format === 'batches') return use(createBatchReader(names!));
@@ -50,6 +50,7 @@ export async function withColumnReader<R>(
         names,
         keepsWrappers,
         knownColumns,
+        legacyTypes,
         purpose: 'samples',
       }),
     );

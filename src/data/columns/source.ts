@@ -2,6 +2,7 @@
 // chunks of rows, and each parse task reads one chunk as batches.
 import type { ByteReader } from '../../base/files/bytes.ts';
 import type { Range } from '../../base/ranges.ts';
+import type { LogicalType } from '../cells/logical-types.ts';
 import type { ColumnSource } from '../convert/match-parts.ts';
 import type { Column } from './batch.ts';
 import type { StoredBatch } from './store.ts';
@@ -21,6 +22,8 @@ export type TypedSource = {
   readonly names?: readonly string[] | undefined;
   /** See `FlatteningRules`. */
   readonly keepsWrappers?: boolean | undefined;
+  /** Reads values as for a model without `Schema.logicalTypes`. */
+  readonly legacyTypes?: boolean | undefined;
   /** See `OpenTask`. Needed only until `names` are known. */
   readonly knownColumns?: readonly string[] | undefined;
   /** The bytes of the file that every task reads: its metadata. */
@@ -49,7 +52,10 @@ export type ColumnRows = {
 };
 
 /** An open file, and how its nested columns are flattened. `path`: its name in messages. */
-export type ColumnFile = Pick<TypedSource, 'names' | 'keepsWrappers' | 'knownColumns'> & {
+export type ColumnFile = Pick<
+  TypedSource,
+  'names' | 'keepsWrappers' | 'knownColumns' | 'legacyTypes'
+> & {
   readonly path: string;
   readonly file: ByteReader;
   readonly purpose?: string | undefined;
@@ -65,6 +71,8 @@ export type FloatMatrix = {
 export type ColumnReader = {
   /** Column names for the header; undefined if the table has none. */
   readonly headings: readonly string[] | undefined;
+  /** The types that the file declares for its top-level columns, by name. */
+  readonly types?: ReadonlyMap<string, LogicalType>;
   readonly width: number;
   readonly matrix?: FloatMatrix | undefined;
   /** False for an array that is read as images or labels. */

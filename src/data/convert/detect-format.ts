@@ -243,7 +243,13 @@ export async function detectFormat(
         ? result.probe
         : await probeTypedFile(session, path, request, { format: result.wrapping, knownColumns });
     if (found === null) {
-      const rules = { arrays, purpose, keepsWrappers, knownColumns };
+      const rules = {
+        arrays,
+        purpose,
+        keepsWrappers,
+        knownColumns,
+        legacyTypes: request.legacyTypes,
+      };
       await convertFile(session, path, { ...(result as Wrapped), ...rules });
       continue;
     }

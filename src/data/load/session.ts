@@ -74,6 +74,8 @@ export type LoadOptions = OpenOptions & {
   readonly namesWrappers?: boolean | undefined;
   /** Lists of integers are never tags: an option names an item such as `scores.0`, or an old checkpoint is resumed. */
   readonly keepsPositions?: boolean | undefined;
+  /** See `TypedSource`. */
+  readonly legacyTypes?: boolean | undefined;
   /** Keeps the profiles of tables for further loads of the same files with the same options, but other labels. */
   readonly profiles?: Map<string, unknown> | undefined;
   /** Directory for temporary files, such as unpacked text and spilled documents (see `Session.spillTo`). */
@@ -101,6 +103,7 @@ export type Session = LoadHost & {
   readonly profiles: LoadOptions['profiles'];
   readonly namesWrappers: boolean;
   readonly keepsPositions: boolean;
+  readonly legacyTypes: boolean;
   readonly opening: OpenOptions;
   readonly control: SharedArrayBuffer;
   /** The spill file, if there is one: see `spillTo`. */
@@ -307,6 +310,7 @@ export async function withSession<R>(
       profiles: options.profiles,
       partitionRule: options.partitionRule,
       keepsPositions: options.keepsPositions === true,
+      legacyTypes: options.legacyTypes === true,
       namesWrappers: options.namesWrappers === true,
       allocateNumbers: (bytes) =>
         spill ? reserveFileLocation(spill, bytes) : arena.allocate(bytes),

@@ -141,11 +141,19 @@ function describeBatches({ batches }: NonNullable<TypedProbeTask['table']>) {
 
 /** Null for a file that must be converted to text: one that is not a table, has a special layout (layout.ts), or is too wide. */
 export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
-  const { path, text, typedFormat: format, sources, keepsWrappers, table: given } = task;
+  const {
+    path,
+    text,
+    typedFormat: format,
+    sources,
+    keepsWrappers,
+    legacyTypes,
+    table: given,
+  } = task;
   const place = text ?? task.place ?? path;
   return withColumnReader(
     { path, place },
-    { format, keepsWrappers, knownColumns: task.knownColumns, names: given?.names },
+    { format, keepsWrappers, legacyTypes, knownColumns: task.knownColumns, names: given?.names },
     async (reader) => {
       const mayConvert = given === undefined && sources === undefined;
       if (mayConvert && (reader.width > limits.typedColumnsMax || !reader.isTable(task.arrays)))
@@ -156,6 +164,7 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
         format,
         sources,
         keepsWrappers,
+        legacyTypes,
       };
       const header = formatHeader(reader, table);
       const sample = await sampleLines(reader, table, header);

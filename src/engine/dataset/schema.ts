@@ -149,6 +149,8 @@ export type Schema = {
   readonly named: boolean;
   /** The names come from another library, which may have changed them: see rewritten-names.ts. */
   readonly rewritten?: true;
+  /** Typed values are read as data/cells/logical-types.ts maps them. Older models keep the reading of each source. */
+  readonly logicalTypes?: true;
   readonly fields: number;
   readonly features: readonly FeatureColumn[];
   readonly leftOut: readonly IgnoredColumn[];
@@ -162,6 +164,9 @@ export type Schema = {
   readonly decimal: ',' | '.';
   readonly dayFirst: boolean;
 };
+
+export const hasLegacyTypes = (schema: Schema | undefined): boolean =>
+  schema !== undefined && schema.logicalTypes !== true;
 
 /** A stub date column with only a format, which is all that `readerOf` needs. */
 export const dateColumn = (form: CellFormat): NumberColumn => {

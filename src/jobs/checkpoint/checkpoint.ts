@@ -70,6 +70,8 @@ export type ResumeInfo = {
   readonly hasManyCategories: boolean;
   /** False if it began in a version that read all lists of integers by position. */
   readonly hasIntegerTags: boolean;
+  /** See `TrainJob`. */
+  readonly legacyTypes: boolean;
   /** The model to warm-start from, if the states were written by another version. */
   readonly warmStartPath: string | undefined;
   /** Releases the lock on the folder. */
@@ -182,6 +184,7 @@ export function loadResumeInfo(
       legacySplits: await lacks('innerSplits'),
       hasOffsets: !(await lacks('offsets')),
       hasManyCategories: !(await lacks('manyCategories')),
+      legacyTypes: await lacks('logicalTypes'),
       hasIntegerTags: !(await lacks('integerTags')),
       warmStartPath: from ?? undefined,
       release: () => opened?.lock.release(),

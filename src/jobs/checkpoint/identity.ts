@@ -40,6 +40,8 @@ export type Identity = {
   readonly manyCategories?: true;
   /** Set if lists of integers may be tags. A state without it continues with a column for each position. */
   readonly integerTags?: true;
+  /** See `Schema.logicalTypes`. */
+  readonly logicalTypes?: true;
 };
 
 /** Fields that do not affect the result, such as output paths, watchers and the number of threads. */
@@ -51,6 +53,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'dropsRareCategories',
   'fewCategories',
   'legacySplits',
+  'legacyTypes',
   'legacyWeights',
   'memory',
   'needsOrigin',
@@ -108,6 +111,7 @@ async function describeJob(
     ...(job.needsOrigin === undefined && { offsets: true }),
     ...(job.fewCategories === undefined && { manyCategories: true }),
     ...(job.positionalLists === undefined && { integerTags: true }),
+    ...(!job.legacyTypes && { logicalTypes: true }),
     kernels,
     program: await hashFiles(isProgramPath(job.model) ? [job.model] : [], access),
     named: {

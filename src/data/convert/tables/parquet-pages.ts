@@ -25,7 +25,7 @@ import {
   parquetHeader,
   readPage,
 } from './parquet-packages.ts';
-import type { ValueConverter } from './parquet-types.ts';
+import { createLeafConverter } from './parquet-types.ts';
 import {
   CUT_PAGE,
   toDataView,
@@ -53,7 +53,6 @@ export type ColumnChunk = {
   readonly file: ByteReader;
   readonly metadata: ColumnMetaData;
   readonly schemaPath: SchemaTree[];
-  readonly converter: ValueConverter | undefined;
   readonly decoder: PageDecoder;
 };
 
@@ -90,18 +89,24 @@ function readPageBytes({ file, decoder }: ColumnChunk, start: number, size: numb
 
 /** Decodes a whole page with hyparquet. */
 function decodeRarePage(chunk: ColumnChunk, { header, bytes }: Page): SimpleColumn {
-  const { metadata, schemaPath, converter } = chunk;
+  const { metadata, schemaPath } = chunk;
   const { element } = schemaPath.at(-1)!;
   const { type, codec, path_in_schema: pathInSchema } = metadata;
-  const options = { compressors: listUnpackers(chunk.decoder), parsers: DEFAULT_PARSERS };
+  const options = {
+    compressors: listUnpackers(chunk.decoder),
+    parsers: DEFAULT_PARSERS,
+    utf8: false,
+  };
+  const converter = createLeafConverter(element);
   const decoder = { pathInSchema, type, element, schemaPath, codec, ...options };
   // A copy, because hyparquet checks the bounds of a damaged page only against its buffer.
   const reader = toReader(bytes.slice());
   const { data = [] } = readPage(reader, header, decoder, undefined, undefined, 0);
   const values = header.type === 'DICTIONARY_PAGE' ? convert(data, decoder) : data;
   const cells = Array.from(values as ArrayLike<unknown>, (raw) => {
-    const value = converter === undefined ? raw : converter(raw);
-    // Binary values and geometries have no cell.
+    const value =
+      converter === undefined || raw === null || raw === undefined ? raw : converter(raw);
+    // Geometries have no cell.
     return typeof value === 'object' && !(value instanceof Date) ? null : (value as Cell);
   });
   return buildColumn(cells, isInstantType(element));
@@ -136,8 +141,7 @@ function createPageReader(chunk: ColumnChunk) {
   const { element } = chunk.schemaPath.at(-1)!;
   const { decoder } = chunk;
   const isOptional = element.repetition_type !== 'REQUIRED';
-  const decodePlain =
-    chunk.converter === undefined ? findPlainDecoder(element, decoder.allocate) : undefined;
+  const decodePlain = findPlainDecoder(element, decoder.allocate);
   let dictionary: SimpleColumn | undefined;
   const lookUp = (bytes: Uint8Array, count: number) => {
     const [width = 0] = bytes;

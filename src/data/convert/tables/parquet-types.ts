@@ -1,27 +1,157 @@
-// Handles what hyparquet leaves out of a Parquet schema: formats times of day and durations, which it returns as raw
-// numbers, and limits the nesting depth.
+// Finds the logical types (cells/logical-types.ts) of a Parquet file's leaf columns, and limits the nesting depth.
+// See LogicalTypes.md of apache/parquet-format.
 import type { FileMetaData, SchemaElement, SchemaTree } from 'hyparquet';
+import { attempt } from '../../../base/attempt.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { formatTimeCell } from './cells.ts';
+import { describeArrowField, type ArrowField } from '../../cells/arrow-types.ts';
+import {
+  createValueConverter,
+  decodeInteger,
+  type LogicalType,
+  type ValueConverter,
+} from '../../cells/logical-types.ts';
+import { findDurationUnits } from './pandas-metadata.ts';
+import { decodeMessage, parquetSchema } from './parquet-packages.ts';
 
-/** Converts a raw value of a column to its form in a cell. */
-export type ValueConverter = (value: unknown) => unknown;
+type Leaf = SchemaElement & { readonly leafType?: LogicalType };
 
-const perMs = { MILLIS: 1, MICROS: 1e3, NANOS: 1e6 } as const;
-/** Ticks per millisecond of each unit that pandas uses for durations. */
-const pandasTicksPerMs: Readonly<Record<string, number>> = { s: 1e-3, ms: 1, us: 1e3, ns: 1e6 };
+const timeUnits = { MILLIS: 'ms', MICROS: 'us', NANOS: 'ns' } as const;
 
-function findTicksPerMs({ converted_type, logical_type }: SchemaElement): number | undefined {
-  if (logical_type?.type === 'TIME') return perMs[logical_type.unit];
-  if (converted_type === 'TIME_MILLIS') return perMs.MILLIS;
-  return converted_type === 'TIME_MICROS' ? perMs.MICROS : undefined;
+/** Annotations without parameters, and then physical types. */
+const typesByName: Readonly<Record<string, LogicalType>> = {
+  STRING: { kind: 'string' },
+  UTF8: { kind: 'string' },
+  ENUM: { kind: 'string' },
+  JSON: { kind: 'json' },
+  UUID: { kind: 'uuid' },
+  INTERVAL: { kind: 'interval' },
+  GEOMETRY: { kind: 'other' },
+  GEOGRAPHY: { kind: 'other' },
+  FLOAT16: { kind: 'float', bits: 16 },
+  DATE: { kind: 'date', unit: 'day' },
+  TIME_MILLIS: { kind: 'time', unit: 'ms' },
+  TIME_MICROS: { kind: 'time', unit: 'us' },
+  TIMESTAMP_MILLIS: { kind: 'timestamp', unit: 'ms', isInstant: true },
+  TIMESTAMP_MICROS: { kind: 'timestamp', unit: 'us', isInstant: true },
+  BOOLEAN: { kind: 'boolean' },
+  INT32: { kind: 'integer', bits: 32, isSigned: true },
+  INT64: { kind: 'integer', bits: 64, isSigned: true },
+  INT96: { kind: 'timestamp', unit: 'ns', isInstant: true },
+  FLOAT: { kind: 'float', bits: 32 },
+  DOUBLE: { kind: 'float', bits: 64 },
+};
+
+function describeElement(element: SchemaElement): LogicalType {
+  const { type = '', converted_type: converted = '', logical_type: logical } = element;
+  if (logical?.type === 'TIME') return { kind: 'time', unit: timeUnits[logical.unit] };
+  if (logical?.type === 'TIMESTAMP')
+    return { kind: 'timestamp', unit: timeUnits[logical.unit], isInstant: logical.isAdjustedToUTC };
+  if (logical?.type === 'INTEGER')
+    return { kind: 'integer', bits: logical.bitWidth, isSigned: logical.isSigned };
+  if (logical?.type === 'DECIMAL' || converted === 'DECIMAL') {
+    const { precision = 38, scale = 0 } = logical?.type === 'DECIMAL' ? logical : element;
+    return { kind: 'decimal', precision, scale };
+  }
+  const [, unsigned, bits] = /^(U?)INT_(\d+)$/.exec(converted) ?? [];
+  if (bits !== undefined) return { kind: 'integer', bits: Number(bits), isSigned: unsigned === '' };
+  return (
+    typesByName[logical?.type ?? ''] ??
+    typesByName[converted] ??
+    typesByName[type] ?? { kind: 'binary' }
+  );
 }
 
-const createTimeConverter =
-  (units: number): ValueConverter =>
-  (value) =>
-    formatTimeCell(Number(value) / units);
+export const findMetadataValue = (
+  { key_value_metadata }: FileMetaData,
+  name: string,
+): string | undefined => key_value_metadata?.find(({ key }) => key === name)?.value;
+
+/** The types of the leaves in the schema that writers of Arrow tables embed; none if it is absent or unreadable. */
+function listArrowTypes(metadata: FileMetaData): readonly LogicalType[] {
+  const list = (field: ArrowField): LogicalType[] =>
+    field.type.children?.flatMap(list) ?? [describeArrowField(field)];
+  const bytes = Buffer.from(findMetadataValue(metadata, 'ARROW:schema') ?? '', 'base64');
+  const decode = () => decodeMessage(bytes, 0)?.content as { fields: ArrowField[] } | undefined;
+  return attempt(() => decode()?.fields.flatMap(list)) ?? [];
+}
+
+/** Parquet has no durations, INT96 has no wall-clock times, and older writers annotate neither UUIDs nor JSON. */
+function refineType(element: SchemaElement, hint: LogicalType | undefined): LogicalType {
+  const type = describeElement(element);
+  const isRefined =
+    /^(integer duration|binary uuid|string json)$/.test(`${type.kind} ${hint?.kind}`) ||
+    (element.type === 'INT96' && hint?.kind === 'timestamp');
+  return isRefined ? hint! : type;
+}
+
+/** The type that a leaf has for models without `Schema.logicalTypes`. */
+function findLegacyType(
+  { element, path }: SchemaTree,
+  duration: LogicalType | undefined,
+): LogicalType {
+  const type = (element.type === 'INT64' ? duration : undefined) ?? describeElement(element);
+  if (type.kind === 'decimal') return { ...type, isRounded: true };
+  if (type.kind === 'binary') return { kind: element.type === 'BYTE_ARRAY' ? 'string' : 'other' };
+  return type.kind === 'timestamp' && path.length > 1 ? { ...type, isInstant: false } : type;
+}
+
+/** Removes the annotations of the types that we convert, so that hyparquet returns their stored values. */
+function annotateLeaf(element: SchemaElement, leafType: LogicalType): Leaf {
+  const leaf = { ...element, leafType };
+  if (leafType.kind === 'string') leaf.converted_type = 'UTF8';
+  else if (leafType.kind === 'json') leaf.converted_type = 'JSON';
+  else if (createLeafConverter(leaf) !== undefined) {
+    delete leaf.converted_type;
+    delete leaf.logical_type;
+  }
+  return leaf;
+}
+
+/** The metadata with a logical type on each leaf of its schema. hyparquet must read it with `utf8: false`. */
+export function resolveTypes(metadata: FileMetaData, legacyTypes = false): FileMetaData {
+  const leaves: (SchemaTree | undefined)[] = [];
+  const visit = (node: SchemaTree, isInVariant: boolean) => {
+    // hyparquet decodes variants, for which it needs their annotations.
+    if (node.children.length === 0) leaves.push(isInVariant ? undefined : node);
+    for (const child of node.children)
+      visit(child, isInVariant || node.element.logical_type?.type === 'VARIANT');
+  };
+  visit(parquetSchema(metadata), false);
+  const hints = listArrowTypes(metadata);
+  const durations = findDurationUnits(findMetadataValue(metadata, 'pandas'));
+  const resolved = new Map<SchemaElement, Leaf>();
+  for (const [i, leaf] of leaves.entries()) {
+    if (leaf === undefined) continue;
+    const unit = leaf.path.length === 1 ? durations.get(leaf.element.name) : undefined;
+    const duration = unit && ({ kind: 'duration', unit } as const);
+    const type = legacyTypes
+      ? findLegacyType(leaf, duration)
+      : refineType(leaf.element, hints.length === leaves.length ? hints[i] : duration);
+    resolved.set(leaf.element, annotateLeaf(leaf.element, type));
+  }
+  return {
+    ...metadata,
+    schema: metadata.schema.map((element) => resolved.get(element) ?? element),
+  };
+}
+
+/** The type of an element in a schema from `resolveTypes`; 'other' for a group. */
+export const getLeafType = (element: Leaf): LogicalType => element.leafType ?? { kind: 'other' };
+
+/** Converts the values of a leaf that hyparquet returns, apart from nulls; undefined if they need no conversion. */
+export function createLeafConverter(element: SchemaElement): ValueConverter | undefined {
+  const type = getLeafType(element);
+  if (type.kind === 'json' || element.type === 'INT96') return undefined;
+  const convert = createValueConverter(type);
+  if (type.kind === 'decimal' && element.type?.endsWith('BYTE_ARRAY'))
+    return (bytes) => convert!(decodeInteger(bytes as Uint8Array, 'big-endian'));
+  if (type.kind !== 'interval') return convert;
+  return (bytes) => {
+    const [months, days, ms] = new Uint32Array(Uint8Array.from(bytes as Uint8Array).buffer);
+    return convert!({ months, days, ms });
+  };
+}
 
 /** Extends a converter to nulls and lists. hyparquet returns lists as plain arrays, and maps as objects. */
 function liftOverLists(converter: ValueConverter): ValueConverter {
@@ -34,8 +164,8 @@ function liftOverLists(converter: ValueConverter): ValueConverter {
 
 /** The converter for a column's values; undefined if they need no conversion. */
 function createConverter({ element, children }: SchemaTree): ValueConverter | undefined {
-  const units = findTicksPerMs(element);
-  if (units !== undefined) return liftOverLists(createTimeConverter(units));
+  const convertLeaf = createLeafConverter(element);
+  if (convertLeaf !== undefined) return liftOverLists(convertLeaf);
   const converters = children.map((child) => [child.element.name, createConverter(child)] as const);
   if (converters.every(([, converter]) => converter === undefined)) return undefined;
   const { converted_type } = element;
@@ -65,34 +195,10 @@ function createConverter({ element, children }: SchemaTree): ValueConverter | un
   );
 }
 
-/** Ticks per millisecond of each duration column. Parquet has no duration type; pandas records it in the metadata. */
-function findDurationUnits({ key_value_metadata }: FileMetaData): ReadonlyMap<string, number> {
-  const note = key_value_metadata?.find(({ key }) => key === 'pandas')?.value ?? '{}';
-  type PandasColumn = { readonly field_name?: unknown; readonly numpy_type?: unknown };
-  const { columns = [] } = JSON.parse(note) as { readonly columns?: readonly PandasColumn[] };
-  return new Map(
-    columns.flatMap(({ field_name, numpy_type }): [string, number][] => {
-      const unit = /^timedelta64\[(\w+)\]$/.exec(String(numpy_type))?.[1] ?? '';
-      const units = pandasTicksPerMs[unit];
-      return units === undefined ? [] : [[String(field_name), units]];
-    }),
-  );
-}
-
 export function createConverters(
-  metadata: FileMetaData,
   columns: readonly SchemaTree[],
-): ReadonlyMap<string, ValueConverter> {
-  const durations = findDurationUnits(metadata);
-  const converters = new Map<string, ValueConverter>();
-  for (const column of columns) {
-    const { name, type } = column.element;
-    const units = type === 'INT64' ? durations.get(name) : undefined;
-    const converter =
-      units === undefined ? createConverter(column) : liftOverLists(createTimeConverter(units));
-    if (converter !== undefined) converters.set(name, converter);
-  }
-  return converters;
+): ReadonlyMap<string, ValueConverter | undefined> {
+  return new Map(columns.map((column) => [column.element.name, createConverter(column)]));
 }
 
 /** Checks the nesting depth. The schema lists its tree in preorder. @throws ERR_DATA for too many levels */

@@ -1,8 +1,12 @@
 // Decodes the PLAIN values of Parquet pages into typed columns. See Encodings.md of apache/parquet-format.
 import type { SchemaElement } from 'hyparquet';
 import { DAY_MS } from '../../../base/format-day.ts';
+import { convertBinary, isInstant, isShortDecimal, ticksPerMs } from '../../cells/logical-types.ts';
 import type { AllocateArray, ArrayType } from '../../columns/buffers.ts';
-import { simplifyColumn, type SimpleColumn } from '../../columns/transform.ts';
+import { buildColumn, simplifyColumn, toUtf8, type SimpleColumn } from '../../columns/transform.ts';
+import type { StringColumn } from '../../columns/batch.ts';
+import type { Cell } from './cells.ts';
+import { createLeafConverter, getLeafType } from './parquet-types.ts';
 
 /** Decodes the first `count` values of a page. */
 type PlainDecoder = (bytes: Uint8Array, count: number) => SimpleColumn;
@@ -53,7 +57,7 @@ function widenValues(Type: ArrayType<ArrayLike<number>>, page: PlainValues): Flo
   return values;
 }
 
-function decodeStrings(page: Uint8Array, count: number): SimpleColumn {
+function decodeStrings(page: Uint8Array, count: number): StringColumn {
   requireBytes(page, 4 * count);
   const view = toDataView(page);
   const [codes, offsets] = [new Int32Array(count), new Int32Array(count + 1)];
@@ -66,6 +70,15 @@ function decodeStrings(page: Uint8Array, count: number): SimpleColumn {
     offsets[i + 1] = to;
   }
   return { type: 'strings', codes, dictionary: { bytes, offsets } };
+}
+
+/** Impala and Hive store texts without an annotation, so printable ASCII is not converted value by value. */
+function decodeBinary(page: Uint8Array, count: number): StringColumn {
+  const column = decodeStrings(page, count);
+  const { bytes, offsets } = toUtf8(column);
+  if (bytes.subarray(0, offsets[count]).every((byte) => byte >= 32 && byte < 127)) return column;
+  const format = (i: number) => String(convertBinary(bytes.subarray(offsets[i], offsets[i + 1])));
+  return { ...column, dictionary: Array.from(column.codes, format) };
 }
 
 function decodeBooleans(bytes: Uint8Array, count: number): SimpleColumn {
@@ -97,78 +110,68 @@ function decodeInt96(page: PlainValues): Float64Array {
   });
 }
 
-const ticksPerMs = { MILLIS: 1, MICROS: 1e3, NANOS: 1e6 } as const;
-
-function findTimestampUnit({ converted_type, logical_type }: SchemaElement) {
-  if (logical_type?.type === 'TIMESTAMP') return logical_type.unit;
-  if (converted_type === 'TIMESTAMP_MILLIS') return 'MILLIS';
-  return converted_type === 'TIMESTAMP_MICROS' ? 'MICROS' : undefined;
-}
-
 /** True for timestamps in UTC, as opposed to dates and wall-clock times. */
-export function isInstantType(element: SchemaElement): boolean {
-  const { type, logical_type } = element;
-  if (logical_type?.type === 'TIMESTAMP') return logical_type.isAdjustedToUTC;
-  return type === 'INT96' || findTimestampUnit(element) !== undefined;
-}
+export const isInstantType = (element: SchemaElement): boolean => isInstant(getLeafType(element));
 
 /** The milliseconds of a column of dates or timestamps; undefined for other columns. */
 function findDateDecoder(element: SchemaElement) {
-  const unit = findTimestampUnit(element);
+  const type = getLeafType(element);
   if (element.type === 'INT96') return decodeInt96;
-  if (element.type === 'INT64' && unit !== undefined)
-    return (page: PlainValues) => divideIntegers(page, ticksPerMs[unit]);
-  if (element.type !== 'INT32' || element.converted_type !== 'DATE') return undefined;
+  if (element.type === 'INT64' && type.kind === 'timestamp')
+    return (page: PlainValues) => divideIntegers(page, ticksPerMs[type.unit]);
+  if (element.type !== 'INT32' || type.kind !== 'date') return undefined;
   return (page: PlainValues) => widenValues(Int32Array, page).map((days) => days * DAY_MS);
+}
+
+/** Decimals that are stored as INT32 or INT64. */
+function decodeDecimals(element: SchemaElement, page: PlainValues, scale: number): SimpleColumn {
+  const isLong = element.type === 'INT64';
+  const values = isLong ? divideIntegers(page, 1) : widenValues(Int32Array, page);
+  if (values.every((x) => isShortDecimal(x, scale)))
+    return { type: 'numbers', values: values.map((x) => x / 10 ** scale) };
+  const exact: ArrayLike<unknown> = isLong ? viewAs(BigInt64Array, page) : values;
+  return buildColumn(Array.from(exact, createLeafConverter(element)!) as Cell[]);
 }
 
 function findNumberDecoder(
   element: SchemaElement,
-  allocate: AllocateArray,
-): PlainDecoder | undefined {
-  const { type, converted_type, logical_type, scale = 0 } = element;
-  const isUnsigned =
-    converted_type?.startsWith('UINT') ??
-    (logical_type?.type === 'INTEGER' && !logical_type.isSigned);
-  const isDecimal = converted_type === 'DECIMAL';
-  if (type === 'INT64' && !isDecimal) {
-    const Type: ArrayType<BigInt64Array | BigUint64Array> = isUnsigned
-      ? BigUint64Array
-      : BigInt64Array;
-    return (bytes, count) =>
-      simplifyColumn({ type: 'int64', values: viewAs(Type, { bytes, count, allocate }) }, allocate);
-  }
-  const decoders: Partial<Record<string, (page: PlainValues) => Float64Array>> = {
-    DOUBLE: (page) => viewAs(Float64Array, page),
-    FLOAT: (page) => widenValues(Float32Array, page),
-    INT32: (page) => widenValues(isUnsigned ? Uint32Array : Int32Array, page),
-    INT64: (page) => divideIntegers(page, 1),
-  };
-  const decode = decoders[type ?? ''];
-  if (decode === undefined) return undefined;
-  return (bytes, count) => {
-    const values = decode({ bytes, count, allocate });
-    return { type: 'numbers', values: isDecimal ? values.map((x) => x / 10 ** scale) : values };
-  };
+): ((page: PlainValues) => SimpleColumn) | undefined {
+  const type = getLeafType(element);
+  if (element.type === 'DOUBLE')
+    return (page) => ({ type: 'numbers', values: viewAs(Float64Array, page) });
+  if (element.type === 'FLOAT')
+    return (page) => ({ type: 'numbers', values: widenValues(Float32Array, page) });
+  if (element.type !== 'INT32' && element.type !== 'INT64') return undefined;
+  if (type.kind === 'decimal') return (page) => decodeDecimals(element, page, type.scale);
+  if (type.kind !== 'integer') return undefined;
+  if (element.type === 'INT32')
+    return (page) => ({
+      type: 'numbers',
+      values: widenValues(type.isSigned ? Int32Array : Uint32Array, page),
+    });
+  const Type: ArrayType<BigInt64Array | BigUint64Array> = type.isSigned
+    ? BigInt64Array
+    : BigUint64Array;
+  return (page) => simplifyColumn({ type: 'int64', values: viewAs(Type, page) }, page.allocate);
 }
 
-/** The decoder of a column's PLAIN pages; undefined for a rare type. */
+/** The decoder of a leaf's PLAIN pages; undefined for a rare type, which needs `createLeafConverter`. */
 export function findPlainDecoder(
   element: SchemaElement,
   allocate: AllocateArray,
 ): PlainDecoder | undefined {
-  const { type, converted_type = 'UTF8', logical_type } = element;
-  if (type === 'BOOLEAN') return decodeBooleans;
-  if (type === 'BYTE_ARRAY') {
-    const isText = /^(UTF8|STRING|ENUM)$/.test(logical_type?.type ?? converted_type);
-    return isText ? decodeStrings : undefined;
-  }
+  const { kind } = getLeafType(element);
+  if (element.type === 'BOOLEAN') return decodeBooleans;
+  if (element.type === 'BYTE_ARRAY')
+    return kind === 'string' ? decodeStrings : kind === 'binary' ? decodeBinary : undefined;
   const decodeDates = findDateDecoder(element);
-  if (decodeDates === undefined) return findNumberDecoder(element, allocate);
-  const isInstant = isInstantType(element);
+  if (decodeDates === undefined) {
+    const decode = findNumberDecoder(element);
+    return decode && ((bytes, count) => decode({ bytes, count, allocate }));
+  }
   return (bytes, count) => ({
     type: 'dates',
     values: decodeDates({ bytes, count, allocate }),
-    isInstant,
+    isInstant: isInstantType(element),
   });
 }

@@ -15,7 +15,14 @@ import type { Cell } from './cells.ts';
 import { PageDecoder } from './parquet-decoder.ts';
 import { parquetMetadata, parquetRead, parquetSchema } from './parquet-packages.ts';
 import { createColumnCursor, listUnpackers, locateChunk } from './parquet-pages.ts';
-import { assertShallow, createConverters, type ValueConverter } from './parquet-types.ts';
+import { isUnnamedIndex, matchIndexColumns } from './pandas-metadata.ts';
+import {
+  assertShallow,
+  createConverters,
+  findMetadataValue,
+  getLeafType,
+  resolveTypes,
+} from './parquet-types.ts';
 import {
   chooseFlatteningRules,
   flattenValue,
@@ -28,7 +35,7 @@ type Table = {
   readonly file: ByteReader;
   readonly metadata: FileMetaData;
   readonly root: SchemaTree;
-  readonly converters: ReadonlyMap<string, ValueConverter>;
+  readonly converters: ReturnType<typeof createConverters>;
   readonly rules: FlatteningRules;
   /** The rows of each row group. */
   readonly groups: readonly Range[];
@@ -39,9 +46,6 @@ type ChunkReader = Table & { readonly decoder: PageDecoder };
 
 /** A row group is cut into chunks of at least this many rows. Smaller ones would decode the same pages. */
 const CHUNK_ROWS = 200_000;
-
-/** True for the index of a data frame. pandas stores it last; we move it first, as in a CSV from pandas. */
-const isIndex = (name: string) => /^__index_level_\d+__$/.test(name);
 
 /** True if the cells of a column are objects or lists. */
 function isNested({ children, element }: SchemaTree): boolean {
@@ -76,6 +80,7 @@ async function readNested({ file, metadata, root, decoder }: ChunkReader, { firs
     metadata,
     columns,
     compressors: listUnpackers(decoder),
+    utf8: false,
     rowStart: first,
     rowEnd: last,
     onChunk: ({ columnName, columnData }) => void chunks.get(columnName)!.push(columnData),
@@ -95,7 +100,13 @@ function flattenCell(
 }
 
 /** The names of the flattened columns. With nested columns, that takes a pass over them. */
-async function listNames(path: string, table: Table): Promise<readonly string[]> {
+async function listNames(
+  { path, legacyTypes }: ColumnFile,
+  table: Table,
+): Promise<readonly string[]> {
+  const isIndex = matchIndexColumns(
+    legacyTypes ? undefined : findMetadataValue(table.metadata, 'pandas'),
+  );
   const all = table.root.children.map(({ element }) => element.name);
   const names = [...all.filter(isIndex), ...all.filter((name) => !isIndex(name))];
   const groups = table.groups.filter(({ first, last }) => first < last);
@@ -136,7 +147,7 @@ function listChunks({ metadata, root, groups }: Table): RowChunk[] {
 
 /** The cursors of a row group's flat columns among `names`, for its rows up to `end`. */
 function openCursors(table: ChunkReader, group: number, names: ReadonlySet<string>, end: number) {
-  const { file, root, converters, decoder } = table;
+  const { file, root, decoder } = table;
   const { columns, num_rows } = table.metadata.row_groups[group]!;
   const chunks = new Map(columns.map(({ meta_data }) => [meta_data!.path_in_schema[0], meta_data]));
   const flat = root.children.filter(
@@ -150,7 +161,6 @@ function openCursors(table: ChunkReader, group: number, names: ReadonlySet<strin
         file,
         metadata,
         schemaPath: [root, column],
-        converter: converters.get(name),
         decoder,
       };
       return [name, createColumnCursor(chunk, end, Number(num_rows))];
@@ -191,8 +201,9 @@ async function* readChunk(
 
 export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
   const { path, file, names: known } = source;
-  const { metadata, extent } = readMetadata(file);
-  assertShallow(path, metadata);
+  const { metadata: stored, extent } = readMetadata(file);
+  assertShallow(path, stored);
+  const metadata = resolveTypes(stored, source.legacyTypes);
   const root = parquetSchema(metadata);
   let rows = 0;
   const groups = metadata.row_groups.map(({ num_rows }) => ({
@@ -201,12 +212,13 @@ export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
   }));
   if (rows !== Number(metadata.num_rows) || groups.some(({ first, last }) => last < first))
     throw new RangeError('its row groups do not add up');
-  const converters = createConverters(metadata, root.children);
+  const converters = createConverters(root.children);
   const table = { file, metadata, root, converters, groups, rules: chooseFlatteningRules(source) };
-  const names = known ?? (await listNames(path, table));
+  const names = known ?? (await listNames(source, table));
   table.rules = { ...table.rules, isListCell: matchListCells(names) };
   return {
-    headings: names.map((name) => (isIndex(name) ? '' : name)),
+    headings: names.map((name) => (isUnnamedIndex(name) ? '' : name)),
+    types: new Map(root.children.map(({ element }) => [element.name, getLeafType(element)])),
     width: names.length,
     isTable: () => true,
     describe() {
