@@ -93,6 +93,8 @@ export const limits = {
   /** Maximum connections per server, and maximum redirects per request. */
   remoteConnections: 8,
   remoteRedirects: 5,
+  /** Pages of a bucket's listing. S3 puts 1,000 files on each. */
+  remoteListingPages: 1000,
   /** Silence after which a connection counts as broken. */
   remoteSilenceMs: 30_000,
   /**

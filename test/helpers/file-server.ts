@@ -64,8 +64,14 @@ function answerListing(
     .map((path) => path.slice(bucket.length + 1))
     .filter((key) => key > (query.get('continuation-token') ?? ''))
     .sort();
-  const page = keys.slice(0, 3).map((key) => `<Contents><Key>${key}</Key></Contents>`);
-  const next = keys.length > 3 ? `<NextContinuationToken>${keys[2]}</NextContinuationToken>` : '';
+  // Servers written in Go use numeric entities.
+  const escape = (key: string) => key.replace(/[&<'"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  const page = keys.slice(0, 3).map((key) => {
+    const { length } = files.get(`${bucket}/${key}`)!;
+    return `<Contents><Key>${escape(key)}</Key><Size>${length}</Size></Contents>`;
+  });
+  const next =
+    keys.length > 3 ? `<NextContinuationToken>${escape(keys[2]!)}</NextContinuationToken>` : '';
   response.end(`<ListBucketResult>${page.join('')}${next}</ListBucketResult>`);
 }
 

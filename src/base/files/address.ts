@@ -6,7 +6,15 @@ import { SystemError } from '../errors.ts';
 
 export type ScratchFile = { readonly place: string; readonly file: FileHandle };
 
-export type RemoteFile = ScratchFile & {
+/** A file of a table. `inner`: its path below the folder that was named, if it was found in one. */
+export type PartFile = { readonly path: string; readonly inner?: string };
+
+export type RemoteFile = {
+  /** Path of the local copy. */
+  readonly place: string;
+  /** Set for a prefix or a wildcard. Its copy is a folder, and its bytes are those of the parts, which have their own entries. */
+  readonly parts?: readonly PartFile[];
+  readonly warning?: string | undefined;
   readonly bytes: number;
   /** Resolves once the bytes [first, last) are in the local copy. @throws ERR_DATA, ERR_LIMIT, ERR_ABORTED */
   fetchRange(first: number, last: number): Promise<void>;

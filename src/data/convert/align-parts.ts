@@ -14,7 +14,7 @@ import {
 } from './detect-format.ts';
 import { findPartitionColumns, parsePartitions } from './hive-partitions.ts';
 import { listSources, matchParts, type ColumnSource, type PartColumns } from './match-parts.ts';
-import type { PartFile } from './part-files.ts';
+import type { PartFile } from '../../base/files/address.ts';
 
 function listHeadings({ shape }: Probe): readonly string[] {
   if (shape?.kind === 'csv') return shape.headings;

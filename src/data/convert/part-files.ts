@@ -1,74 +1,95 @@
-// Decides which files of a folder are the parts of one table, as Spark, Hive, Dask and DuckDB write them:
-//
-//     sales/_SUCCESS    sales/part-00000.parquet    sales/year=2026/data_0.csv.gz
-//
-// Any other folder, such as one with train.csv and test.csv, is not a table.
-import { basename } from 'node:path';
+// Expands the paths of a load to files: a folder, a prefix or a wildcard that holds one table stands for its parts.
+import { dirname, join, resolve } from 'node:path';
+import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
-import { isPartitionFolder } from './hive-partitions.ts';
-import { compareText, expandPaths, isFolder, listFolder, type NamedFile } from './paths.ts';
+import type { PartFile, RemoteFiles } from '../../base/files/address.ts';
+import { readFirstBytes } from '../../base/files/bytes.ts';
+import { isCompressed } from '../../base/packed-formats.ts';
+import type { LoadNote } from '../tasks.ts';
+import { describeLocalLakeTable } from './lake-tables.ts';
+import {
+  hasPartName,
+  isDataFile,
+  isMarkerFile,
+  isPartFolder,
+  isTableFolder,
+  lacksExtension,
+  sortParts,
+} from './part-names.ts';
+import { expandPaths, isFolder, listFolder, type NamedFile } from './paths.ts';
+import { matchSignature } from './signatures.ts';
 
-/** A file of a table. `inner`: its path below the folder that was named, if it was found in one. */
-export type PartFile = { readonly path: string; readonly inner?: string };
+/** Bytes that are read of a file without an extension. */
+const HEAD_BYTES = 4096;
 
-const COMPRESSION = /\.(gz|bz2|xz|zst)$/i;
-const TABLE_EXTENSION = /\.(parquet|parq|pq|csv|tsv|json|jsonl|ndjson|libsvm)$/i;
-/** Hadoop and Hive write parts without an extension: part-r-00000, 000000_0. */
-const BARE_PART = /^(part-([mr]-)?\d{5}|\d{6}_\d+)$/;
-/** The parts of file names that differ within a table: counters and UUIDs. */
-const SERIAL = /[\da-f-]*\d[\da-f-]*/gi;
-
-/** False for markers, logs, unfinished output and documentation. */
-const isDataFile = ({ name }: Pick<NamedFile, 'name'>) =>
-  !name.split('/').some((step) => step.startsWith('_') && !isPartitionFolder(step)) &&
-  !/(^|\/)(readme[^/]*|licen[cs]e(\.\w+)?|[^/]*\.crc|[^/]*\$folder\$)$/i.test(name);
-
-function hasPartName({ name }: Pick<NamedFile, 'name'>, isMarked: boolean): boolean {
-  const file = basename(name).replace(COMPRESSION, '');
-  return TABLE_EXTENSION.test(file) || BARE_PART.test(file) || (isMarked && /^part-/.test(file));
+/** True if files without an extension are tables, not texts or images. The first two decide. */
+function lookLikeTables(files: readonly NamedFile[], mayBeDocuments: boolean): boolean {
+  const heads = files
+    .slice(0, 2)
+    .map(({ path }) => attempt(() => readFirstBytes(path, HEAD_BYTES)) ?? Buffer.alloc(0));
+  const lines = heads.map((head) => head.toString('latin1').split(/\r?\n/, 1)[0]!);
+  if (lines.every((line) => /^(PAR1|ARROW1)/.test(line))) return true;
+  if (mayBeDocuments) return false;
+  const arePacked = heads
+    .map(matchSignature)
+    .every((format) => typeof format === 'string' && (format === 'gzip' || isCompressed(format)));
+  const [shorter = '', longer = ''] = lines.toSorted((a, b) => a.length - b.length);
+  const shareHeader = /^[^\0]*[,;\t|]\S[^\0]*$/.test(shorter) && longer.startsWith(shorter);
+  return arePacked || shareHeader || lines.every((line) => line.startsWith('{"'));
 }
 
-/** Orders part-2 before part-10. */
-function compareNumbered(a: NamedFile, b: NamedFile): number {
-  const pad = ({ name }: NamedFile) => name.replace(/\d+/g, (digits) => digits.padStart(20, '0'));
-  return compareText(pad(a), pad(b));
-}
-
-/** True if the names differ only in a serial number. */
-function areNumbered(files: readonly NamedFile[]): boolean {
-  const [stem = '', ...others] = new Set(files.map(({ name }) => name.replace(SERIAL, '/')));
-  return others.length === 0 && stem.includes('/');
+async function rejectLakeTable(path: string, folders: readonly string[]): Promise<void> {
+  const problem = await describeLocalLakeTable(folders);
+  if (problem !== undefined) throw new SystemError('ERR_DATA', `${path}: ${problem}`);
 }
 
 /**
- * Lists the nonempty parts of the table in `folder`; undefined for any other path. `mayBeDocuments`: each file could
- * be a document, so numbered names alone do not make a table.
- * @throws ERR_DATA for a Delta Lake table, whose folder also has the files of earlier versions
+ * Lists the nonempty parts of the table in the local `folder`; undefined for any other path. `mayBeDocuments`: each
+ * file could be a document. @throws ERR_DATA for a folder of a Delta Lake, Iceberg or Hudi table
  */
 export async function listPartFiles(
   folder: string,
   mayBeDocuments = false,
 ): Promise<readonly PartFile[] | undefined> {
   if (!(await isFolder(folder))) return undefined;
+  await rejectLakeTable(folder, [folder]);
+  const root = resolve(folder);
   const entries = await listFolder(folder);
-  if (entries.some(({ name }) => name === '_delta_log')) {
-    const rule = `${folder}: a Delta Lake table, whose files may have deleted rows`;
-    const remedy = `export it, as with DuckDB: COPY (FROM delta_scan('${folder}')) TO 'data.parquet'`;
-    throw new SystemError('ERR_DATA', `${rule}; ${remedy}`);
-  }
   // A folder can have a million images: rule it out by its top level, before examining each file.
   const mayBelong = (entry: (typeof entries)[number]) =>
-    entry.isFolder ? isPartitionFolder(entry.name) : hasPartName(entry, true);
+    entry.isFolder ? isPartFolder(join(root, entry.name)) : hasPartName(entry, true);
   if (!entries.filter(isDataFile).every(mayBelong)) return undefined;
   const all = await expandPaths([folder]);
-  const isMarked = all.some(({ name }) => basename(name) === '_SUCCESS');
-  const files = all.filter(isDataFile);
-  const folders = files.flatMap(({ name }) => name.split('/').slice(0, -1));
-  if (!folders.every(isPartitionFolder) || !files.every((file) => hasPartName(file, isMarked)))
-    return undefined;
-  const areTables = !mayBeDocuments || files.every(({ name }) => name.endsWith('.parquet'));
-  const isTable = isMarked || (areTables && (folders.length > 0 || areNumbered(files)));
-  const parts = files.filter(({ bytes }) => bytes > 0);
-  if (!isTable || parts.length === 0) return undefined;
-  return parts.sort(compareNumbered).map(({ path, name }) => ({ path, inner: name }));
+  const parts = sortParts(all.filter((file) => isDataFile(file) && file.bytes > 0));
+  const areBareTables = lookLikeTables(parts.filter(lacksExtension), mayBeDocuments);
+  if (!isTableFolder(root, all, { mayBeDocuments, areBareTables })) return undefined;
+  const folders = parts.map(({ path }) => dirname(path));
+  await rejectLakeTable(folder, folders);
+  return parts.map(({ path, name }) => ({ path, inner: name }));
+}
+
+type PartSources = {
+  readonly remote?: RemoteFiles | undefined;
+  readonly notify: (note: LoadNote) => void;
+};
+
+/**
+ * The files that `named` stands for, without markers such as _SUCCESS. Named files of a Delta Lake, Iceberg or Hudi
+ * table get a warning, not an error: they may be just its live ones. @throws ERR_DATA as `listPartFiles` does
+ */
+export async function expandParts(
+  named: readonly string[],
+  { remote, notify }: PartSources,
+): Promise<readonly PartFile[]> {
+  const paths = named.every(isMarkerFile) ? named : named.filter((path) => !isMarkerFile(path));
+  const expand = async (path: string): Promise<readonly PartFile[]> =>
+    remote?.get(path)?.parts ?? (await listPartFiles(path)) ?? [{ path }];
+  const parts = (await Promise.all(paths.map(expand))).flat();
+  const local = paths.filter((path) => path !== '-' && remote?.has(path) !== true);
+  const warnings = [
+    await describeLocalLakeTable(local.map((path) => dirname(path))),
+    ...paths.map((path) => remote?.get(path)?.warning),
+  ];
+  for (const text of warnings) if (text !== undefined) notify({ text, doubt: true });
+  return parts;
 }

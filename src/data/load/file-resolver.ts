@@ -2,6 +2,7 @@
 // file. Before a task runs, the bytes that it reads are fetched into that file.
 import { stat, type FileHandle } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
+import { withBytes } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
 import { createScratchFiles } from '../convert/scratch.ts';
@@ -53,10 +54,8 @@ function computeTaskRange(task: LoaderTask, bytes: number) {
   return { first, last: Math.min(first + task.rows * task.rowBytes, bytes), lines: false };
 }
 
-async function readRange({ file }: RemoteFile, first: number, last: number): Promise<Buffer> {
-  const { buffer, bytesRead } = await file.read(Buffer.alloc(last - first), 0, last - first, first);
-  return buffer.subarray(0, bytesRead);
-}
+const readRange = ({ place }: RemoteFile, first: number, last: number): Buffer =>
+  withBytes(place, ({ read }) => read(first, last - first));
 
 /** Fetches the bytes that a task reads into the sparse file. */
 async function fetchTaskBytes(task: LoaderTask, from: RemoteFile): Promise<void> {
@@ -74,11 +73,11 @@ async function fetchTaskBytes(task: LoaderTask, from: RemoteFile): Promise<void>
   }
   if (!lines || last === first) return;
   const end = Math.min(last + limits.lineBytesMax + TAIL_BYTES, from.bytes);
-  let ended = (await readRange(from, last - 1, last))[0] === LINE_FEED;
+  let ended = readRange(from, last - 1, last)[0] === LINE_FEED;
   for (let at = last; !ended && at < end; at += TAIL_BYTES) {
     const next = Math.min(at + TAIL_BYTES, end);
     await from.fetchRange(at, next);
-    ended = (await readRange(from, at, next)).includes(LINE_FEED);
+    ended = readRange(from, at, next).includes(LINE_FEED);
   }
 }
 
@@ -125,6 +124,7 @@ export function createFileResolver(world: World, { remote, folder }: FileResolve
   const resolvePath = (path: string) => aliases.get(path) ?? originalPath(path);
 
   return {
+    remote,
     /** Local path of the file that messages call `path`. */
     resolvePath,
     /** Original local path of the file, ignoring `alias` and `mirror`. */
@@ -140,7 +140,6 @@ export function createFileResolver(world: World, { remote, folder }: FileResolve
       await file.truncate(bytes);
       sparse.set(place, {
         place,
-        file,
         bytes,
         remote: from,
         fetchRange: createRangeFetcher(world, path, from, file),

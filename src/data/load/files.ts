@@ -18,7 +18,7 @@ import {
   type ProbeRequest,
 } from '../convert/detect-format.ts';
 import { parsePartitions } from '../convert/hive-partitions.ts';
-import { listPartFiles } from '../convert/part-files.ts';
+import { expandParts } from '../convert/part-files.ts';
 import { describeDetection } from '../probe/head.ts';
 import {
   splitLabelTexts,
@@ -81,9 +81,10 @@ const LABELS_PER_YIELD = 10_000;
 async function inspectParts(session: Session, named: readonly string[], request: ProbeRequest) {
   const table = session.tables.get(named[0]!);
   if (table !== undefined) return [await inspectBatches(session, named[0]!, table, request)];
-  const expand = async (path: string) =>
-    (session.given.has(path) ? undefined : await listPartFiles(path)) ?? [{ path }];
-  const parts = (await Promise.all(named.map(expand))).flat();
+  const { given, files, notify } = session;
+  const parts = named.some((path) => given.has(path))
+    ? named.map((path) => ({ path }))
+    : await expandParts(named, { remote: files.remote, notify });
   const paths = parts.map(({ path }) => path);
   const inspections = await detectFormats(session, paths, request);
   if (paths.length === 1 && parsePartitions(paths[0]!).size === 0) return inspections;
@@ -106,7 +107,7 @@ async function probeOnAllHosts(
   const statSizes = (paths: readonly string[]) =>
     Promise.all(paths.map((path) => statFileSize(files.originalPath(path))));
   const found = inspections.map(({ probe }) => probe.path);
-  const parts = found.some((path) => !named.includes(path)) ? found : null;
+  const parts = found.some((path, i) => path !== named[i]) ? found : null;
   const first = await comm.allGather({ sizes: await statSizes(named), looks: inspections, parts });
   const { looks: agreed, parts: listed } = first[0]!;
   // The other hosts learn the parts of a folder only now.

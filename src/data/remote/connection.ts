@@ -52,6 +52,8 @@ export type Connection = {
     nextRequest: () => HttpRequest,
     use: (reply: HttpReply, retry: RetryPolicy) => Promise<T>,
   ): Promise<T>;
+  /** A connection to another file on the same server. It shares these sockets, and closes with them. */
+  openSibling(address: string): Connection;
   close(): void;
 };
 
@@ -189,9 +191,13 @@ async function postToken(
   }
 }
 
-function connect(target: RemoteTarget, signal: AbortSignal, times: RetryTimes): Connection {
+function connect(
+  target: RemoteTarget,
+  signal: AbortSignal,
+  times: RetryTimes,
+  agents = createAgents(target),
+): Connection {
   const { name } = target;
-  const agents = createAgents(target);
   const transport = { agents, signal, silenceMs: times.remoteSilenceMs };
 
   /** Sends a request and follows redirects. Throws on an error status. */
@@ -237,6 +243,8 @@ function connect(target: RemoteTarget, signal: AbortSignal, times: RetryTimes): 
         }
       }
     },
+    openSibling: (address) =>
+      connect(resolveTarget(address, readAwsAccount), signal, times, agents),
     close() {
       for (const agent of Object.values(agents)) agent.destroy();
     },

@@ -1,5 +1,6 @@
 // Classifies failed requests: which are worth a retry, and what a final failure says about the file. The codes are those
 // that the AWS SDKs retry (@smithy/service-error-classification), and S3's codes for a damaged or conflicting upload.
+import { toFault } from '../../base/errors.ts';
 
 /** An error response. `code`: the error code in its body, if it has S3's format. */
 export class ResponseError extends Error {
@@ -67,3 +68,9 @@ export function isMissingFile(thrown: unknown): boolean {
 /** True if the request failed without a final answer from the server. */
 export const isUnreachable = (thrown: unknown): boolean =>
   findCause(thrown) instanceof RetriesExhausted;
+
+/** Handles a rejection: undefined if the server has answered, but not with the data. Rethrows any other error. */
+export function ignoreRefusal(thrown: unknown): undefined {
+  if (toFault(thrown).code !== 'ERR_DATA' || isUnreachable(thrown)) throw thrown;
+  return undefined;
+}

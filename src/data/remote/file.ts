@@ -66,6 +66,11 @@ function createWriter({ place, file }: ScratchFile, first: number) {
   };
 }
 
+export function changedFileError(name: string): SystemError {
+  const rule = `${name}: the file changed while it was being read`;
+  return new SystemError('ERR_DATA', `${rule}\nretry once it is complete`);
+}
+
 type Download = { readonly from: Connection; readonly to: ScratchFile; readonly version: string };
 
 /** Downloads the bytes [first, last) to the same offsets in the file; by default to the end. Returns the end offset. */
@@ -83,10 +88,7 @@ function fetchBytes({ from, to, version }: Download, first: number, last = Infin
   };
   const store = async (reply: HttpReply, retry: RetryPolicy): Promise<number> => {
     const extent = parseExtent(reply);
-    if (identifyVersion(reply, extent) !== version) {
-      const rule = `${from.name}: the file changed while it was being read`;
-      throw new SystemError('ERR_DATA', `${rule}\nretry once it is complete`);
-    }
+    if (identifyVersion(reply, extent) !== version) throw changedFileError(from.name);
     // The response may start too early (a server without ranges restarts at 0). Starting too late leaves a gap.
     if (extent.first > at()) {
       throw new Error(`the server sends byte ${extent.first} instead of byte ${at()}`);

@@ -1,7 +1,10 @@
 // Opens the remote files of a job. All other code refers to such a file by its address without secrets.
+import { setMaxListeners } from 'node:events';
+import type { FileHandle } from 'node:fs/promises';
 import { createScratchFiles } from '../convert/scratch.ts';
-import { redactAddress } from '../../base/files/address.ts';
-import { openConnection } from './connection.ts';
+import { isS3, redactAddress } from '../../base/files/address.ts';
+import { openBucketAddress } from './bucket.ts';
+import { openConnection, type Connection } from './connection.ts';
 import { openRemoteFile } from './file.ts';
 import { awaitAllSettled } from '../../base/lists.ts';
 
@@ -12,7 +15,7 @@ function assignUniqueNames(addresses: readonly string[]): ReadonlyMap<string, st
   for (const address of new Set(addresses)) {
     const shown = redactAddress(address);
     let name = shown;
-    for (let count = 2; taken.has(name); count++) name = `${shown} (${count})`;
+    for (let count = 2; taken.has(name) && !isS3(name); count++) name = `${shown} (${count})`;
     taken.add(name);
     names.set(address, name);
   }
@@ -25,20 +28,24 @@ export async function openRemoteFiles(addresses: readonly string[], signal: Abor
   const scratch = createScratchFiles();
   const closing = new AbortController();
   const either = AbortSignal.any([signal, closing.signal]);
-  const connections: { close(): void }[] = [];
+  // Each request in flight listens to it.
+  setMaxListeners(0, either);
+  const resources: (Connection | FileHandle)[] = [];
   const open = async ([address, name]: readonly [string, string]) => {
+    const to = await scratch.create();
+    if (isS3(address)) return openBucketAddress(name, { signal: either, to, resources });
     const connection = openConnection(address, either);
-    connections.push(connection);
-    return [name, await openRemoteFile(connection, await scratch.create())] as const;
+    resources.push(connection);
+    return [[name, await openRemoteFile(connection, to)] as const];
   };
   const close = async () => {
     closing.abort();
-    for (const connection of connections) connection.close();
+    for (const resource of resources) await resource.close();
     await scratch.close();
   };
   const files = await awaitAllSettled([...names].map(open)).catch(async (error: unknown) => {
     await close();
     throw error;
   });
-  return { names, close, files: new Map(files) };
+  return { names, close, files: new Map(files.flat()) };
 }

@@ -8,8 +8,9 @@ import { SystemError } from '../../base/errors.ts';
 import { makeTempFolder } from '../../base/temp-folders.ts';
 import { redactAddress } from '../../base/files/address.ts';
 import { openConnection, type Connection, type HttpRequest } from './connection.ts';
-import { isUnreachable } from './failure.ts';
+import { ignoreRefusal } from './failure.ts';
 import { openRemoteFile } from './file.ts';
+import { listObjects, splitAddress } from './listing.ts';
 
 /** Runs `body` with a temporary folder, and removes it afterwards. */
 export async function withTempFolder<T>(body: (folder: string) => Promise<T>): Promise<T> {
@@ -56,8 +57,8 @@ export function fetchFile(
 }
 
 /** Sends a GET request, and returns the body as text with the headers; undefined if there is no such file. */
-function requestText(address: string, name: string, listing?: URLSearchParams) {
-  const request = { method: 'GET', allowsMissing: true, ...(listing && { listing }) } as const;
+function requestText(address: string, name: string) {
+  const request = { method: 'GET', allowsMissing: true } as const;
   return withConnection(address, name, (connection) =>
     connection.send(
       () => request,
@@ -80,36 +81,11 @@ export async function fetchVersion(address: string, name: string): Promise<strin
   return [headers?.['last-modified'], headers?.['x-amz-version-id'], text].join('\n');
 }
 
-const xmlEntities: Readonly<Record<string, string>> = {
-  amp: '&',
-  lt: '<',
-  gt: '>',
-  quot: '"',
-  apos: "'",
-};
-
-const readElements = (xml: string, name: string): readonly string[] =>
-  [...xml.matchAll(new RegExp(`<${name}>([^<]*)</${name}>`, 'g'))].map(([, text = '']) =>
-    text.replace(/&(\w+);/g, (entity, word: string) => xmlEntities[word] ?? entity),
-  );
-
 /** The relative paths of all files in the folder of a bucket; undefined if the server does not list them. @throws ERR_DATA */
 export async function listFiles(address: string): Promise<readonly string[] | undefined> {
-  const prefix = `${address.replace(/\/+$/, '')}/`.replace(/^[^:]+:\/\/[^/]+\//, '');
-  const listing = new URLSearchParams({ 'list-type': '2', prefix });
-  const names: string[] = [];
-  for (;;) {
-    const page = await requestText(address, '*', listing).catch((thrown: unknown) => {
-      if (isUnreachable(thrown)) throw thrown;
-      return undefined;
-    });
-    if (page?.text.includes('<ListBucketResult') !== true) return undefined;
-    const keys = readElements(page.text, 'Key').filter((key) => key.startsWith(prefix));
-    names.push(...keys.map((key) => key.slice(prefix.length)));
-    const [token] = readElements(page.text, 'NextContinuationToken');
-    if (!token) return names;
-    listing.set('continuation-token', token);
-  }
+  const { key: prefix } = splitAddress(`${address.replace(/\/+$/, '')}/`);
+  const listing = withConnection(address, '*', (bucket) => listObjects(bucket, prefix));
+  return (await listing.catch(ignoreRefusal))?.map(({ key }) => key.slice(prefix.length));
 }
 
 /**

@@ -18,8 +18,8 @@ import type { JobHooks } from '../job.ts';
 export type DataHash = { readonly bytes: number; readonly blockHash: string | null };
 
 type Access = Pick<JobHooks, 'signal' | 'remote'>;
-/** `name`: the rest of the file's path, if the data is a folder. */
-type Block = Range & { readonly name: string };
+/** `name`: the rest of the file's path, if the data is a folder. `start`: the bytes of the files before it. */
+type Block = Range & { readonly name: string; readonly start: number };
 
 /** Part of the checkpoint format. */
 const blockBytes = 2 ** 20;
@@ -27,12 +27,14 @@ const blockBytes = 2 ** 20;
 async function listBlocks(path: string, { remote }: Access): Promise<readonly Block[]> {
   const blocks: Block[] = [];
   const localPath = toLocalPath(remote, path);
+  let start = 0;
   for await (const file of walkFiles(localPath)) {
     const name = relative(localPath, file.path);
-    const { bytes } = remote?.get(path) ?? file;
+    const { bytes } = file;
     for (let first = 0; first < bytes; first += blockBytes) {
-      blocks.push({ name, first, last: Math.min(bytes, first + blockBytes) });
+      blocks.push({ name, start, first, last: Math.min(bytes, first + blockBytes) });
     }
+    start += bytes;
   }
   return blocks;
 }
@@ -62,7 +64,8 @@ const combineHashes = (hashes: readonly (string | null)[]) =>
 
 async function hashBlocks(path: string, blocks: readonly Block[], { signal, remote }: Access) {
   if (blocks.length === 0) return combineHashes([]);
-  await remote?.get(path)?.fetchRange(blocks[0]!.first, blocks.at(-1)!.last);
+  const [head, tail] = [blocks[0]!, blocks.at(-1)!];
+  await remote?.get(path)?.fetchRange(head.start + head.first, tail.start + tail.last);
   const buffer = Buffer.allocUnsafe(blockBytes);
   const hashes: (string | null)[] = [];
   for (const block of blocks) {

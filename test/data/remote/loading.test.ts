@@ -1,6 +1,5 @@
 // Loads from addresses: the same data as from files, and no more bytes than a task reads.
 import { readFileSync, statSync } from 'node:fs';
-import { open } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -107,12 +106,11 @@ test('addresses: a task brings its chunk and the end of its last line', async ()
   const brought: string[] = [];
   const remote = new Map<string, RemoteFile>();
   for (const [name, path] of Object.entries({ plain: place, packed })) {
-    const file = await open(path);
     const fetchRange = (first: number, last: number) => {
       brought.push(`${name} ${first}-${last}`);
       return Promise.resolve();
     };
-    remote.set(name, { place: path, file, bytes: statSync(path).size, fetchRange });
+    remote.set(name, { place: path, bytes: statSync(path).size, fetchRange });
   }
   const files = createFileResolver(singleHostWorld(1), { remote });
   const control = new SharedArrayBuffer(CONTROL_BYTES);
@@ -131,7 +129,6 @@ test('addresses: a task brings its chunk and the end of its last line', async ()
   assert.equal(brought.splice(0), [`packed 0-${size}`]);
   await files.prefetch({ kind: 'steps', control, steps: [] });
   assert.equal(brought, []);
-  for (const { file } of remote.values()) await file.close();
   await files.close();
 });
 

@@ -19,9 +19,9 @@ export const entities: Readonly<Record<string, string>> = {
   apos: "'",
 };
 
-/** Decodes escapes: `&amp;`, `&#10;`, and the `_x000D_` form that spreadsheets use. */
-export function unescapeXml(text: string): string {
-  const plain = text.includes('&')
+/** Decodes named and numeric entities: `&amp;`, `&#10;`, `&#xA;`. */
+export function decodeEntities(text: string): string {
+  return text.includes('&')
     ? text.replace(
         /&(?:#x([\da-f]+)|#(\d+)|(\w+));/gi,
         (all, hex?: string, digits?: string, name?: string) => {
@@ -31,6 +31,11 @@ export function unescapeXml(text: string): string {
         },
       )
     : text;
+}
+
+/** Decodes entities, and the `_x000D_` form that spreadsheets use. */
+export function unescapeXml(text: string): string {
+  const plain = decodeEntities(text);
   if (!plain.includes('_x')) return plain;
   return plain.replace(/_x([\dA-F]{4})_/gi, (_, hex: string) =>
     String.fromCharCode(parseInt(hex, 16)),

@@ -1,0 +1,95 @@
+// Opens an s3:// address: an object or, if there is none of that name, the parts under a prefix or a wildcard. Parts
+// are sparse files in one temporary folder. No request is made for a part until its bytes are needed.
+import { mkdir, open, type FileHandle } from 'node:fs/promises';
+import { join } from 'node:path';
+import { SystemError } from '../../base/errors.ts';
+import type { RemoteFile, ScratchFile } from '../../base/files/address.ts';
+import { sumBy } from '../../base/lists.ts';
+import { openConnection, type Connection } from './connection.ts';
+import { ignoreRefusal, ResponseError } from './failure.ts';
+import { changedFileError, openRemoteFile } from './file.ts';
+import { splitAddress } from './listing.ts';
+import { describeRemoteLakeTable, listRemoteParts, type RemoteParts } from './parts.ts';
+
+type OpenContext = {
+  readonly signal: AbortSignal;
+  readonly to: ScratchFile;
+  /** Collects what the caller must close. */
+  readonly resources: (Connection | FileHandle)[];
+};
+
+type NamedFiles = readonly (readonly [name: string, file: RemoteFile])[];
+
+async function createPart(
+  connect: () => Connection,
+  { place, bytes }: Pick<RemoteFile, 'place' | 'bytes'>,
+  { resources }: OpenContext,
+): Promise<RemoteFile> {
+  const created = await open(place, 'wx', 0o600);
+  await created.truncate(bytes).finally(() => created.close());
+  const openPart = async () => {
+    const [connection, file] = [connect(), await open(place, 'r+')];
+    resources.push(file);
+    const remote = await openRemoteFile(connection, { place, file });
+    if (remote.bytes !== bytes) throw changedFileError(connection.name);
+    return remote;
+  };
+  let opened: Promise<RemoteFile> | undefined;
+  return {
+    place,
+    bytes,
+    fetchRange: async (...range) => (await (opened ??= openPart())).fetchRange(...range),
+  };
+}
+
+async function createFolder(
+  connection: Connection,
+  address: string,
+  { parts, warning }: RemoteParts,
+  context: OpenContext,
+): Promise<NamedFiles> {
+  const place = `${context.to.place}.parts`;
+  await mkdir(place);
+  const files: [string, RemoteFile][] = [];
+  for (const [i, { path, bytes }] of parts.entries()) {
+    const part = { place: join(place, String(i).padStart(8, '0')), bytes };
+    files.push([path, await createPart(() => connection.openSibling(path), part, context)]);
+  }
+  const fetchRange = async (first: number, last: number) => {
+    let start = 0;
+    for (const [, file] of files) {
+      const [from, to] = [Math.max(first - start, 0), Math.min(last - start, file.bytes)];
+      if (from < to) await file.fetchRange(from, to);
+      start += file.bytes;
+    }
+  };
+  const bytes = sumBy(parts, (part) => part.bytes);
+  return [[address, { place, bytes, fetchRange, parts, warning }], ...files];
+}
+
+/** The file at an address first, then its parts. @throws ERR_DATA, ERR_CONFIG, ERR_LIMIT */
+export async function openBucketAddress(
+  address: string,
+  context: OpenContext,
+): Promise<NamedFiles> {
+  const { bucket, key } = splitAddress(address);
+  const isPrefix = /(^|\/)$/.test(key);
+  const connection = openConnection(isPrefix ? `${bucket}/${key}*` : address, context.signal);
+  context.resources.push(connection);
+  const opening = isPrefix ? undefined : openRemoteFile(connection, context.to);
+  const file = await opening?.catch(ignoreRefusal);
+  // Some servers return an empty object for a folder.
+  if (file !== undefined && file.bytes > 0) {
+    if (!key.endsWith('.parquet')) return [[address, file]];
+    return [[address, { ...file, warning: await describeRemoteLakeTable(connection, [key]) }]];
+  }
+  const listed = await listRemoteParts(connection, address).catch((thrown: Error) => {
+    // Without permission to list, report what the server said about the object.
+    if (isPrefix || !(thrown.cause instanceof ResponseError)) throw thrown;
+    return undefined;
+  });
+  if (listed?.parts.length) return createFolder(connection, address, listed, context);
+  if (listed === undefined && opening !== undefined) return [[address, await opening]];
+  const rule = `${address}: no data files were found, or all are empty`;
+  throw new SystemError('ERR_DATA', `${rule}\ncheck the address`);
+}

@@ -1,0 +1,116 @@
+// Tables in a bucket: prefixes, wildcards, and the bytes that each host fetches.
+import { gzipSync } from 'node:zlib';
+import { parquetWriteBuffer } from 'hyparquet-writer';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { RemoteFiles } from '../../../src/base/files/address.ts';
+import { openRemoteFiles } from '../../../src/data/remote/files.ts';
+import {
+  createBucketVariables,
+  serveFiles,
+  withVariables,
+  type FileServer,
+} from '../../helpers/file-server.ts';
+import { captureLoadError, loadPlainSamples, toDenseRows } from '../../helpers/loading.ts';
+import {
+  assertShares,
+  closeShares,
+  getTestHost,
+  loadShares,
+  values,
+} from '../../helpers/shares.ts';
+
+test.after(closeShares);
+
+type Files = Readonly<Record<string, string | Uint8Array>>;
+
+async function withBucket(files: Files, body: (server: FileServer) => Promise<void>) {
+  const entries = Object.entries(files).map(([key, file]) => [`lake/${key}`, file] as const);
+  const server = await serveFiles(Object.fromEntries(entries));
+  server.tag = '"1"';
+  await withVariables(createBucketVariables(server.url), () => body(server)).finally(server.close);
+}
+
+async function withOpened<T>(address: string, body: (remote: RemoteFiles) => Promise<T>) {
+  const { files, close } = await openRemoteFiles([address], new AbortController().signal);
+  return body(files).finally(close);
+}
+
+const load = (key: string) =>
+  withOpened(`s3://lake/${key}`, async (remote) => {
+    const notes: string[] = [];
+    const onNote = ({ text }: { text: string }) => void notes.push(text);
+    const samples = await loadPlainSamples(getTestHost(), [`s3://lake/${key}`], { remote, onNote });
+    return { samples, rows: toDenseRows(samples).join(' '), notes: notes.join('\n') };
+  });
+
+const refuse = async (key: string) =>
+  (await captureLoadError(getTestHost(), () => load(key))).message;
+
+const formatCsv = (...cells: number[]) =>
+  `a,y\n${cells.map((a, i) => `${a},${'uv'[i % 2]}\n`).join('')}`;
+
+function formatParquet(cells: number[], rowGroupSize = 100_000) {
+  const columnData = [
+    { name: 'a', data: cells, type: 'DOUBLE' as const },
+    { name: 'y', data: cells.map((_, i) => 'uv'[i % 2]), type: 'STRING' as const },
+  ];
+  return new Uint8Array(parquetWriteBuffer({ columnData, rowGroupSize }));
+}
+
+test('bucket: a prefix or a wildcard stands for its parts', () =>
+  withBucket(
+    {
+      't/': '',
+      't/_SUCCESS': '{}',
+      't/_temporary/0/part-1.csv': formatCsv(9, 9),
+      't/2026/01/part-0.csv': '',
+      't/2026/01/part-10': formatParquet([5, 2]),
+      't/2026/01/part-2.csv.gz': gzipSync(formatCsv(7, 3)),
+      "t/2026/02/part-o'neil&co.parquet": formatParquet([8, 1]),
+      'two/a[1].csv': formatCsv(6, 4),
+      'two/test.csv': formatCsv(1, 0),
+    },
+    async () => {
+      for (const key of [
+        't/',
+        't',
+        't/2026/',
+        't/*',
+        't/**/part-*',
+        't/2026/0[12]/',
+        't/*/{01,02}',
+      ])
+        assert.is((await load(key)).rows, '7 3 5 2 8 1', key);
+      assert.is((await load('t/*/0?/*.parquet')).rows, '8 1');
+      assert.is((await load('two/a[1].csv')).rows, '6 4');
+      assert.match(await refuse('two/'), /parts of one table; found a\[1\].csv/);
+      assert.match(await refuse('t/*.orc'), /no data files were found/);
+      assert.match(await refuse('none/'), /no data files were found/);
+      assert.match(await refuse('none.csv'), /404/);
+      const { samples } = await load('t/');
+      await withOpened('s3://lake/t/', async (remote) => {
+        const shares = await loadShares([1, 1], () => ['s3://lake/t/'], { remote });
+        assertShares(values(shares), samples, [1, 1], 'a prefix');
+      });
+    },
+  ));
+
+const logs = {
+  'Delta Lake': '_delta_log/0.json',
+  Iceberg: 'metadata/v1.metadata.json',
+  Hudi: '.hoodie/hoodie.properties',
+};
+
+for (const [format, log] of Object.entries(logs)) {
+  test(`bucket: any path in a table of ${format} is recognized`, () =>
+    withBucket({ [`t/${log}`]: '{}', 't/data/k=1/0.parquet': formatParquet([5, 2]) }, async () => {
+      const message = new RegExp(`s3://lake/t is an? ${format} table.*export its live rows`);
+      for (const key of ['', 't', 't/data/', 't/data/k=1'])
+        assert.match(await refuse(key), message);
+      for (const key of ['t/**/*.parquet', 't/data/k=1/0.parquet'])
+        assert.match((await load(key)).notes, message);
+    }));
+}
+
+test.run();
