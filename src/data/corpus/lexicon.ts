@@ -5,6 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { readAddress, readInteger } from '../../engine/memory/address.ts';
 import { countTextBytes, type Probe } from '../probe/shapes.ts';
+import { allReduceCounts } from '../load/distinct-values.ts';
 import type { Session } from '../load/session.ts';
 import { countDocuments, type RawBlock } from './blocks.ts';
 import { isBigram, isHtmlWord, MIN_WORD_LENGTH, WORD_PATTERN } from '../parse/word.ts';
@@ -12,7 +13,7 @@ import { rereadStart, type TextFile } from './reread.ts';
 import { isLanguage, detectLanguage, listStopWords, type Language } from './stop-words.ts';
 import { readVocabulary } from './vocabulary.ts';
 import type { TextOptions } from './options.ts';
-import { incrementCount, sumBy } from '../../base/lists.ts';
+import { sumBy } from '../../base/lists.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 
 /** Default bounds of a word's document frequency: a minimum count, and a maximum share of all documents. */
@@ -119,19 +120,6 @@ async function selectLocalWords(
   });
 }
 
-/** Document frequency of each word, summed over all hosts. */
-async function mergeWordCounts(
-  { comm }: Session,
-  localWords: readonly WordCount[],
-): Promise<Map<string, number>> {
-  const all = await comm.allGather(
-    localWords.map(({ text, documents }) => [text, documents] as const),
-  );
-  const documents = new Map<string, number>();
-  for (const [word, count] of all.flat()) incrementCount(documents, word, count);
-  return documents;
-}
-
 /** Assigns vocabulary indices. `blocks`: documents of this host; `documents`: number of documents on all hosts. */
 export async function assignWordIds(
   session: Session,
@@ -162,9 +150,8 @@ export async function assignWordIds(
     lexicon,
     alone ? [minDocuments, maxDocuments] : [1, documents],
   );
-  const all = alone
-    ? new Map(localWords.map(({ text, documents: count }) => [text, count]))
-    : await mergeWordCounts(session, localWords);
+  const all = new Map(localWords.map(({ text, documents: count }) => [text, count]));
+  if (!alone) await allReduceCounts(session, [all]);
   const vocabulary = [...all]
     .filter(([, n]) => n >= minDocuments && n <= maxDocuments)
     .map(([text]) => text)

@@ -4,13 +4,13 @@
 //   small integers   the id minus the smallest one, as if the file had been read for integers
 //   anything else    in order of first appearance in the files
 import { SystemError } from '../../base/errors.ts';
-import { maxBy } from '../../base/lists.ts';
 import { readAddress } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import type { IdTexts } from '../../engine/dataset/dataset.ts';
 import { idsCell } from '../parse/ids.ts';
 import { maxIdSpan } from '../probe/id-span.ts';
+import { allReduceValues, internValues } from './distinct-values.ts';
 import { withSession, type LoadHost, type Session } from './session.ts';
 import { isSharded } from './shares.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
@@ -90,19 +90,18 @@ async function numberByAppearance(session: Session, table: number, columns: read
  * entries are in order of first appearance in the files, because the hosts' shares follow each other in rank order.
  */
 async function mergeIdTables(session: Session, local: number, columns: readonly IdColumn[]) {
-  const { arena, comm, world } = session;
   await numberByAppearance(session, local, columns);
-  const own = await collectIdTexts(session, local);
-  const counts = await comm.allGather(countIdEntries(session, local));
-  const texts = await comm.gather(arena.u8.slice(own.at, own.at + own.bytes));
-  const at = arena.allocate(maxBy(texts, ({ length }) => length) + 16);
-  const table = await createIdTable(session);
-  for (const [rank, text] of texts.entries()) {
-    arena.u8.set(text, at);
-    const lines = { at, bytes: text.length, count: counts[rank]! };
-    const { entries } = await session.ask({ kind: 'ids', table, lines, complete: false });
-    if (rank === world.rank) await remapColumns(session, columns, entries);
-  }
+  const { at, bytes } = await collectIdTexts(session, local);
+  const count = countIdEntries(session, local);
+  const own = {
+    size: count,
+    lines: session.arena.u8.subarray(at, at + bytes),
+    counts: new Uint32Array(0),
+  };
+  const { table } = await internValues(session, await allReduceValues(session, own));
+  const lines = { at, bytes, count };
+  const { entries } = await session.ask({ kind: 'ids', table, lines, complete: false });
+  await remapColumns(session, columns, entries);
   return table;
 }
 

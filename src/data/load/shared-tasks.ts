@@ -24,6 +24,16 @@ function assignHosts({ world, partitions }: Session, weights: readonly number[])
   });
 }
 
+/** Drops the distinct texts of a profile, which are merged separately: distinct-values.ts. */
+function omitDistinctTexts(outcome: TaskOutcome): TaskOutcome {
+  if (outcome.kind === 'failure') return outcome;
+  const none = { texts: '', places: new Int32Array(0) };
+  const pieces = outcome.pieces.map((block) =>
+    block.profile ? { ...block, profile: { ...block.profile, ...none } } : block,
+  );
+  return { ...outcome, pieces };
+}
+
 /**
  * Runs `tasks` on all hosts; hosts that hold all rows run all tasks. Returns the results up to the first failure or
  * violation, and for each task whether this host ran it and holds its blocks.
@@ -43,9 +53,9 @@ export async function runSharded(session: Session, tasks: readonly ParseTask[]) 
   );
   const local = outcomes.map((outcome, i) => [localTasks[i]!, outcome] as const);
   // Results are cheap to send to all hosts: a few hundred bytes per MiB of text, plus the row names.
-  const outgoing = local.filter(
-    ([i, outcome]) => isFailedParse(outcome) || owners[i] === world.rank,
-  );
+  const outgoing = local
+    .filter(([i, outcome]) => isFailedParse(outcome) || owners[i] === world.rank)
+    .map(([i, outcome]) => [i, omitDistinctTexts(outcome)]);
   // Copy first: deserialized arrays would otherwise be views into the buffer that the hosts share.
   const reports = (await comm.gather(serialize(outgoing))).flatMap(
     (bytes) => deserialize(Uint8Array.from(bytes)) as typeof local,

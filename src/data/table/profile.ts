@@ -1,6 +1,8 @@
 // Reads all cells of a table to compute its column statistics (column-stats.ts).
+import { allReduceCounts } from '../load/distinct-values.ts';
 import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
+import { isSharded } from '../load/shares.ts';
 import { fieldNeed } from '../parse/needs.ts';
 import { countChunksPerTask } from '../parse/profile.ts';
 import type { ParseRules, LineFormat } from '../parse/rules.ts';
@@ -55,7 +57,14 @@ async function computeProfile(
   }));
   const parsed = await parseFiles(session, plans, 'shared');
   requireRows(parsed.rows, probes[0].path);
-  return mergeColumnStats(asCsvShape(probes[0]), parsed.pieces, parsed.rows);
+  const columns = mergeColumnStats(asCsvShape(probes[0]), parsed.pieces, parsed.rows);
+  // The blocks of other hosts come without their distinct texts.
+  if (isSharded(session))
+    await allReduceCounts(
+      session,
+      columns.map(({ texts }) => texts),
+    );
+  return columns;
 }
 
 export async function profileTable(

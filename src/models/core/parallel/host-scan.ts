@@ -43,38 +43,8 @@ export async function scanHosts(
   return { before, total: await concatHosts(world, received) };
 }
 
-/** The largest magnitude among some integers, at least 1; Infinity if one of the values is no integer. */
-export function boundIntegers(values: ArrayLike<number> = []): number {
-  let bound = 1;
-  for (let i = 0; i < values.length; i++) {
-    if (!Number.isInteger(values[i])) return Infinity;
-    bound = Math.max(bound, Math.abs(values[i]!));
-  }
-  return bound;
-}
-
-/**
- * The total of `scanHosts`. Sums of integers are exact in any order, so all hosts add them at the same time.
- * `integerBound`: a bound on Σ |term| of each of this host's sums; not finite unless all terms are integers.
- */
-export async function sumHostRows(
-  world: World,
-  { length, integerBound }: Readonly<Record<'length' | 'integerBound', number>>,
-  addRows: (sums: Float64Array) => void,
-): Promise<Float64Array> {
-  const shard = await collective(world, 'row sums', async (comm) => {
-    const areExact = await comm.allGather(integerBound * world.size <= Number.MAX_SAFE_INTEGER);
-    if (!areExact.every(Boolean)) return undefined;
-    const sums = new Float64Array(length);
-    addRows(sums);
-    const terms = await comm.allToAll(world.threads.map((_, to) => sliceShard(world, sums, to)));
-    return terms.map(toNumbers).reduce((total, term) => total.map((sum, i) => sum + term[i]!));
-  });
-  return shard ? concatHosts(world, shard) : (await scanHosts(world, length, addRows)).total;
-}
-
 /** Concatenates the arrays of all hosts, by rank. */
-export async function concatHosts<T extends Int32Array | Float32Array | Float64Array>(
+export async function concatHosts<T extends Uint8Array | Int32Array | Float32Array | Float64Array>(
   world: World,
   local: T,
 ): Promise<T> {

@@ -7,7 +7,7 @@ import { upTo } from '../../../base/lists.ts';
 import type { World } from '../../../base/world.ts';
 import { MAX_CODES } from '../../../engine/dataset/schema.ts';
 import { allocateCleared, type Arena } from '../../../engine/memory/arena.ts';
-import { boundIntegers, sumHostRows } from '../../core/parallel/host-scan.ts';
+import { sumGroups } from '../../core/parallel/group-sums.ts';
 import type { SparseBins } from '../bins.ts';
 import type { Encoding } from '../encodings.ts';
 import { foldCount, type Categories } from './statistics.ts';
@@ -36,10 +36,9 @@ async function divideCategories(
   { codes, count }: Categories,
   { folds, weights }: BlockRequest,
 ): Promise<readonly number[][]> {
-  const integerBound = folds.length * boundIntegers(weights);
-  const rows = await sumHostRows(world, { length: count, integerBound }, (sums) => {
+  const rows = await sumGroups(world, { groups: count, columns: 1 }, (add) => {
     for (let row = 0; row < folds.length; row++)
-      if (folds[row] !== foldCount) sums[codes[row]!]! += weights?.[row] ?? 1;
+      if (folds[row] !== foldCount) add(codes[row]!, 0, weights?.[row] ?? 1);
   });
   const frequent = upTo(count)
     .filter((code) => rows[code]! >= minCategoryRows)

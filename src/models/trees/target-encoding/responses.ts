@@ -1,9 +1,7 @@
 // The values whose means are a category's target statistics: a number, or the indicators of the classes.
-import { sumBy } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { boundIntegers } from '../../core/parallel/host-scan.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { countWeights } from '../../core/sample-weights.ts';
 import { readLabels } from '../../core/read-labels.ts';
@@ -13,16 +11,16 @@ export const dimensionLimits = { min: 16, max: 256, total: 2 ** 20 };
 /** For losses that resist outliers, labels are clipped at this many spreads from their median. */
 const clippedSpreads = 5;
 
+type AddTerm = (dimension: number, term: number) => void;
+
 export type Responses = {
   /** The number of classes and targets, and of the statistics that represent them. */
   readonly outputs: number;
   readonly dimensions: number;
   /** The weights of this host's rows; undefined if all are 1. */
   readonly weights: Float64Array | undefined;
-  /** For `sumHostRows`: bounds the sums of weights, responses and their squares over this host's rows. */
-  readonly integerBound: number;
-  /** Adds a row's response, times `factor`, to the `dimensions` sums from `at` on. */
-  add(row: number, factor: number, sums: Float64Array, at: number): void;
+  /** Passes the terms of a row's response, times `factor`, to `add`. */
+  visit(row: number, factor: number, add: AddTerm): void;
 };
 
 export type ResponseOptions = {
@@ -59,7 +57,7 @@ function readLabelColumn(
 }
 
 /**
- * Returns a function that adds an output's value to the statistics from `at` on. The first outputs have an axis each.
+ * Returns a function that adds an output's value to the statistics. The first outputs have an axis each.
  * The others get random directions, which are almost orthogonal, so no two outputs are confused.
  */
 function createProjection(outputs: number, dimensions: number, isLegacy: boolean) {
@@ -68,10 +66,10 @@ function createProjection(outputs: number, dimensions: number, isLegacy: boolean
     { length: (outputs - dimensions) * dimensions },
     () => (2 * prng.below(2) - 1) / Math.sqrt(dimensions),
   );
-  return (output: number, value: number, sums: Float64Array, at: number): void => {
+  return (output: number, value: number, add: AddTerm): void => {
     const from = (output - dimensions) * dimensions;
-    if (from < 0 || isLegacy) sums[at + (output % dimensions)]! += value;
-    else for (let k = 0; k < dimensions; k++) sums[at + k]! += value * directions[from + k]!;
+    if (from < 0 || isLegacy) add(output % dimensions, value);
+    else for (let k = 0; k < dimensions; k++) add(k, value * directions[from + k]!);
   };
 }
 
@@ -99,19 +97,15 @@ export function readResponses(
   const weights = exposures
     ? Float64Array.from(exposures, (exposure, row) => exposure * (counts?.[row] ?? 1))
     : counts;
-  const responseBound = sumBy(columns, ({ values, scale }) =>
-    scale === 1 && outputs === dimensions ? boundIntegers(values) : Infinity,
-  );
   return {
     outputs,
     dimensions,
     weights,
-    integerBound: countLocalRows(data) * (boundIntegers(weights) * responseBound) ** 2,
-    add(row, factor, sums, at) {
+    visit(row, factor, add) {
       for (let t = 0; t < columns.length; t++) {
         const { values, classes, scale } = columns[t]!;
-        if (classes > 2) project(firsts[t]! + values[row]!, factor, sums, at);
-        else project(firsts[t]!, (factor * values[row]!) / scale, sums, at);
+        if (classes > 2) project(firsts[t]! + values[row]!, factor, add);
+        else project(firsts[t]!, (factor * values[row]!) / scale, add);
       }
     },
   };

@@ -4,9 +4,12 @@
 //
 // λ = σ² / τ² is the empirical Bayes choice: the variance of a row over the variance between the categories' true means,
 // which is estimated by the method of moments.
+//
+// Each host owns a range of the categories. Only it has their sums by fold; the others receive the totals and the bins.
 import { MAX_CODES } from '../../../engine/dataset/schema.ts';
 import type { World } from '../../../base/world.ts';
-import { sumHostRows } from '../../core/parallel/host-scan.ts';
+import { sumGroups, sumOwnedGroups } from '../../core/parallel/group-sums.ts';
+import { concatHosts } from '../../core/parallel/host-scan.ts';
 import { fitQuantizer } from './quantizer.ts';
 import type { Responses } from './responses.ts';
 
@@ -30,20 +33,24 @@ const sumSquares = (values: Float64Array) => values.reduce((sum, x) => sum + x *
 
 /** The moments of the training rows of all hosts. */
 export async function computePrior(world: World, { responses, folds }: Rows): Promise<Prior> {
-  const { dimensions, weights, integerBound } = responses;
+  const { dimensions, weights } = responses;
   const response = new Float64Array(dimensions);
-  const total = await sumHostRows(world, { length: 3 + dimensions, integerBound }, (sums) => {
+  const addResponse = (k: number, term: number) => void (response[k]! += term);
+  const total = await sumGroups(world, { groups: 1, columns: 3 + dimensions }, (add) => {
     for (let row = 0; row < folds.length; row++) {
       if (folds[row] === foldCount) continue;
       const weight = weights?.[row] ?? 1;
-      responses.add(row, 1, response, 0);
-      sums[0]! += weight;
-      sums[1]! += weight * weight;
+      responses.visit(row, 1, addResponse);
+      let squares = 0;
       for (let k = 0; k < dimensions; k++) {
-        sums[2]! += weight * response[k]! * response[k]!;
-        sums[3 + k]! += weight * response[k]!;
+        if (response[k] === 0) continue;
+        squares += weight * response[k]! * response[k]!;
+        add(0, 3 + k, weight * response[k]!);
         response[k] = 0;
       }
+      add(0, 0, weight);
+      add(0, 1, weight * weight);
+      add(0, 2, squares);
     }
   });
   const weight = total[0]! || 1;
@@ -55,38 +62,41 @@ export async function computePrior(world: World, { responses, folds }: Rows): Pr
 /** A column: the category of each of this host's rows, from 0 to `count` − 1. */
 export type Categories = { readonly codes: Uint32Array; readonly count: number };
 
-/** For each category, and each fold and then all of them together: Σ w, then Σ w (y − ȳ). */
+/** Σ w, then Σ w (y − ȳ), for each category that this host owns: in each fold, and in all together. */
 async function sumResponses(
   world: World,
   { responses, folds, means }: Rows & Pick<Prior, 'means'>,
   { codes, count }: Categories,
-): Promise<Float64Array> {
-  const { dimensions, weights, integerBound } = responses;
+): Promise<Readonly<Record<'byFold' | 'totals', Float64Array>>> {
+  const { dimensions, weights } = responses;
   const size = 1 + dimensions;
-  const length = count * (foldCount + 1) * size;
-  const sums = await sumHostRows(world, { length, integerBound }, (cells) => {
+  const shape = { groups: count, groupRows: foldCount, columns: size };
+  const byFold = await sumOwnedGroups(world, shape, (add) => {
+    let cell = 0;
+    const addResponse = (k: number, term: number) => add(cell, 1 + k, term);
     for (let row = 0; row < folds.length; row++) {
       if (folds[row] === foldCount) continue;
-      const at = (codes[row]! * (foldCount + 1) + folds[row]!) * size;
+      cell = codes[row]! * foldCount + folds[row]!;
       const weight = weights?.[row] ?? 1;
-      cells[at]! += weight;
-      responses.add(row, weight, cells, at + 1);
+      add(cell, 0, weight);
+      responses.visit(row, weight, addResponse);
     }
   });
-  for (let all = foldCount * size; all < sums.length; all += (foldCount + 1) * size) {
-    for (let at = all - foldCount * size; at < all; at += size) {
-      for (let k = 1; k < size; k++) sums[at + k]! -= sums[at]! * means[k - 1]!;
-      for (let k = 0; k < size; k++) sums[all + k]! += sums[at + k]!;
+  const totals = new Float64Array(byFold.length / foldCount);
+  for (let all = 0, at = 0; all < totals.length; all += size) {
+    for (let fold = 0; fold < foldCount; fold++, at += size) {
+      for (let k = 1; k < size; k++) byFold[at + k]! -= byFold[at]! * means[k - 1]!;
+      for (let k = 0; k < size; k++) totals[all + k]! += byFold[at + k]!;
     }
   }
-  return sums;
+  return { byFold, totals };
 }
 
 /** λ, from E[|Σ w (y − ȳ)|² / Σ w] = σ² Σ w² / Σ w + τ² Σ w for each category. */
 function estimateSmoothing(sums: Float64Array, { means, variance, rowWeight }: Prior): number {
   const size = 1 + means.length;
   let [excess, total] = [0, 0];
-  for (let all = foldCount * size; all < sums.length; all += (foldCount + 1) * size) {
+  for (let all = 0; all < sums.length; all += size) {
     const weight = sums[all]!;
     if (weight === 0) continue;
     excess += sumSquares(sums.subarray(all + 1, all + size)) / weight - variance * rowWeight;
@@ -105,7 +115,7 @@ const minOrderedBins = 16;
  */
 function countOrderedBins(sums: Float64Array, { variance, rowWeight }: Prior): number {
   let [between, total, categories] = [0, 0, 0];
-  for (let all = 2 * foldCount; all < sums.length; all += 2 * (foldCount + 1)) {
+  for (let all = 0; all < sums.length; all += 2) {
     if (sums[all] === 0) continue;
     between += sums[all + 1]! ** 2 / sums[all]!;
     total += sums[all]!;
@@ -180,28 +190,23 @@ export async function fitBinTable(
   rows: Fit,
   column: Categories,
 ): Promise<Uint8Array> {
-  const sums = await sumResponses(world, rows, column);
+  const { byFold, totals } = await sumResponses(world, rows, column);
+  const sums = await concatHosts(world, totals);
   const smoothing = estimateSmoothing(sums, rows);
   const { dimensions } = rows.responses;
   const size = 1 + dimensions;
   const point = new Float64Array(dimensions);
-  const locate = (code: number, fold: number) => (code * (foldCount + 1) + fold) * size;
-  const computePoint = (code: number, fold: number) => {
-    const all = locate(code, foldCount);
-    const own = locate(code, fold);
-    const omits = fold < foldCount ? 1 : 0;
-    const weight = sums[all]! - omits * sums[own]! + smoothing;
+  /** The statistics of the category at index `all` of `from`, without the fold at index `own` of `byFold`. */
+  const computePoint = (from: Float64Array, all: number, own = -1) => {
+    const weight = from[all]! - (own < 0 ? 0 : byFold[own]!) + smoothing;
     for (let k = 1; k < size; k++)
-      point[k - 1] = (sums[all + k]! - omits * sums[own + k]!) / weight;
+      point[k - 1] = (from[all + k]! - (own < 0 ? 0 : byFold[own + k]!)) / weight;
     return point;
   };
-  const weights = Float64Array.from(
-    { length: column.count },
-    (_, code) => sums[locate(code, foldCount)]!,
-  );
+  const weights = Float64Array.from({ length: column.count }, (_, code) => sums[code * size]!);
   const values = new Float64Array(column.count * dimensions);
   for (let code = 0; code < column.count; code++)
-    values.set(computePoint(code, foldCount), code * dimensions);
+    values.set(computePoint(sums, code * size), code * dimensions);
   const shared = countSharedBins(sums, rows, column);
   const frequent = areBinsOrdered(rows.responses, column, rows.style)
     ? []
@@ -209,11 +214,13 @@ export async function fitBinTable(
   for (const code of frequent) weights[code] = 0;
   const refines = dimensions > 1 && rows.style !== 'legacy';
   const quantizer = fitQuantizer({ values, weights, dimensions }, shared, refines);
-  const bins = new Uint8Array(column.count * (foldCount + 1));
-  for (let code = 0, at = 0; code < column.count; code++) {
-    for (let fold = 0; fold <= foldCount; fold++)
-      bins[at++] = quantizer.findBin(computePoint(code, fold));
+  const ownedBins = new Uint8Array((totals.length / size) * (foldCount + 1));
+  for (let all = 0, at = 0; all < totals.length; all += size) {
+    for (let fold = 0; fold < foldCount; fold++)
+      ownedBins[at++] = quantizer.findBin(computePoint(totals, all, all * foldCount + fold * size));
+    ownedBins[at++] = quantizer.findBin(computePoint(totals, all));
   }
+  const bins = await concatHosts(world, ownedBins);
   frequent.forEach((code, i) =>
     bins.fill(quantizer.bins + i, code * (foldCount + 1), (code + 1) * (foldCount + 1)),
   );
