@@ -109,6 +109,13 @@ export const limits = {
   remoteAttemptsMin: 3,
   /** `remoteStallMs` for an S3 server that refuses connections and has never answered: its address may be wrong. */
   remoteFirstContactMs: 10_000,
+  /** Size of an uploaded output file: the most that S3 takes in one request. */
+  uploadBytesMax: 5 * 1024 * MiB,
+  /** Bytes per thread, and files, that `predict --out FOLDER/` reads at a time. A larger file is read whole. */
+  predictBatchBytes: 8 * MiB,
+  predictBatchFiles: 256,
+  /** Parts that it tries in search of one with rows and all columns. */
+  completePartTries: 16,
   /** Times that a load starts over because a save has replaced the model meanwhile. */
   reloadsMax: 100,
   /** Bytes that are read of an error response or of temporary credentials. */

@@ -1,16 +1,18 @@
 // Loads a saved model into a host, for jobs that apply it to data: predict, evaluate, explain, recommend, topics.
+import { createHash } from 'node:crypto';
 import { unreachable } from '../base/assert.ts';
 import { SystemError } from '../base/errors.ts';
-import { singleHostWorld } from '../base/world.ts';
+import { collective } from '../base/collective.ts';
+import { singleHostWorld, type World } from '../base/world.ts';
 import type { Dataset } from '../engine/dataset/dataset.ts';
 import type { Session, TrainedModel } from '../models/core/model.ts';
 import type { OnDiskSelector } from '../models/store/saved.ts';
 import { listUnusedForSavedModel } from '../models/core/unused.ts';
 import { loadModels, type AnyModel } from '../models/registry.ts';
 import type { JobHost } from '../engine/supervisor/host.ts';
-import { createSession, withHost } from './job-host.ts';
+import { createSession, filterHooks, joinWorld, withHost } from './job-host.ts';
 import { readCorpus, readRatings, readSamples, withLoaders, type ReadContext } from './input.ts';
-import type { JobHooks, PredictJob } from './job.ts';
+import type { DistributedJob, JobHooks, PredictJob } from './job.ts';
 import { openModel } from './saved-model.ts';
 import { extractPreprocessing } from '../data/preprocessing.ts';
 
@@ -19,19 +21,47 @@ export type AppliedModel = Awaited<ReturnType<typeof openModel>> & {
   readonly session: Session;
 };
 
-/** Opens the job's model on a new host. `readsRows`: see `openModel`. */
-export const withModel = <T>(
-  { modelDirectory, threads, typed = [] }: Pick<PredictJob, 'modelDirectory' | 'threads' | 'typed'>,
+/** @throws ERR_CONFIG, on all hosts, if they have opened different models */
+async function checkSameModel(world: World, directory: string, card: object): Promise<void> {
+  const hash = createHash('sha256').update(JSON.stringify(card)).digest('hex');
+  const hashes = await collective(world, 'model', (comm) => comm.allGather(hash));
+  const rank = hashes.findIndex((other) => other !== hashes[0]);
+  if (rank < 0) return;
+  const rule = `${directory} must be the same model on all hosts, but differs on ranks 0 and ${rank}`;
+  throw new SystemError('ERR_CONFIG', `${rule}\ncopy it to each host, or save it in a bucket`);
+}
+
+/** Opens the job's model on a new host, which joins the job's other hosts. `readsRows`: see `openModel`. */
+export function withModel<T>(
+  job: Pick<PredictJob, 'modelDirectory' | 'threads' | 'typed' | 'cluster'>,
   hooks: JobHooks,
   use: (applied: AppliedModel) => Promise<T>,
   readsRows?: OnDiskSelector,
-): Promise<T> =>
-  withHost({ threads, makeHost: hooks.makeHost }, async (host) => {
+): Promise<T> {
+  const { modelDirectory, threads, typed = [], cluster } = job;
+  const options = { threads, makeHost: hooks.makeHost, hostsHere: cluster?.hostsHere };
+  return withHost(options, async (host) => {
+    const world = cluster
+      ? await joinWorld(host, job as DistributedJob, hooks)
+      : singleHostWorld(threads);
     const opened = await openModel(modelDirectory, host.arena, readsRows);
-    const session = createSession(host, hooks, singleHostWorld(threads));
+    if (world.size > 1) await checkSameModel(world, modelDirectory, opened.card);
+    const session = createSession(host, filterHooks(world, hooks), world);
     listUnusedForSavedModel(opened.model, typed).forEach(session.warn);
     return use({ ...opened, host, session });
   });
+}
+
+/** Runs `use` on this host, without the job's other hosts. */
+export function applyAlone<T>(
+  applied: AppliedModel,
+  use: (alone: AppliedModel) => Promise<T>,
+): Promise<T> {
+  const { host, session } = applied;
+  if (session.world.size === 1) return use(applied);
+  const world = singleHostWorld(host.threads);
+  return host.workAlone!(() => use({ ...applied, session: { ...session, world } }));
+}
 
 /** The error for a model that a command does not support. `advice` is appended to the message. */
 export async function unsupportedModelError(

@@ -8,12 +8,18 @@ import type { World } from '../base/world.ts';
 import { defaultSendOptions } from '../engine/runtime/plan.ts';
 import type { Host } from '../engine/supervisor/host.ts';
 import { mapJobPaths } from './job-files.ts';
-import type { JobHooks, TrainJob } from './job.ts';
+import type { JobHooks, DistributedJob } from './job.ts';
 
 declare const PERPETUUM_VERSION: string;
 
 /** Settings that must be equal on all hosts. Each host has its own paths, threads and output folder. */
-function listSharedSettings(job: TrainJob): Readonly<Record<string, unknown>> {
+function listSharedSettings(job: DistributedJob): Readonly<Record<string, unknown>> {
+  if (job.command !== 'train') {
+    const { input, data, ...rest } = mapJobPaths(job, (path) => basename(path));
+    const own = ['cluster', 'launch', 'threads', 'memory', 'modelDirectory', 'out', 'page'];
+    const shared = Object.entries(rest).filter(([name]) => !own.includes(name));
+    return { ...Object.fromEntries(shared), files: data.length, ...input };
+  }
   const { consistency, staleness, partitions, passes, tolerance, seed, audit } = job;
   const { sending = defaultSendOptions } = job;
   const { input, options } = mapJobPaths(job, (path) => basename(path));
@@ -37,7 +43,7 @@ function listSharedSettings(job: TrainJob): Readonly<Record<string, unknown>> {
 }
 
 /** @throws ERR_CONFIG, on all hosts, if they were started with different options */
-async function checkSharedSettings(world: World, job: TrainJob): Promise<void> {
+async function checkSharedSettings(world: World, job: DistributedJob): Promise<void> {
   const all = await collective(world, 'terms', (comm) => comm.allGather(listSharedSettings(job)));
   const [first = {}] = all;
   const format = (value: unknown) => (value === undefined ? 'not given' : JSON.stringify(value));
@@ -70,10 +76,10 @@ function warnLater(text: string, { signal, onEvent }: JobHooks): void {
  */
 export async function joinHosts(
   host: Host,
-  job: TrainJob & { readonly cluster: ClusterConfig },
+  job: DistributedJob & { readonly cluster: ClusterConfig },
   hooks: JobHooks,
 ): Promise<World> {
-  const { sending = defaultSendOptions } = job;
+  const sending = (job.command === 'train' && job.sending) || defaultSendOptions;
   const { rankZero, ...placement } = job.cluster;
   const mesh = { ...placement, ...rankZero, threads: host.threads, version: PERPETUUM_VERSION };
   const joining = host.join(mesh, sending, {

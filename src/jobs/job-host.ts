@@ -6,7 +6,7 @@ import { chooseVariant } from '../engine/memory/kernels.ts';
 import type { Session } from '../models/core/model.ts';
 import type { Host, HostOptions, JobHost } from '../engine/supervisor/host.ts';
 import { countLoaderThreads } from './input.ts';
-import type { JobHooks, TrainJob } from './job.ts';
+import type { JobHooks, DistributedJob } from './job.ts';
 
 /** The session that a model's methods run in. */
 export function createSession(host: JobHost, hooks: JobHooks, world: World): Session {
@@ -47,13 +47,24 @@ export async function asThreadedHost(host: JobHost): Promise<Host | undefined> {
 }
 
 /** Resolves to the `World` of the job once all its hosts have joined. */
-export async function joinWorld(host: JobHost, job: TrainJob, hooks: JobHooks): Promise<World> {
+export async function joinWorld(
+  host: JobHost,
+  job: DistributedJob,
+  hooks: JobHooks,
+): Promise<World> {
   const { cluster } = job;
   if (cluster === undefined) return host.world;
   const threaded = await asThreadedHost(host);
   if (threaded === undefined) return host.world;
   const { joinHosts } = await import('./cluster.ts');
   return joinHosts(threaded, { ...job, cluster }, hooks);
+}
+
+/** Rank 0 reports for all hosts. Other ranks report only program output and progress. */
+export function filterHooks(world: World, hooks: JobHooks): JobHooks {
+  if (world.rank === 0) return hooks;
+  const forwardedKinds = new Set(['log', 'load', 'progress']);
+  return { ...hooks, onEvent: (event) => forwardedKinds.has(event.kind) && hooks.onEvent(event) };
 }
 
 /** Opens a host for one job, and closes it even if the job fails. */

@@ -141,7 +141,7 @@ export type TrainJob = {
 };
 
 /** Common part of the jobs that apply a saved model to data. */
-type ScoringJob = {
+type ScoringJob = Pick<TrainJob, 'cluster' | 'launch'> & {
   readonly modelDirectory: string;
   readonly data: readonly string[];
   readonly threads: number;
@@ -254,6 +254,9 @@ export type RecommendJob = ScoringJob & {
 
 /** Repeats a recorded run on this machine, in one thread. */
 export type ReplayJob = { readonly command: 'replay'; readonly directory: string };
+
+/** The jobs that can run on several hosts. */
+export type DistributedJob = TrainJob | PredictJob | EvaluateJob | RecommendJob;
 
 export type Job =
   | TrainJob

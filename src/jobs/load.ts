@@ -20,7 +20,7 @@ import { resolveDataDefaults } from './data-defaults.ts';
 import type { TrainingSetup } from './data-defaults-types.ts';
 import { choosePartitionCount } from './partition-count.ts';
 import { findLeakageWarnings } from './leakage.ts';
-import { createSession, joinWorld } from './job-host.ts';
+import { createSession, filterHooks, joinWorld } from './job-host.ts';
 import type { JobHooks, TrainDone, TrainJob } from './job.ts';
 import { createOwnFileTest } from './own-files.ts';
 import { resolveSplitFolder } from './split-folder.ts';
@@ -57,13 +57,6 @@ async function checkSpill({ spill, options }: TrainJob, model: LooseModel): Prom
   }
   const reason = model.mustNotSpill(options);
   if (reason !== undefined) throw new SystemError('ERR_CONFIG', `--spill: ${reason} in memory`);
-}
-
-/** Rank 0 reports for all hosts. Other ranks report only program output and progress. */
-function filterHooks(world: World, hooks: JobHooks): JobHooks {
-  if (world.rank === 0) return hooks;
-  const forwardedKinds = new Set(['log', 'load', 'progress']);
-  return { ...hooks, onEvent: (event) => forwardedKinds.has(event.kind) && hooks.onEvent(event) };
 }
 
 /** The checkpoints to resume from, if the job has a folder for them. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */

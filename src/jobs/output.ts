@@ -1,5 +1,6 @@
-// Writes the bytes of a job's result to standard output or a file.
+// Writes the bytes of a job's result to standard output, a file or a bucket.
 import { SystemError } from '../base/errors.ts';
+import { isAddress } from '../base/files/address.ts';
 import { openAtomicFile, type AtomicFile } from '../base/files/atomic-file.ts';
 import type { JobHooks } from './job.ts';
 import type { ByteSink } from './writers/table-writer.ts';
@@ -19,15 +20,21 @@ const createStdoutSink = (hooks: JobHooks): Sink => ({
   discard: () => Promise.resolve(),
 });
 
-/** Runs `body`, which passes its bytes to the file `out` or to standard output. */
+async function openFile(out: string, stagingPath: string | undefined): Promise<Sink> {
+  if (isAddress(out)) return (await import('../data/remote/upload.ts')).openUpload(out);
+  const file = await openAtomicFile(stagingPath ?? out, `--out ${out}`);
+  return stagingPath === undefined ? file : { ...file, finish: () => file.finish(out) };
+}
+
+/** Runs `body`, which passes its bytes to the file `out` or to standard output. `stagingPath`: names the unfinished file. */
 export async function withOutput<T>(
   out: string | undefined,
   hooks: JobHooks,
   body: (write: ByteSink) => Promise<T>,
+  stagingPath?: string,
 ): Promise<T> {
   // Opened before any input is read, so that a bad path fails at once.
-  const sink =
-    out === undefined ? createStdoutSink(hooks) : await openAtomicFile(out, `--out ${out}`);
+  const sink = out === undefined ? createStdoutSink(hooks) : await openFile(out, stagingPath);
   try {
     const result = await body(async (bytes) => {
       await sink.write(bytes);

@@ -1,5 +1,8 @@
 // The predict and evaluate jobs: apply a saved model to new data.
 import { basename, dirname, resolve } from 'node:path';
+import { broadcast } from '../base/collective.ts';
+import { isFolderPath } from '../base/files/folder-path.ts';
+import { sumBy } from '../base/lists.ts';
 import { SystemError } from '../base/errors.ts';
 import {
   countRecords,
@@ -10,12 +13,17 @@ import {
 import { iterateParts } from '../engine/dataset/rows/parts.ts';
 import { toWriteError } from '../base/files/failure.ts';
 import { makeFolder, writeFileAtomic } from '../base/files/atomic-file.ts';
-import { predictRows, evaluateModel, type ReportWithCurves } from '../models/core/evaluate.ts';
+import {
+  predictRows,
+  evaluateModel,
+  hasReport,
+  type ReportWithCurves,
+} from '../models/core/evaluate.ts';
 import type { Codes, Model, Session, TrainedModel } from '../models/core/model.ts';
 import { restoreUnits, type CodePredictions } from '../models/core/predictions.ts';
 import { requireSingleTarget } from '../models/core/targets.ts';
 import { loadModels } from '../models/registry.ts';
-import { readFilesForModel, withModel, type AppliedModel } from './applied-model.ts';
+import { applyAlone, readFilesForModel, withModel, type AppliedModel } from './applied-model.ts';
 import { createPreviewCollector } from './preview.ts';
 import { readRatings, readSamples, withLoaders, type ReadContext } from './input.ts';
 import type { EvaluateJob, JobDone, JobHooks, PredictJob } from './job.ts';
@@ -23,6 +31,8 @@ import { computeRankingBudget, createScoringSpillPolicy } from './memory/scoring
 import { preloadTables } from './memory/preload-tables.ts';
 import { parseOutputName } from '../base/files/output-formats.ts';
 import { openTableWriter, withTableWriter } from './writers/table-writer.ts';
+import { filterHooks } from './job-host.ts';
+import type { ReadRows, Share } from './parts/predict-parts.ts';
 import { withOutput } from './output.ts';
 import { layOutPredictions, type RowNames } from './predictions.ts';
 import { selectTableOptions } from './training-data.ts';
@@ -47,7 +57,13 @@ async function withRows<T>(
 ): Promise<T> {
   const { host, session, model } = applied;
   const spillPolicy = createScoringSpillPolicy({ ...applied, job });
-  const reading = { host, input: job.input, ...(spillPolicy && { spillPolicy }), ...readOptions };
+  const reading = {
+    host,
+    world: session.world,
+    input: job.input,
+    ...(spillPolicy && { spillPolicy }),
+    ...readOptions,
+  };
   const read = async () => {
     if (!('inverse' in job) || job.inverse !== true)
       return readFilesForModel(reading, job.data, applied);
@@ -90,7 +106,7 @@ const isImplicit = ({ facts }: TrainedModel) =>
 /** Reads the ratings that the model was trained on. @throws ERR_CONFIG if it is not a model of ratings */
 async function readTrainingRatings(
   job: EvaluateJob,
-  { host, trained, model }: AppliedModel,
+  { host, session, trained, model }: AppliedModel,
   hooks: JobHooks,
 ): Promise<Ratings | undefined> {
   const { ranking, modelDirectory, input } = job;
@@ -106,9 +122,10 @@ async function readTrainingRatings(
   }
   const { seen } = ranking;
   const quiet = { ...hooks, onEvent: () => undefined };
-  const spillPolicy = createScoringSpillPolicy({ model, trained, host, job });
+  const spillPolicy = createScoringSpillPolicy({ model, trained, host, session, job });
   const reading = {
     host,
+    world: session.world,
     hooks: quiet,
     input,
     values: 'ignored',
@@ -171,9 +188,25 @@ function warnIfTrainingData({ data }: EvaluateJob, { card, session }: AppliedMod
   session.warn(`the model was trained on ${files}, so these scores are optimistic`);
 }
 
-export function evaluateJob(job: EvaluateJob, hooks: JobHooks): Promise<JobDone> {
+/** The reason why an evaluation needs all rows on one host, if it does. */
+function explainSingleHost(job: EvaluateJob, { model, trained }: AppliedModel): string | undefined {
+  if (job.page) return '--page draws its curves from all rows';
+  if (model.input !== 'samples') return undefined;
+  if (model.purpose !== 'patterns' && hasReport(model, trained.facts, { kind: 'samples' }))
+    return undefined;
+  if (model.whole === true) return `${model.name} compares the rows with each other`;
+  return job.weights && `${model.name} applies --weights by resampling all rows`;
+}
+
+export function evaluateJob(job: EvaluateJob, allHooks: JobHooks): Promise<JobDone> {
   const evaluate = async (applied: AppliedModel): Promise<JobDone> => {
     const { host, session, trained } = applied;
+    const reason = session.world.size > 1 ? explainSingleHost(job, applied) : undefined;
+    if (reason !== undefined) {
+      session.say?.(`${reason}: rank 0 evaluates alone`);
+      return broadcast(session.world, () => applyAlone(applied, evaluate));
+    }
+    const hooks = filterHooks(session.world, allHooks);
     checkPredicts(applied.model, trained);
     const tableOptions = selectTableOptions(applied.model, trained.facts);
     const isLabelled = tableOptions.labels !== 'none';
@@ -205,7 +238,7 @@ export function evaluateJob(job: EvaluateJob, hooks: JobHooks): Promise<JobDone>
       });
     });
   };
-  return withModel(job, hooks, evaluate, predictsByRows);
+  return withModel(job, allHooks, evaluate, predictsByRows);
 }
 
 /** @throws ERR_CONFIG for a model without charts, and if the file cannot be written */
@@ -247,9 +280,11 @@ function createNameLookup(parts: NonNullable<Samples['ids']>['parts']): (row: nu
 }
 
 /** The names that the rows have in their file, if these were read. */
-function findRowNames(data: Dataset, first: number): RowNames | undefined {
+function findRowNames({ data, first: shareAt }: Share, partAt: number): RowNames | undefined {
   if (data.kind === 'samples' && data.ids !== undefined) {
     const { column, parts, always } = data.ids;
+    // Every host has the ids of a whole table, but only the names of its own images.
+    const first = partAt + (sumBy(parts, ({ rows }) => rows) > data.rows ? shareAt : 0);
     const lookupName = createNameLookup(parts);
     return {
       columns: [column],
@@ -259,7 +294,7 @@ function findRowNames(data: Dataset, first: number): RowNames | undefined {
   }
   if (data.kind !== 'corpus' || data.names.length === 0) return undefined;
   const { names } = data;
-  return { columns: ['document'], readCells: (row) => [names[first + row] ?? ''] };
+  return { columns: ['document'], readCells: (row) => [names[partAt + row] ?? ''] };
 }
 
 /** A model that turns rows into codes, which `--inverse` reads. */
@@ -315,63 +350,81 @@ function warnAboutSpreadsheets({ out, as }: PredictJob, data: Dataset, { warn }:
 /** Overrides a model's `groupBy`: predicting needs no group column. */
 const groupBy = () => undefined;
 
-export const predictJob = (job: PredictJob, hooks: JobHooks): Promise<JobDone> =>
-  withOutput(job.out, hooks, (sink) =>
-    withModel(
-      job,
-      hooks,
-      async (applied) => {
-        const { session, trained } = applied;
-        checkPredicts(applied.model, trained);
-        checkProbabilities(job, applied.model, trained);
-        const { as = 'lines', raw = false, probabilities, inverse, previewRows } = job;
-        const preview =
-          previewRows === undefined ? undefined : createPreviewCollector(previewRows, trained);
-        const ids = as !== 'lines' || preview !== undefined;
-        const tableOptions = selectTableOptions({ ...applied.model, groupBy }, trained.facts);
-        const readOptions = {
-          hooks,
-          ids,
-          values: 'ignored' as const,
-          everyLine: true,
-          ...tableOptions,
-        };
-        return withRows(job, applied, readOptions, async ({ model, data }) => {
-          const dataset = data as Dataset;
-          warnAboutSpreadsheets(job, dataset, session);
-          const loaded = await preloadTables(session, { trained, data, memory: job.memory });
-          const parts =
-            dataset.kind === 'corpus'
-              ? [[0, dataset] as const]
-              : iterateParts(session.host, dataset);
-          const format = {
-            as,
-            gzip: parseOutputName(job.out).gzip,
-            threads: session.host.threads,
-          } as const;
-          const layout = layOutPredictions({ as, raw, probabilities });
-          await withTableWriter(await openTableWriter(layout, format, sink), async (write) => {
-            for (const [first, part] of parts) {
-              const predictions =
-                inverse === true
-                  ? await restoreRows(session, { model, trained }, part as Samples)
-                  : await predictRows(session, model, loaded, part as never, {
-                      probabilities: probabilities || ids,
-                    });
-              const names = findRowNames(dataset, first);
-              if (preview) preview.add(predictions, names, first);
-              else await write({ predictions, names });
-            }
-          });
-          const shown = preview && { preview: preview.end() };
-          return {
-            command: 'predict',
-            rows: countRecords(dataset),
-            out: job.out ?? null,
-            ...shown,
-          };
-        });
-      },
-      predictsByRows,
+/** True if the output has the names of the rows, and all probabilities. */
+const isDetailed = ({ as, previewRows }: PredictJob) => (as ?? previewRows) !== undefined;
+
+/** Predicts a part of the rows at a time. */
+async function* iteratePredictions(job: PredictJob, applied: AppliedModel, share: Share) {
+  const { session, trained } = applied;
+  const model = applied.model as unknown as Model<never>;
+  const { data } = share;
+  const loaded = await preloadTables(session, { trained, data, memory: job.memory });
+  const parts = data.kind === 'corpus' ? [[0, data] as const] : iterateParts(session.host, data);
+  const probabilities = job.probabilities || isDetailed(job);
+  for (const [first, part] of parts) {
+    const predictions =
+      job.inverse === true
+        ? await restoreRows(session, { model, trained }, part as Samples)
+        : await predictRows(session, model, loaded, part as never, { probabilities });
+    yield { predictions, names: findRowNames(share, first), first };
+  }
+}
+
+const readRows: ReadRows = (job, { applied, hooks }, use) => {
+  const { session, trained, host } = applied;
+  const { as = 'lines', raw = false, probabilities } = job;
+  const readOptions = {
+    hooks,
+    ids: isDetailed(job),
+    values: 'ignored' as const,
+    everyLine: true,
+    ...selectTableOptions({ ...applied.model, groupBy }, trained.facts),
+  };
+  return withRows(job, applied, readOptions, ({ data }) => {
+    if (!isFolderPath(job.out)) warnAboutSpreadsheets(job, data, session);
+    return use(data, async (own, share, sink) => {
+      const format = { as, gzip: parseOutputName(job.out).gzip, threads: host.threads } as const;
+      const layout = layOutPredictions({ as, raw, probabilities });
+      await withTableWriter(await openTableWriter(layout, format, sink), async (write) => {
+        for await (const batch of iteratePredictions(job, own, share)) await write(batch);
+      });
+    });
+  });
+};
+
+export function predictJob(job: PredictJob, hooks: JobHooks): Promise<JobDone> {
+  const { out, previewRows } = job;
+  const done = { command: 'predict', out: out ?? null } as const;
+  const withPredictor = (use: (applied: AppliedModel) => Promise<JobDone>) => {
+    const checkAndUse = (applied: AppliedModel) => {
+      checkPredicts(applied.model, applied.trained);
+      checkProbabilities(job, applied.model, applied.trained);
+      return use(applied);
+    };
+    return withModel(job, hooks, checkAndUse, predictsByRows);
+  };
+  if (out !== undefined && isFolderPath(out)) {
+    return withPredictor(async (applied) => {
+      const { predictParts } = await import('./parts/predict-parts.ts');
+      return {
+        ...done,
+        rows: await predictParts({ ...job, out }, { applied, hooks, read: readRows }),
+      };
+    });
+  }
+  return withOutput(out, hooks, (sink) =>
+    withPredictor((applied) =>
+      readRows(job, { applied, hooks }, async (data, write) => {
+        const [share, rows] = [{ data, first: 0 }, countRecords(data)];
+        if (previewRows === undefined) {
+          await write(applied, share, sink);
+          return { ...done, rows };
+        }
+        const preview = createPreviewCollector(previewRows, applied.trained);
+        for await (const { predictions, names, first } of iteratePredictions(job, applied, share))
+          preview.add(predictions, names, first);
+        return { ...done, rows, preview: preview.end() };
+      }),
     ),
   );
+}

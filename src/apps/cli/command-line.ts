@@ -21,7 +21,6 @@ declare const PERPETUUM_VERSION: string;
 /** The request for one host of a run that an external launcher, such as Slurm or mpirun, has started. */
 function createRankRequest(request: JobRequest, { rankInfo, launcher }: JoinedRun): JobRequest {
   const { job, threads } = request;
-  if (job.command !== 'train') return request;
   // Rank 0 prints for all hosts.
   const view = rankInfo.rank === 0 ? {} : { quiet: true, json: false };
   const rankJob = {
@@ -57,12 +56,12 @@ function addPreview(request: JobRequest, { streams }: Environment): JobRequest {
   return hasOutputFormat ? request : { ...request, job: { ...job, previewRows } };
 }
 
-/** Marks a training that runs in a pod of `launch --kubernetes`. */
+/** Marks a job that runs in a pod of `launch --kubernetes`. */
 function addKubernetesJob(request: JobRequest, { variables }: Environment): JobRequest {
   const { job } = request;
   const id = variables[jobUidVariable];
-  if (job.command !== 'train' || !id) return request;
-  return { ...request, job: { ...job, launch: { id, isKubernetesJob: true } } };
+  if (request.join === undefined || !id) return request;
+  return { ...request, job: { ...job, launch: { id, isKubernetesJob: true } } as Job };
 }
 
 /** True if an earlier pod has finished this training. Rank 0 then completes its cleanup. */

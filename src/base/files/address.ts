@@ -18,6 +18,8 @@ export type RemoteFile = {
   readonly bytes: number;
   /** Resolves once the bytes [first, last) are in the local copy. @throws ERR_DATA, ERR_LIMIT, ERR_ABORTED */
   fetchRange(first: number, last: number): Promise<void>;
+  /** For a part: frees the disk space of its copy. Bytes that are needed later are fetched again. */
+  evict?(): Promise<void>;
 };
 
 /** Remote files, keyed by the name that messages show. */

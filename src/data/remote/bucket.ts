@@ -25,11 +25,16 @@ async function createPart(
   { place, bytes }: Pick<RemoteFile, 'place' | 'bytes'>,
   { resources }: OpenContext,
 ): Promise<RemoteFile> {
-  const created = await open(place, 'wx', 0o600);
-  await created.truncate(bytes).finally(() => created.close());
+  const createEmpty = async () => {
+    const created = await open(place, 'w', 0o600);
+    await created.truncate(bytes).finally(() => created.close());
+  };
+  await createEmpty();
+  let handle: FileHandle | undefined;
   const openPart = async () => {
     const [connection, file] = [connect(), await open(place, 'r+')];
     resources.push(file);
+    handle = file;
     const remote = await openRemoteFile(connection, { place, file });
     if (remote.bytes !== bytes) throw changedFileError(connection.name);
     return remote;
@@ -39,6 +44,11 @@ async function createPart(
     place,
     bytes,
     fetchRange: async (...range) => (await (opened ??= openPart())).fetchRange(...range),
+    async evict() {
+      await handle?.close();
+      opened = undefined;
+      await createEmpty();
+    },
   };
 }
 

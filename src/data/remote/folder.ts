@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { makeTempFolder } from '../../base/temp-folders.ts';
-import { redactAddress } from '../../base/files/address.ts';
+import { isS3, redactAddress } from '../../base/files/address.ts';
 import { openConnection, type Connection, type HttpRequest } from './connection.ts';
 import { ignoreRefusal } from './failure.ts';
 import { openRemoteFile } from './file.ts';
@@ -96,6 +96,16 @@ export function requirePlainAddress(address: string, what: string): void {
   if (redactAddress(address) === address) return;
   const rule = `${redactAddress(address)}: the address of ${what} has no password and no query`;
   throw new SystemError('ERR_CONFIG', `${rule}\ndownload its folder, and pass that`);
+}
+
+/** @throws ERR_CONFIG unless results can be uploaded to the address in --out */
+export function requireBucket(address: string): void {
+  if (isS3(address) && redactAddress(address) === address && /:\/\/[^/]+\//.test(address)) return;
+  const rule = `--out ${redactAddress(address)} must be on this machine or in a bucket`;
+  throw new SystemError(
+    'ERR_CONFIG',
+    `${rule}\nwrite s3://bucket/file or s3://bucket/folder/, without credentials`,
+  );
 }
 
 /** Sends a request, and discards the response body. */

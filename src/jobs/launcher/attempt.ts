@@ -3,7 +3,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { bindAddress } from '../../base/cluster-config.ts';
-import type { TrainJob } from '../job.ts';
+import type { DistributedJob } from '../job.ts';
 import type { FromHost } from './channel.ts';
 import type { LauncherOutput } from './launcher-machine.ts';
 import { createLinePrefix, LinePrefixer, isHostSpecific } from './line-prefix.ts';
@@ -65,7 +65,7 @@ type RankOutput = Extract<
 
 export class Attempt {
   readonly #plan: LaunchPlan;
-  readonly #job: TrainJob;
+  readonly #job: DistributedJob;
   readonly #settings: AttemptSettings;
   readonly #listener: AttemptListener;
   readonly #runId = randomBytes(8).toString('hex');
@@ -74,7 +74,7 @@ export class Attempt {
 
   constructor(
     plan: LaunchPlan,
-    job: TrainJob,
+    job: DistributedJob,
     settings: AttemptSettings,
     listener: AttemptListener,
   ) {
@@ -146,7 +146,7 @@ export class Attempt {
     return createLinePrefix(rank, this.#plan.ranks[rank]?.host ?? '');
   }
 
-  #createJob(rank: RankPlan, cores: number, port: number): TrainJob {
+  #createJob(rank: RankPlan, cores: number, port: number): DistributedJob {
     const { secret, insecure, joinTimeoutMs, getThreadsMax } = this.#settings;
     const threads = Math.min(countRankThreads(rank, cores), getThreadsMax());
     const size = this.#plan.ranks.length;

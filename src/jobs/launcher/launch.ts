@@ -9,7 +9,7 @@
 //                     forked, or over ssh (remote/protocol.ts)
 import { limits } from '../../base/limits.ts';
 import { isLoopback } from '../../base/cluster-config.ts';
-import type { TrainJob } from '../job.ts';
+import type { DistributedJob } from '../job.ts';
 import { Alarm } from './alarm.ts';
 import {
   Attempt,
@@ -30,11 +30,12 @@ import {
 } from './restart-machine.ts';
 import { generateSecret } from './secret.ts';
 import { listenToTerminal, type TerminalInput } from './terminal.ts';
+import { activities } from './verdicts.ts';
 import { WatcherNotifier, type Watcher } from './watcher.ts';
 
 export type LaunchOptions = HostProgram & {
   readonly plan: LaunchPlan;
-  readonly job: TrainJob;
+  readonly job: DistributedJob;
   /** The job runs a module of the user's. */
   readonly isCustomProgram: boolean;
   readonly deadlineMs: number | undefined;
@@ -53,15 +54,17 @@ export type LaunchOptions = HostProgram & {
 };
 
 function createMachine({ plan, job, isCustomProgram, deadlineMs, restartsMax }: LaunchOptions) {
+  const hasCheckpoints = job.command === 'train' && job.checkpoint !== undefined;
   return new RestartMachine({
     hosts: [...plan.ranks, ...plan.spares].map(({ host }) => host),
     spares: plan.spares.length,
     port: plan.port,
     isCustomProgram,
-    hasCheckpoints: job.checkpoint !== undefined,
+    hasCheckpoints,
+    ...(job.command !== 'train' && { activity: activities[job.command] }),
     deadlineMs,
     silentTicksMax: limits.hostSilenceMs / limits.aliveMs,
-    restartsMax: restartsMax ?? (job.checkpoint || plan.spares.length ? limits.restartsDefault : 0),
+    restartsMax: restartsMax ?? (hasCheckpoints || plan.spares.length ? limits.restartsDefault : 0),
   });
 }
 

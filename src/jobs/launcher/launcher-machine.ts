@@ -70,6 +70,8 @@ export type LauncherOutput =
   | { readonly kind: 'exit'; readonly code: number };
 
 export type LauncherConfig = Omit<MonitorConfig, 'activity'> & {
+  /** What the job does, unless it trains. */
+  readonly activity?: string;
   /** Names of the hosts, by rank. */
   readonly hosts: readonly string[];
   /** Port for rank 0 to listen on; 0 is any free port. */
@@ -417,8 +419,15 @@ export class LauncherMachine {
   #describeProgress({ state, clock = this.#clock, loading }: RankState): string {
     if (state === 'waiting' || state === 'starting') return 'while starting';
     if (state === 'ready') return 'while waiting for rank 0';
+    if (this.#config.activity !== undefined) return `while ${this.#config.activity}`;
     if (clock !== undefined) return `while training, at clock ${clock}`;
     return loading ? 'while loading' : 'before its first progress report';
+  }
+
+  /** The progress of rank 0, and what became of a training's model. */
+  #describeRun(): string {
+    const status = this.#config.activity === undefined ? formatModelStatus(this.#saved) : '';
+    return this.#describeProgress(this.#rankState(0)) + status;
   }
 
   #name({ rank }: RankState): string {
@@ -433,18 +442,16 @@ export class LauncherMachine {
   }
 
   #signalVerdict(name: StopSignal): Verdict {
-    return createSignalVerdict(
-      name,
-      `${this.#describeProgress(this.#rankState(0))}${formatModelStatus(this.#saved)}`,
-    );
+    return createSignalVerdict(name, this.#describeRun());
   }
 
   #deadlineVerdict(): Verdict {
     const seconds = (this.#config.deadlineMs ?? 0) / 1000;
-    const what = `--deadline ${seconds} s passed ${this.#describeProgress(this.#rankState(0))}${formatModelStatus(this.#saved)}`;
+    const what = `--deadline ${seconds} s passed ${this.#describeRun()}`;
+    const remedy = this.#config.activity === undefined ? 'decrease --passes' : 'add hosts';
     return createVerdict({
       code: 'ERR_DEADLINE',
-      message: `${what}\nincrease --deadline, or decrease --passes`,
+      message: `${what}\nincrease --deadline, or ${remedy}`,
     });
   }
 

@@ -22,6 +22,7 @@ import { listenToTerminal } from './terminal.ts';
 import { MonitorMachine } from './monitor-machine.ts';
 import type { MonitorInput, MonitorOutput } from './monitor-machine.ts';
 import type { Renderer } from './renderer.ts';
+import { activities } from './verdicts.ts';
 import { WatcherNotifier, type Watcher } from './watcher.ts';
 
 /** A rank of a run that another program started, as join.ts returns it. */
@@ -44,23 +45,10 @@ export type MonitorOptions = {
   readonly spread?: ReportTargets['spread'];
 };
 
-const activities: Readonly<Record<Job['command'], string>> = {
-  train: 'training',
-  predict: 'predicting',
-  evaluate: 'evaluating',
-  recommend: 'recommending',
-  topics: 'reading topics',
-  explain: 'explaining',
-  convert: 'converting',
-  inspect: 'inspecting',
-  simulate: 'simulating',
-  replay: 'replaying',
-};
-
 /** The job with this host's place in its run, once that is known. */
 async function addClusterPlace(job: Job, membership: Membership | undefined): Promise<Job> {
-  if (membership === undefined || job.command !== 'train') return job;
-  return { ...job, cluster: await membership.resolveCluster() };
+  if (membership === undefined) return job;
+  return { ...job, cluster: await membership.resolveCluster() } as Job;
 }
 
 /** Announces this host's port to the others; closes the rendezvous when all hosts have found each other. */

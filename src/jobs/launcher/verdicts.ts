@@ -2,7 +2,20 @@
 import { exitCodeOf, type Fault } from '../../base/errors.ts';
 import { earlyEndCodes, stopSignals } from '../../base/signals.ts';
 import type { EarlyEnd, StopSignal, WarningSignal } from '../../base/signals.ts';
-import type { JobDone } from '../job.ts';
+import type { Job, JobDone } from '../job.ts';
+
+export const activities: Readonly<Record<Job['command'], string>> = {
+  train: 'training',
+  predict: 'predicting',
+  evaluate: 'evaluating',
+  recommend: 'recommending',
+  topics: 'reading topics',
+  explain: 'explaining',
+  convert: 'converting',
+  inspect: 'inspecting',
+  simulate: 'simulating',
+  replay: 'replaying',
+};
 
 /** How a run ends: its exit code, and the fault if it has no result. */
 export type Verdict = { readonly code: number; readonly fault?: Fault };

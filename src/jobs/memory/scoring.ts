@@ -1,8 +1,9 @@
 // Decides whether rows to be scored go to memory or disk, and how much memory their rankings may take.
 import { SystemError } from '../../base/errors.ts';
 import { formatBytes } from '../../base/format.ts';
+import { sumBy } from '../../base/lists.ts';
 import type { SpillPolicy, SizeEstimate } from '../../data/load/spill-policy.ts';
-import type { TrainedModel, LooseModel } from '../../models/core/model.ts';
+import type { Session, TrainedModel, LooseModel } from '../../models/core/model.ts';
 import { hasReport } from '../../models/core/evaluate.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { EvaluateJob, PredictJob, RecommendJob } from '../job.ts';
@@ -54,7 +55,9 @@ type ScoringContext = {
   >;
   readonly trained: Pick<TrainedModel, 'facts'>;
   readonly host: JobHost;
-  readonly job: Pick<PredictJob | EvaluateJob | RecommendJob, 'command' | 'memory'> &
+  /** Its hosts share the rows. */
+  readonly session?: Pick<Session, 'world'>;
+  readonly job: Pick<PredictJob | EvaluateJob | RecommendJob, 'command' | 'memory' | 'cluster'> &
     Partial<Pick<EvaluateJob, 'page'>>;
 };
 
@@ -66,6 +69,7 @@ export function createScoringSpillPolicy({
   model,
   trained,
   host,
+  session,
   job,
 }: ScoringContext): SpillPolicy | undefined {
   const { memory, command } = job;
@@ -78,10 +82,18 @@ export function createScoringSpillPolicy({
   if (isBatched || canReadFromDisk(model, facts)) {
     const minBytes = computePrescanThreshold(host, job);
     const { allowed, budgetBytes } = computeMemoryBudget(host, job);
+    const { rank, threads } = session?.world ?? { rank: 0, threads: [1] };
+    const share = threads[rank]! / sumBy(threads);
+    // Sizes are those of all hosts' rows. Without --memory, the hosts of a machine divide its memory.
+    const ownBytes = allowed / (memory === undefined ? (job.cluster?.hostsHere ?? 1) : 1);
     const isEvaluation = isBatched && command === 'evaluate';
     const check = (sizes: SizeEstimate) =>
-      checkEvaluationFits(sizes, allowed, job.page !== undefined);
-    return spillBeyond(minBytes, budgetBytes / 2, isEvaluation ? check : undefined);
+      checkEvaluationFits(sizes, ownBytes / share, job.page !== undefined);
+    return spillBeyond(
+      minBytes,
+      Math.min(budgetBytes, ownBytes) / share / 2,
+      isEvaluation ? check : undefined,
+    );
   }
   if (memory !== undefined)
     throw uselessOptionError(

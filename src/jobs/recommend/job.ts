@@ -2,16 +2,24 @@
 // users are computed and written in batches, so memory does not grow with the output.
 import { countOffsetDigits } from '../../models/core/label-offset.ts';
 import { SystemError } from '../../base/errors.ts';
+import { isFolderPath } from '../../base/files/folder-path.ts';
+import { hostPartitionRange } from '../../base/world.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { countBatchUsers } from '../../models/core/recommend-batches.ts';
-import { unsupportedModelError, withModel, type AppliedModel } from '../applied-model.ts';
+import {
+  applyAlone,
+  unsupportedModelError,
+  withModel,
+  type AppliedModel,
+} from '../applied-model.ts';
 import { withLoaders } from '../input.ts';
 import type { JobDone, JobHooks, RecommendJob } from '../job.ts';
+import { filterHooks } from '../job-host.ts';
 import { withOutput } from '../output.ts';
 import { recommendsByRows } from '../saved-model.ts';
 import { createLastBatch, layOutLists, type ListBatch, type RankedList } from './format.ts';
 import { parseOutputName } from '../../base/files/output-formats.ts';
-import { openTableWriter, withTableWriter } from '../writers/table-writer.ts';
+import { openTableWriter, withTableWriter, type ByteSink } from '../writers/table-writer.ts';
 import { findIds, readUsers, resolveIds, type Side } from './users.ts';
 
 type WriteBatch = (batch: ListBatch) => Promise<void>;
@@ -63,11 +71,10 @@ const namedUnknownUsers = 5;
 async function recommendForUsers(
   job: RecommendJob,
   applied: AppliedModel,
-  { hooks, write }: { readonly hooks: JobHooks; readonly write: WriteBatch },
+  { ids, describe, write }: Awaited<ReturnType<typeof readUsers>> & { readonly write: WriteBatch },
 ): Promise<void> {
   const { host, session, trained, model } = applied;
   const { top, leastRatings } = job;
-  const { ids, describe } = await readUsers(job, applied, hooks);
   const size = countBatchUsers(top);
   const unknown: string[] = [];
   const computeBatch = async (first: number) => {
@@ -99,46 +106,77 @@ async function recommendForUsers(
   await write(batch);
 }
 
-/** @throws ERR_CONFIG if the model was not trained on ratings */
-export const recommendJob = (job: RecommendJob, hooks: JobHooks): Promise<JobDone> =>
-  withOutput(job.out, hooks, (sink) =>
-    withModel(
-      job,
-      hooks,
-      async (applied) => {
-        const { trained, model } = applied;
-        if (model.recommend === undefined) {
-          throw await unsupportedModelError(
-            job.modelDirectory,
-            trained,
-            (candidate) => candidate.recommend !== undefined,
-          );
-        }
-        const { as = 'lines', items = [] } = job;
-        if (as === 'lines' && !job.json && /\.(tsv|xlsx?|json)$/i.test(job.out ?? '')) {
-          applied.session.warn(`${job.out} will be plain text: add --as csv or --as jsonl`);
-        }
-        const format = { as, gzip: parseOutputName(job.out).gzip, threads: 1 } as const;
-        await withTableWriter(
-          await openTableWriter(layOutLists(job), format, sink),
-          async (writeBatch) => {
-            let written = 0;
-            const write: WriteBatch = (batch) => {
-              written += batch.lists.length;
-              return writeBatch(batch);
-            };
-            if (items.length > 0) await write(await findSimilarItems(items, job, applied));
-            else await recommendForUsers(job, applied, { hooks, write });
-            await write(
-              createLastBatch({
-                model: trained.model,
-                [items.length > 0 ? 'items' : 'users']: written,
-              }),
-            );
-          },
-        );
-        return { command: 'recommend', model: trained.model, out: job.out ?? null };
+/** Reads the job's input, on all hosts. Returns a function that computes and writes this host's lists. */
+async function prepareLists(job: RecommendJob, applied: AppliedModel, hooks: JobHooks) {
+  const { items = [] } = job;
+  if (items.length > 0) {
+    const batch = await findSimilarItems(items, job, applied);
+    return (write: WriteBatch) => write(batch);
+  }
+  const { world } = applied.session;
+  const all = await readUsers(job, applied, filterHooks(world, hooks));
+  const { first, last } = hostPartitionRange(world, all.ids.length, world.rank);
+  const own = {
+    ids: all.ids.slice(first, last),
+    describe: (at: number) => all.describe(first + at),
+  };
+  return (write: WriteBatch) =>
+    applyAlone(applied, (alone) => recommendForUsers(job, alone, { ...own, write }));
+}
+
+/** Returns a function that writes this host's file. @throws ERR_CONFIG if the model was not trained on ratings */
+async function prepareFile(job: RecommendJob, applied: AppliedModel, hooks: JobHooks) {
+  const { trained, model } = applied;
+  if (model.recommend === undefined) {
+    throw await unsupportedModelError(
+      job.modelDirectory,
+      trained,
+      (candidate) => candidate.recommend !== undefined,
+    );
+  }
+  const { as = 'lines', items = [] } = job;
+  if (as === 'lines' && !job.json && /\.(tsv|xlsx?|json)$/i.test(job.out ?? '')) {
+    applied.session.warn(`${job.out} will be plain text: add --as csv or --as jsonl`);
+  }
+  const writeLists = await prepareLists(job, applied, hooks);
+  const format = { as, gzip: parseOutputName(job.out).gzip, threads: 1 } as const;
+  return async (sink: ByteSink) =>
+    withTableWriter(await openTableWriter(layOutLists(job), format, sink), async (write) => {
+      let written = 0;
+      await writeLists((batch) => {
+        written += batch.lists.length;
+        return write(batch);
+      });
+      await write(
+        createLastBatch({ model: trained.model, [items.length > 0 ? 'items' : 'users']: written }),
+      );
+    });
+}
+
+export function recommendJob(job: RecommendJob, hooks: JobHooks): Promise<JobDone> {
+  const { out } = job;
+  const run = (write: (applied: AppliedModel) => Promise<unknown>) => {
+    const recommend = async (applied: AppliedModel): Promise<JobDone> => {
+      await write(applied);
+      return { command: 'recommend', model: applied.trained.model, out: out ?? null };
+    };
+    return withModel(job, hooks, recommend, recommendsByRows);
+  };
+  if (out === undefined || !isFolderPath(out)) {
+    return withOutput(out, hooks, (sink) =>
+      run(async (applied) => (await prepareFile(job, applied, hooks))(sink)),
+    );
+  }
+  return run(async (applied) => {
+    const { withPartFolder } = await import('../parts/part-folder.ts');
+    return withPartFolder(
+      { ...job, out },
+      { world: applied.session.world, hooks },
+      async (folder) => {
+        const writeFile = await prepareFile(job, applied, hooks);
+        await folder.begin();
+        await folder.writePart(0, writeFile);
       },
-      recommendsByRows,
-    ),
-  );
+    );
+  });
+}

@@ -14,8 +14,9 @@ import { readRatings, withLoaders, type ReadContext } from '../input.ts';
 import type { JobHooks, RecommendJob } from '../job.ts';
 import { createScoringSpillPolicy } from '../memory/scoring.ts';
 import { withSpillCleanup } from '../spill.ts';
+import { exchangePairs } from './exchange.ts';
 
-type RatingsContext = Pick<ReadContext, 'host' | 'pool' | 'hooks' | 'spillPolicy'> & {
+type RatingsContext = Pick<ReadContext, 'host' | 'pool' | 'hooks' | 'spillPolicy' | 'world'> & {
   readonly job: RecommendJob;
   /** The job's users. */
   readonly ids: readonly string[];
@@ -109,17 +110,22 @@ async function readUserRatings(
   return byUser;
 }
 
-/** For each of the job's users, the items that the user has already rated in `job.data`. */
+/** For each of this host's users, the items that the user has already rated in `job.data`. */
 async function readKnownItems(context: RatingsContext): Promise<ItemsByUser | undefined> {
-  const { job, ids, host, hooks } = context;
+  const { job, ids, host, hooks, world } = context;
   if (job.data.length === 0) return undefined;
   const view = (at: number, count: number) => host.arena.i32.subarray(at / 4, at / 4 + count);
-  return withUserBlocks(context, { paths: job.data, values: 'ignored' }, (listBlocks) => {
+  return withUserBlocks(context, { paths: job.data, values: 'ignored' }, async (listBlocks) => {
     function* listPairs() {
       for (const { count, user, item } of listBlocks())
         yield { users: view(user, count), items: view(item, count) };
     }
-    return runCooperatively(groupByUser(ids.length, listPairs), hooks.signal);
+    const own =
+      world && world.size > 1 ? await exchangePairs(world, ids.length, listPairs()) : undefined;
+    return runCooperatively(
+      groupByUser(ids.length, () => own ?? listPairs()),
+      hooks.signal,
+    );
   });
 }
 
@@ -160,7 +166,10 @@ export function readUsers(job: RecommendJob, applied: AppliedModel, hooks: JobHo
   const read = async (pool: LoaderPool) => {
     const { ids, rows } = await listUsers(job, applied, { side, pool, signal: hooks.signal });
     const context = { host, pool, hooks, job, ids, preprocessing, spillPolicy };
-    const [known, rated] = [await readKnownItems(context), await readUserRatings(context)];
+    const [known, rated] = [
+      await readKnownItems({ ...context, world: applied.session.world }),
+      await readUserRatings(context),
+    ];
     const describe = (position: number): RecommendRequest['users'][number] => ({
       user: rows[position]!,
       known: known?.(position) ?? [],

@@ -181,6 +181,11 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
     'train host-rank',
     'train world-size',
     'train master',
+    ...['predict', 'evaluate', 'recommend'].flatMap((command) =>
+      ['host-rank', 'world-size', 'master', 'secret', 'insecure', 'join-timeout'].map(
+        (name) => `${command} ${name}`,
+      ),
+    ),
   ],
   'it prints a manifest or a plan, and trains nothing': [
     'kubernetes',

@@ -35,34 +35,34 @@ const valid: readonly (readonly [string, object])[] = [
 ];
 for (const [line, expected] of valid) {
   test(`perpetuum launch ${line} -- train mlr a`, () => {
-    const { launch, train } = launched(`launch ${line} -- train mlr a --threads 3`);
+    const { launch, wrapped } = launched(`launch ${line} -- train mlr a --threads 3`);
     const rest = ['train', 'mlr', 'a', '--threads', '3'];
     assert.equal(jsonRoundTrip(launch), jsonRoundTrip({ ...plain, ...expected, line: rest }));
-    assert.equal([train.job.command, train.threads], ['train', 3]);
+    assert.equal([wrapped.job.command, wrapped.threads], ['train', 3]);
   });
 }
 
 test('launch: the dashes may be missing, as PowerShell leaves them out', () => {
-  const { launch, train } = launched('launch --quiet --local 2 train mlr a --threads 3');
+  const { launch, wrapped } = launched('launch --quiet --local 2 train mlr a --threads 3');
   assert.equal([launch.hosts, launch.line[0]], [{ kind: 'local', size: 2 }, 'train']);
-  assert.equal([train.job.command, train.threads], ['train', 3]);
+  assert.equal([wrapped.job.command, wrapped.threads], ['train', 3]);
 });
 
 test('launch: the view is of both sides, the deadline of the job', () => {
-  const { train } = launched('--quiet launch --local 2 -- train mlr a --json --deadline 2');
-  assert.equal(train.view, {
+  const { wrapped } = launched('--quiet launch --local 2 -- train mlr a --json --deadline 2');
+  assert.equal(wrapped.view, {
     json: true,
     details: false,
     quiet: true,
     verbose: false,
     noColor: false,
   });
-  assert.is(train.deadlineMs, 2000);
+  assert.is(wrapped.deadlineMs, 2000);
 });
 
 test('how long hosts wait for each other, in seconds', () => {
-  const { train } = launched('launch --local 2 --join-timeout 90 -- train mlr a');
-  assert.is(train.join?.joinTimeoutMs, 90_000);
+  const { wrapped } = launched('launch --local 2 --join-timeout 90 -- train mlr a');
+  assert.is(wrapped.join?.joinTimeoutMs, 90_000);
   const found = request('train mlr a --join-timeout 0.5');
   assert.is(found.kind === 'job' && found.join?.joinTimeoutMs, 500);
 });
@@ -84,19 +84,47 @@ const needsHosts =
   'perpetuum launch needs one of --local N, -H a:2,b:2, --hosts FILE and --kubernetes N';
 const elsewhere = `${example}; other commands run on one machine, without launch`;
 const invalid: readonly (readonly [string, string, string])[] = [
-  ['launch', 'perpetuum launch needs a train command after --', example],
-  ['launch --local 2', 'perpetuum launch needs a train command after --', example],
-  ['launch --local 2 --', 'perpetuum launch needs a train command after --', example],
+  [
+    'launch',
+    'perpetuum launch needs a train, predict, evaluate or recommend command after --',
+    example,
+  ],
+  [
+    'launch --local 2',
+    'perpetuum launch needs a train, predict, evaluate or recommend command after --',
+    example,
+  ],
+  [
+    'launch --local 2 --',
+    'perpetuum launch needs a train, predict, evaluate or recommend command after --',
+    example,
+  ],
   ['launch train mlr a', `${needsHosts}, got none`, example],
-  ['launch --local 2 mlr a', 'perpetuum launch launches train, got "mlr"', elsewhere],
+  [
+    'launch --local 2 mlr a',
+    'perpetuum launch launches train, predict, evaluate or recommend, got "mlr"',
+    elsewhere,
+  ],
   ['launch x -- train mlr a', 'perpetuum launch takes no arguments before --, got "x"', example],
   ['launch -- train mlr a', `${needsHosts}, got none`, example],
   ['launch --local 2 -H a -- train mlr a', `${needsHosts}, got 2`, example],
-  ['launch --local 2 -- predict m a', 'perpetuum launch launches train, got "predict"', elsewhere],
   [
-    'launch --local 2 -- evaluate m a',
-    'perpetuum launch launches train, got "evaluate"',
+    'launch --local 2 -- explain m a',
+    'perpetuum launch launches train, predict, evaluate or recommend, got "explain"',
     elsewhere,
+  ],
+  ...['predict m a', 'predict m a --out p.csv'].map(
+    (line) =>
+      [
+        `launch --local 2 -- ${line}`,
+        'predict on several hosts needs --out FOLDER/, since each host writes its own parts',
+        'end the name with a slash: --out scores/ or --out s3://bucket/scores/',
+      ] as const,
+  ),
+  [
+    'launch --local 2 -- recommend m --user a --out top/',
+    'recommend on several hosts needs --all-users',
+    'for single users or items, run it on one machine, without launch',
   ],
   [
     'launch --local 0 -- train mlr a',

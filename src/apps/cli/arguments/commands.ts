@@ -3,6 +3,7 @@ import type { Command } from './command.ts';
 import { convert } from './convert.ts';
 import { explain } from './explain.ts';
 import { inspect } from './inspect.ts';
+import { addJoinOptions } from './joining.ts';
 import { launch } from './launch.ts';
 import { demo, doctor, models } from './machine.ts';
 import type { CommandOption, OptionGroup } from './option.ts';
@@ -19,10 +20,10 @@ import { train } from './train.ts';
 export const commands: readonly Command[] = [
   inspect,
   train,
-  evaluate,
+  addJoinOptions(evaluate),
   explain,
-  predict,
-  recommend,
+  addJoinOptions(predict),
+  addJoinOptions(recommend),
   topics,
   models,
   doctor,

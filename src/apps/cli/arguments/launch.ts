@@ -1,7 +1,8 @@
-// perpetuum launch: its own options, then `--`, then the training command for all hosts.
+// perpetuum launch: its own options, then `--`, then the command for all hosts.
 import { limits } from '../../../base/limits.ts';
 import { integer } from '../../../models/core/options.ts';
 import { secondsToMs } from './command.ts';
+import { checkDistributable, parseJoinOptions } from './joining.ts';
 import { flag, text, type OptionValues } from './option.ts';
 import type { Launch } from './request.ts';
 import { parseWatchOptions } from './train.ts';
@@ -85,8 +86,11 @@ function parseHostSource(values: OptionValues<typeof options>): Launch['hosts'] 
 
 export const launch = defineWrapperCommand({
   name: 'launch',
-  summary: 'runs distributed training on several hosts',
-  usage: ['launch HOSTS [options] -- train MODEL …'],
+  summary: 'trains, predicts or evaluates on several hosts',
+  usage: [
+    'launch HOSTS [options] -- train MODEL …',
+    'launch HOSTS [options] -- predict|evaluate|recommend MODELDIR …',
+  ],
   about: [
     'HOSTS is --local N, -H a:2,b:2 or --hosts FILE; --kubernetes N prints a manifest.',
     'Starts one process per host, locally or over SSH, and runs the command after `--`. ' +
@@ -94,6 +98,7 @@ export const launch = defineWrapperCommand({
       'passwordless SSH. Data and custom algorithms must be at the same path on each host. ' +
       'The first host is rank 0: it prints the result and saves the model. Host output is ' +
       'prefixed with [rank host]. Ctrl-C stops all hosts; a second Ctrl-C kills them.',
+    'predict and recommend --all-users need --out FOLDER/, to which each host writes its parts.',
   ],
   notes: [
     'FILE lists one host per line, as `name slots=N` (N worker threads; default: one per ' +
@@ -101,27 +106,30 @@ export const launch = defineWrapperCommand({
   ],
   examples: [
     'launch --local 2 -- train mlr a9a.gz --out model',
+    'launch --local 2 -- predict model today/ --as csv --out scores/',
     'launch -H a:8,b:8 --dry-run -- train mf ratings.csv --passes 20',
     'launch --hosts hosts.txt --ssh "ssh -p 2222" -- train mlr data.csv',
   ],
   options,
+  wraps: ['train', 'predict', 'evaluate', 'recommend'],
   verb: 'launches',
   example,
   otherwise: `${example}; other commands run on one machine, without launch`,
-  read({ options: values, given }, train, line) {
+  read({ options: values, given }, wrapped, line) {
+    checkDistributable(wrapped.job);
     const { port, secret, insecure, ssh = 'ssh', dryRun, maxRestarts, spares } = values;
     const hosts = parseHostSource(values);
     if (spares !== undefined && hosts.kind !== 'list' && hosts.kind !== 'file') {
       throw usageError('--spares needs named hosts', 'give -H a,b,c or --hosts FILE');
     }
-    const joinTimeoutMs = secondsToMs(given['join-timeout']) ?? train.join?.joinTimeoutMs;
-    const watch = { ...train.watch, ...parseWatchOptions(given).watch };
+    const joinTimeoutMs = secondsToMs(given['join-timeout']) ?? wrapped.join?.joinTimeoutMs;
+    const watch = { ...wrapped.watch, ...parseWatchOptions(given).watch };
     return {
       kind: 'launch',
       launch: { hosts, port, secret, insecure, ssh, dryRun, maxRestarts, spares, line },
-      train: {
-        ...train,
-        ...(train.join && { join: { ...train.join, joinTimeoutMs } }),
+      wrapped: {
+        ...wrapped,
+        join: { ...parseJoinOptions({}), joinTimeoutMs },
         ...(Object.keys(watch).length > 0 && { watch }),
       },
     };

@@ -144,7 +144,7 @@ export const profile: Command = {
         watch: { ...train.watch, profile: values.out ?? 'profile' },
       });
       const request: Request = parse(line);
-      if (request.kind === 'launch') return { ...request, train: profiled(request.train) };
+      if (request.kind === 'launch') return { ...request, wrapped: profiled(request.wrapped) };
       return request.kind === 'job' ? profiled(request) : request;
     }
     if (subcommand === 'kernel') {

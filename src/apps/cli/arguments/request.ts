@@ -1,6 +1,6 @@
 // The request of a command line, as data.
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
-import type { Job, TrainJob } from '../../../jobs/job.ts';
+import type { DistributedJob, Job, TrainJob } from '../../../jobs/job.ts';
 import type { JoinOptions } from '../../../jobs/launcher/join.ts';
 import type { Model } from '../../../models/core/model.ts';
 import type { LineListener } from '../../../tools/dashboard/run-lines.ts';
@@ -37,7 +37,7 @@ export type WatchRequest = {
 export type JobRequest = {
   readonly kind: 'job';
   readonly job: Job;
-  /** For a training: how it joins other hosts. `threads` is the value of --threads, if it was given. */
+  /** How the job joins other hosts. `threads` is the value of --threads, if it was given. */
   readonly join?: JoinOptions;
   readonly threads: number | undefined;
   readonly watch?: WatchRequest;
@@ -48,6 +48,7 @@ export type JobRequest = {
 };
 
 export type TrainingRequest = JobRequest & { readonly job: TrainJob };
+export type DistributedRequest = JobRequest & { readonly job: DistributedJob };
 
 /** The hosts of perpetuum launch, and how they are started. */
 export type Launch = {
@@ -74,12 +75,12 @@ export type Launch = {
   readonly maxRestarts?: number | undefined;
   /** Number of spare hosts: the last ones of the list, which replace lost ones. */
   readonly spares?: number | undefined;
-  /** The unchanged arguments of the training. */
+  /** The unchanged arguments of the command after `--`. */
   readonly line: readonly string[];
 };
 
 export type LaunchRequest = {
   readonly kind: 'launch';
   readonly launch: Launch;
-  readonly train: TrainingRequest;
+  readonly wrapped: DistributedRequest;
 };

@@ -111,6 +111,7 @@ export const simulate = defineWrapperCommand({
     deadline,
     json: flag('one JSON line per policy, then a summary line'),
   },
+  wraps: ['train'],
   verb: 'simulates',
   example,
   read({ options, given }, train) {

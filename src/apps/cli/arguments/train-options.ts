@@ -121,7 +121,7 @@ export const joinTimeout = number(
 );
 
 /** Options for a host that an external launcher starts. */
-const joinOptions = {
+export const joinOptions = {
   hostRank: integer('rank of this host, from 0', {
     min: 0,
     placeholder: 'R',

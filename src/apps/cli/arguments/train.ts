@@ -10,8 +10,9 @@ import type { TrainJob } from '../../../jobs/job.ts';
 import { listSearchedValues, type SearchSpec } from '../../../jobs/search/spec.ts';
 import { readingOptions, runSettings } from '../../../models/core/unused.ts';
 import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
-import { createJobRequest, secondsToMs, type Command } from './command.ts';
+import { createJobRequest, type Command } from './command.ts';
 import { checkData, inputGroups, parseInputOptions, resolveResources } from './input.ts';
+import { parseJoinOptions } from './joining.ts';
 import { parseEvaluation } from './evaluation-options.ts';
 import { parseModelOptions, parseProgramOptions } from './model-options.ts';
 import { commonOptions, pickExplicit, resolveValues } from './option.ts';
@@ -283,13 +284,11 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
     throw usageError(rule, `${context} --help lists the options of ${name}`);
   }
   const data = checkData(words.slice(1), context);
-  const { hostRank: rank, worldSize: size, master, secret, insecure } = options;
-  const joinTimeoutMs = secondsToMs(given['join-timeout']);
   const search = parseSearch(model, given);
   const all = { ...given, ...listSearchedValues(search) };
   return {
     ...createJobRequest(given, createTrainJob({ name, model, data, given: all, search }, options)),
-    join: { rank, size, master, secret, insecure, joinTimeoutMs },
+    join: parseJoinOptions(given),
     ...parseWatchOptions(given, options.log),
   };
 }

@@ -1,8 +1,9 @@
-// Commands that wrap a training command: `perpetuum launch … -- train …`.
+// Commands that wrap another command: `perpetuum launch … -- train …`.
+import type { Job } from '../../../jobs/job.ts';
 import type { Command, Request, ParsedArguments } from './command.ts';
 import { parseOutputFlags } from './command.ts';
 import { toOptionList, resolveValues, type Options } from './option.ts';
-import type { TrainingRequest } from './request.ts';
+import type { JobRequest } from './request.ts';
 import { findFirstPositional, readArguments, usageError, type Grammar } from './values.ts';
 
 /**
@@ -17,7 +18,7 @@ function splitAtDashes(args: readonly string[], grammar: Grammar) {
 }
 
 /** Options that the wrapping command sets must not be given again after `--`. @throws ERR_CONFIG */
-function checkTrainLine({ join }: TrainingRequest, wrapper: string): void {
+function checkWrappedLine({ join }: JobRequest, wrapper: string): void {
   const reserved = [
     join?.rank !== undefined && '--host-rank',
     join?.size !== undefined && '--world-size',
@@ -33,8 +34,11 @@ function checkTrainLine({ join }: TrainingRequest, wrapper: string): void {
   }
 }
 
+type NamedJob<Name> = Extract<Job, { readonly command: Name }>;
+
 /** Defines a command whose own options come before `-- train …`. */
-export const defineWrapperCommand = <O extends Options>({
+export const defineWrapperCommand = <O extends Options, Name extends Job['command']>({
+  wraps,
   options,
   verb,
   example,
@@ -43,15 +47,17 @@ export const defineWrapperCommand = <O extends Options>({
   ...about
 }: Omit<Command, 'options' | 'read'> & {
   readonly options: O;
-  /** Verb for messages about the training: launches, simulates. */
+  /** The commands that may follow `--`. */
+  readonly wraps: readonly Name[];
+  /** Verb for messages about the wrapped command: launches, simulates. */
   readonly verb: string;
   readonly example: string;
-  /** Advice for the error if the wrapped command is not `train`. */
+  /** Advice for the error if the wrapped command is none of `wraps`. */
   readonly otherwise?: string;
-  /** `rest`: the unparsed arguments of the training command. */
+  /** `rest`: the unparsed arguments of the wrapped command. */
   readonly read: (
     parsed: Pick<ParsedArguments<O>, 'options' | 'given'>,
-    train: TrainingRequest,
+    wrapped: JobRequest & { readonly job: NamedJob<Name> },
     rest: readonly string[],
   ) => Request;
 }): Command => ({
@@ -66,12 +72,16 @@ export const defineWrapperCommand = <O extends Options>({
       throw usageError(`${context} takes no arguments before --, got "${extra}"`, example);
     }
     const [first] = rest;
-    if (first === undefined) throw usageError(`${context} needs a train command after --`, example);
-    if (first !== 'train') throw usageError(`${context} ${verb} train, got "${first}"`, otherwise);
+    const names = wraps.join(', ').replace(/, (?=\w+$)/, ' or ');
+    if (first === undefined)
+      throw usageError(`${context} needs a ${names} command after --`, example);
+    if (!wraps.some((name) => name === first))
+      throw usageError(`${context} ${verb} ${names}, got "${first}"`, otherwise);
     const parsed = parse(rest);
-    if (parsed.kind !== 'job' || parsed.job.command !== 'train') return parsed;
-    const train = { ...parsed, job: parsed.job, view: parseOutputFlags(given, parsed.view) };
-    checkTrainLine(train, about.name);
-    return read({ options: resolveValues(options, given), given }, train, rest);
+    if (parsed.kind !== 'job') return parsed;
+    const job = parsed.job as NamedJob<Name>;
+    const wrapped = { ...parsed, job, view: parseOutputFlags(given, parsed.view) };
+    checkWrappedLine(wrapped, about.name);
+    return read({ options: resolveValues(options, given), given }, wrapped, rest);
   },
 });

@@ -21,7 +21,12 @@ import {
 } from '../../../jobs/launcher/plan.ts';
 import { sshCommand, splitShellWords } from '../../../jobs/launcher/remote/ssh.ts';
 import { generateSecret, readSecret } from '../../../jobs/launcher/secret.ts';
-import type { Launch, LaunchRequest, TrainingRequest } from '../arguments/request.ts';
+import type {
+  DistributedRequest,
+  Launch,
+  LaunchRequest,
+  TrainingRequest,
+} from '../arguments/request.ts';
 import { looksLikePath } from '../arguments/train.ts';
 import { createScreen, type Environment } from '../environment.ts';
 import { formatCommand } from './demo.ts';
@@ -69,9 +74,19 @@ function resolvePaths(options: Launch): Launch {
 }
 
 /** False if everything that the job reads and writes is at a URL. */
-function usesLocalFiles({ job, watch }: TrainingRequest, line: readonly string[]): boolean {
-  const { out, outElse, checkpoint, spill, record, warmStart } = job;
-  const folders = [out, outElse, checkpoint?.directory, spill, record, warmStart, watch?.log];
+function usesLocalFiles({ job, watch }: DistributedRequest, line: readonly string[]): boolean {
+  const folders =
+    job.command === 'train'
+      ? [
+          job.out,
+          job.outElse,
+          job.checkpoint?.directory,
+          job.spill,
+          job.record,
+          job.warmStart,
+          watch?.log,
+        ]
+      : [job.modelDirectory, job.command === 'evaluate' ? job.page?.file : job.out];
   // Custom algorithms and some options of models name files, too.
   const files = line.map((word) => word.replace(/^--[\w-]+=/, '')).filter(looksLikePath);
   return [...listJobPaths(job), ...folders, ...files].some((path) => path && !isAddress(path));
@@ -79,14 +94,15 @@ function usesLocalFiles({ job, watch }: TrainingRequest, line: readonly string[]
 
 async function printManifests(
   { hosts, secret, line }: Omit<Launch, 'hosts'> & { readonly hosts: KubernetesHosts },
-  request: TrainingRequest,
+  request: DistributedRequest,
   environment: Environment,
 ): Promise<number> {
   const { backoffMaxMs, createManifests, formatYaml } =
     await import('../../../jobs/launcher/kubernetes.ts');
   const { job, threads, join, view } = request;
   const claim = hosts.claim ?? (usesLocalFiles(request, line) ? 'data' : undefined);
-  const name = isProgramPath(job.model) ? 'perpetuum' : `perpetuum-${job.model}`;
+  const subject = job.command === 'train' ? job.model : job.command;
+  const name = isProgramPath(subject) ? 'perpetuum' : `perpetuum-${subject}`;
   const sharedSecret = secret === undefined ? generateSecret() : readSecret(secret).secret;
   const { memory } = job;
   const resources = { threads, memory, joinTimeoutMs: join?.joinTimeoutMs };
@@ -108,17 +124,22 @@ async function printManifests(
   return 0;
 }
 
+function listWarnings({ job, watch, warnings = [] }: DistributedRequest): readonly string[] {
+  if (job.command === 'train' || watch === undefined) return warnings;
+  return [...warnings, `${job.command} has no log, dashboard or profile: these are for train`];
+}
+
 export async function runLaunch(
-  { launch: options, train }: LaunchRequest,
+  { launch: options, wrapped }: LaunchRequest,
   environment: Environment,
   command: readonly string[],
   onOutOfMemory?: (fault: Fault) => void,
 ): Promise<number> {
-  const { deadlineMs, view, threads } = train;
+  const { deadlineMs, view, threads } = wrapped;
   const { hostEntry, startHost, streams } = environment;
   const { hosts: hostSource } = options;
   if (hostSource.kind === 'kubernetes') {
-    return printManifests({ ...options, hosts: hostSource }, train, environment);
+    return printManifests({ ...options, hosts: hostSource }, wrapped, environment);
   }
   const plan = createPlan({ ...options, hosts: hostSource }, threads);
   const ssh = splitShellWords(options.ssh);
@@ -134,13 +155,12 @@ export async function runLaunch(
     return 0;
   }
   const renderer = new Renderer(createScreen(environment, view.noColor), view);
-  if (secretFile?.warning !== undefined)
-    renderer.show({ kind: 'warning', text: secretFile.warning });
+  for (const text of [secretFile?.warning, ...listWarnings(wrapped)])
+    if (text !== undefined) renderer.show({ kind: 'warning', text });
   const hosts = plan.ranks.map(({ rank, host }) => ({ rank, host }));
   const [first] = plan.ranks;
-  const threadsPerHost = first ? countRankThreads(first, defaultThreads()) : train.job.threads;
+  const threadsPerHost = first ? countRankThreads(first, defaultThreads()) : wrapped.job.threads;
   const run = {
-    job: { ...train.job, threads: threadsPerHost },
     hosts,
     rank: 0,
     logs: 1,
@@ -150,11 +170,17 @@ export async function runLaunch(
     showsProgressBlock: renderer.isLive,
     isListed: true,
   };
-  const { job, watcher } = await attachWatchers(train.watch, run);
+  const { job, watcher } =
+    wrapped.job.command === 'train'
+      ? await attachWatchers(wrapped.watch, {
+          ...run,
+          job: { ...wrapped.job, threads: threadsPerHost },
+        })
+      : { job: wrapped.job, watcher: undefined };
   return launch({
     plan,
     job: { ...job, launch: { id: randomUUID(), isKubernetesJob: false } },
-    isCustomProgram: isProgramPath(job.model),
+    isCustomProgram: job.command === 'train' && isProgramPath(job.model),
     deadlineMs,
     renderer,
     hostEntry,
@@ -166,7 +192,7 @@ export async function runLaunch(
     secret: secretFile?.secret,
     insecure: options.insecure,
     restartsMax: options.maxRestarts,
-    joinTimeoutMs: train.join?.joinTimeoutMs ?? limits.joinTimeoutMs,
+    joinTimeoutMs: wrapped.join?.joinTimeoutMs ?? limits.joinTimeoutMs,
   });
 }
 
@@ -209,7 +235,7 @@ export async function relaunchSharded(
   let memoryFault: Fault | undefined;
   const onOutOfMemory = (more: Fault) => void (memoryFault = more);
   const code = await runLaunch(
-    { kind: 'launch', launch, train },
+    { kind: 'launch', launch, wrapped: train },
     environment,
     command,
     onOutOfMemory,

@@ -66,7 +66,7 @@ function createRerunRequest(
     join: joinOptions,
   };
   if (launch === undefined) return train;
-  return { kind: 'launch', launch: launch as Launch, train };
+  return { kind: 'launch', launch: launch as Launch, wrapped: train };
 }
 
 const joinOptions: JoinOptions = {

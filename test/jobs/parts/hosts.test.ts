@@ -1,0 +1,94 @@
+// predict, evaluate and recommend give the results of one host on several.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import { withFolder } from '../../helpers/command.ts';
+import { longTest } from '../../helpers/long.ts';
+import { formatEvents, readParts, runOnHosts } from '../../helpers/part-folders.ts';
+
+const events = formatEvents(0, 300);
+const words = 'apple pear plum grape lemon engine wheel brake piston clutch'.split(' ');
+const files = {
+  'events.csv': events,
+  'one.csv': formatEvents(0, 1),
+  'ratings.csv': `user,item,rating\n${upTo(400)
+    .map((i) => `u${i % 41},i${i % 29},${1 + (i % 5)}\n`)
+    .join('')}`,
+  'texts.txt': upTo(60)
+    .map(
+      (i) =>
+        `${upTo(20)
+          .map((j) => words[5 * (i % 2) + ((i + j * j) % 5)])
+          .join(' ')}\n`,
+    )
+    .join(''),
+};
+const labelled = 'events.csv --label clicked';
+const scoring = (data: string) => [`predict m ${data}`, `evaluate m ${data}`];
+
+const cases = [
+  [test, `boosting ${labelled}`, scoring('events.csv')],
+  [test, 'mf ratings.csv', ['recommend m --all-users --exclude-known ratings.csv']],
+  [
+    longTest,
+    'mf ratings.csv',
+    [...scoring('ratings.csv'), 'evaluate m ratings.csv --exclude-known ratings.csv'],
+  ],
+  [
+    longTest,
+    `logistic ${labelled}`,
+    [...scoring('one.csv'), 'evaluate m events.csv --page p.html'],
+  ],
+  [longTest, `neighbours ${labelled}`, scoring('events.csv')],
+  [longTest, `kmeans ${labelled} --clusters 3`, scoring('events.csv')],
+  [longTest, `dnn ${labelled} --passes 2`, scoring('events.csv')],
+  [longTest, 'lda texts.txt --topics 2 --passes 5', scoring('texts.txt')],
+] as const;
+
+for (const [define, training, lines] of cases) {
+  define(`three hosts match one: train ${training}; ${lines.join('; ')}`, () =>
+    withFolder(async (folder) => {
+      for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+      await runOnHosts(folder, `train ${training} --out m`);
+      for (const line of lines) {
+        if (line.startsWith('evaluate')) {
+          assert.equal(
+            await runOnHosts(folder, `${line} --json`, 3),
+            await runOnHosts(folder, `${line} --json`),
+          );
+        } else {
+          await runOnHosts(folder, `${line} --as csv --out parts/`, 3);
+          assert.equal(
+            readParts(join(folder, 'parts')),
+            await runOnHosts(folder, `${line} --as csv`),
+          );
+        }
+      }
+    }),
+  );
+}
+
+test('a host whose parts all lack a column of the model reads it as missing', () =>
+  withFolder(async (folder) => {
+    writeFileSync(join(folder, 'events.csv'), events);
+    await runOnHosts(folder, `train boosting ${labelled} --out m`);
+    mkdirSync(join(folder, 'in'));
+    for (const part of upTo(20)) {
+      const rows = upTo(3).map((i) => ({
+        event_id: `e${part}-${i}`,
+        age: 3 * part + i,
+        ...(part > 14 && { visits: i }),
+      }));
+      writeFileSync(
+        join(folder, `in/part-${part}.jsonl`),
+        rows.map((row) => `${JSON.stringify(row)}\n`).join(''),
+      );
+    }
+    await runOnHosts(folder, 'predict m in --as csv --out parts/', 2);
+    await runOnHosts(folder, 'predict m in --as csv --out all.csv');
+    assert.equal(readParts(join(folder, 'parts')), readFileSync(join(folder, 'all.csv'), 'utf8'));
+  }));
+
+test.run();
