@@ -36,7 +36,7 @@ function createBatchReader(names: readonly string[]): ColumnReader {
 /** Runs `use` with the reader of a table. `path`: its name in messages. @throws ERR_DATA for a damaged file */
 export async function withColumnReader<R>(
   { path, place }: { readonly path: string; readonly place: ByteSource },
-  { format, names, keepsWrappers, knownColumns, legacyTypes }: TypedSource,
+  { format, names, widths, keepsWrappers, knownColumns, legacyTypes }: TypedSource,
   use: (reader: ColumnReader) => Promise<R>,
 ): Promise<R> {
   if (format === 'batches') return use(createBatchReader(names!));
@@ -48,6 +48,7 @@ export async function withColumnReader<R>(
         path,
         file,
         names,
+        widths,
         keepsWrappers,
         knownColumns,
         legacyTypes,

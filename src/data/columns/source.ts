@@ -11,6 +11,8 @@ import type { StoredBatch } from './store.ts';
 export type RowChunk = Range & {
   /** The bytes of the file that hold them. */
   readonly extent?: Range;
+  /** True for rows that a probe reads: a column that the reader does not support is then missing, not an error. */
+  readonly isSample?: boolean;
   /** The program's batch that holds them, and the number of its first row. */
   readonly stored?: StoredBatch & { readonly first: number };
 };
@@ -20,6 +22,8 @@ export type TypedSource = {
   readonly format: 'parquet' | 'npy' | 'batches';
   /** The names by which the reader finds its columns, if it needs them. */
   readonly names?: readonly string[] | undefined;
+  /** How many of the names belong to each field of a Parquet file. Names alone may be ambiguous. */
+  readonly widths?: readonly number[] | undefined;
   /** See `FlatteningRules`. */
   readonly keepsWrappers?: boolean | undefined;
   /** Reads values as for a model without `Schema.logicalTypes`. */
@@ -54,7 +58,7 @@ export type ColumnRows = {
 /** An open file, and how its nested columns are flattened. `path`: its name in messages. */
 export type ColumnFile = Pick<
   TypedSource,
-  'names' | 'keepsWrappers' | 'knownColumns' | 'legacyTypes'
+  'names' | 'widths' | 'keepsWrappers' | 'knownColumns' | 'legacyTypes'
 > & {
   readonly path: string;
   readonly file: ByteReader;

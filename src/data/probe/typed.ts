@@ -28,7 +28,8 @@ const clipChunks = (chunks: readonly RowChunk[], { first, last }: Range): RowChu
     .filter((chunk) => chunk.first < chunk.last);
 
 async function* formatRows(reader: ColumnReader, { chunks, sources }: TypedTable, range: Range) {
-  for (const chunk of clipChunks(chunks, range)) {
+  for (const part of clipChunks(chunks, range)) {
+    const chunk = { ...part, isSample: true };
     for await (const { rows, fields } of readFields(reader, { sources, chunk }, () => true)) {
       const hasStrings = fields.some((field) => field!.type === 'strings');
       for (let row = 0; row < rows; row++) {

@@ -8,7 +8,7 @@ import { limits } from '../../../src/base/limits.ts';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { PageDecoder } from '../../../src/data/convert/tables/parquet-decoder.ts';
-import { isRunOfOnes } from '../../../src/data/convert/tables/parquet-values.ts';
+import { isRunOf } from '../../../src/data/convert/tables/parquet-values.ts';
 
 const decoder = new PageDecoder();
 const prng = createPrng(1);
@@ -46,7 +46,7 @@ test('only a long enough repetition of 1 means that a page has no nulls', () => 
     [20, 0],
     [21, 1],
   ];
-  const found = runs.map((bytes) => isRunOfOnes(Uint8Array.from(bytes), 10));
+  const found = runs.map((bytes) => isRunOf(1, Uint8Array.from(bytes), 10));
   assert.equal(found, [true, false, false, false]);
 });
 
@@ -54,7 +54,7 @@ test('nulls become NaN, also when the reusable memory is full', () => {
   const full = new PageDecoder();
   full.allocate(Uint8Array, limits.decodingBufferBytes - 32);
   for (const one of [decoder, full]) {
-    const { count, places } = one.locateValues(Uint8Array.of(4, 1, 3, 0b010), 5);
+    const { count, places } = one.locateValues(Uint8Array.of(4, 1, 3, 0b010), 5, 1);
     const values = one.gatherNumbers(Float64Array.of(7, 8, 9), places!)!;
     assert.equal([count, ...values], [3, 7, 8, NaN, 9, NaN]);
   }

@@ -21,7 +21,7 @@ type Column = {
 };
 
 /** Maximum number of distinct columns. With more, the keys are probably data, as in a dictionary. */
-const COLUMNS_MAX = 100_000;
+export const COLUMNS_MAX = 100_000;
 /** The last column is ambiguous if another column ends at least this fraction as many records. */
 const AMBIGUITY_RATIO = 0.1;
 

@@ -2,6 +2,7 @@
 // their memory. A new typed array for each page would cost more than decoding it.
 //
 //   │ work area of the module │ arrays, up to limits.decodingBufferBytes │ copies of other arrays, during a call │
+import { attempt } from '../../../base/attempt.ts';
 import { limits } from '../../../base/limits.ts';
 import { allocateNewArray, type AllocateArray } from '../../columns/buffers.ts';
 import { instantiateDecoders, padArray, WORK_AREA_BYTES } from '../compression/decoder-module.ts';
@@ -9,6 +10,8 @@ import { decodeZstdBlocks } from '../compression/zstd.ts';
 
 const COPIES_AT = WORK_AREA_BYTES + limits.decodingBufferBytes;
 const DAMAGED_PAGE = 'a page cannot be decoded';
+
+const countBits = (value: number) => 32 - Math.clz32(value);
 
 const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
   new Uint8Array(buffer, byteOffset, byteLength);
@@ -99,11 +102,26 @@ export class PageDecoder {
     return values;
   }
 
-  /** From definition levels: the number of values, and for each row the index of its value, or −1 for a null. */
-  locateValues(levels: Uint8Array, rows: number) {
-    const places = this.decodeHybrid(levels, { width: 1, count: rows, limit: 2 });
-    const count = this.#call(this.#decoders.numberValues, places, rows, 1, places);
-    return { count, places: count === rows ? undefined : places };
+  decodeLevels(bytes: Uint8Array, count: number, levelMax: number): Int32Array {
+    return this.decodeHybrid(bytes, { width: countBits(levelMax), count, limit: levelMax + 1 });
+  }
+
+  /** From `count` repetition levels: the entries that begin a row. */
+  findRowStarts(bytes: Uint8Array, count: number, levelMax: number): Int32Array {
+    const { view } = this.#module;
+    view(COPIES_AT, bytes.length).set(bytes);
+    const { buffer, byteOffset: at } = view(COPIES_AT + padArray(bytes.length), 4 * count);
+    const decode = () =>
+      this.#decoders.decodeHybrid(COPIES_AT, bytes.length, at, count, countBits(levelMax));
+    if (attempt(decode) === undefined) throw new RangeError(DAMAGED_PAGE);
+    return new Int32Array(buffer, at, this.#decoders.findZeros(at, count)).slice();
+  }
+
+  /** From definition levels: the number of values, and for each entry the index of its value, or −1 for a null. */
+  locateValues(levels: Uint8Array, entries: number, levelMax: number) {
+    const places = this.decodeLevels(levels, entries, levelMax);
+    const count = this.#call(this.#decoders.numberValues, places, entries, levelMax, places);
+    return { count, places: count === entries ? undefined : places };
   }
 
   /** The values at `indices`; −1 gives NaN. Undefined if they are in other memory, and not worth copying. */

@@ -1,63 +1,62 @@
-// Reads the pages of a flat Parquet column within one row group, a page at a time. Pages before the wanted rows are
-// skipped by their headers. Rare types and encodings are left to hyparquet.
-import { brotliDecompressSync, gunzipSync } from 'node:zlib';
-import type { ColumnMetaData, Compressors, SchemaTree } from 'hyparquet';
+// Reads the pages of a Parquet leaf within one row group, and verifies their checksums. Levels and values are decoded
+// only when they are asked for.
+import { brotliDecompressSync, crc32, gunzipSync } from 'node:zlib';
+import type { ColumnMetaData, Compressors } from 'hyparquet';
 import type { ByteReader } from '../../../base/files/bytes.ts';
 import { attempt } from '../../../base/attempt.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { allocateNewArray } from '../../columns/buffers.ts';
-import {
-  buildColumn,
-  concatColumns,
-  countRows,
-  sliceColumn,
-  takeRows,
-  type SimpleColumn,
-} from '../../columns/transform.ts';
-import type { Cell } from './cells.ts';
+import { countRows, takeRows, type SimpleColumn } from '../../columns/transform.ts';
 import type { PageDecoder } from './parquet-decoder.ts';
+import { convertToPlain, unsupportedParquetError } from './parquet-encodings.ts';
+import { createLeafDecoder } from './parquet-leaves.ts';
 import {
-  convert,
   decompressLz4,
   decompressLz4Raw,
   decompressPage,
-  DEFAULT_PARSERS,
   parquetHeader,
-  readPage,
 } from './parquet-packages.ts';
-import { createLeafConverter } from './parquet-types.ts';
-import {
-  CUT_PAGE,
-  toDataView,
-  findPlainDecoder,
-  isInstantType,
-  isRunOfOnes,
-} from './parquet-values.ts';
+import { nameNode, type SchemaNode } from './parquet-schema.ts';
+import { getLeafType } from './parquet-types.ts';
+import { CUT_PAGE, isRunOf, toDataView } from './parquet-values.ts';
+
+export const UNMATCHED_PAGES = 'the pages do not match their row group';
 
 type Unpacker = (packed: Uint8Array, options: { maxOutputLength: number }) => Uint8Array;
 const limitOutput = (unpack: Unpacker) => (packed: Uint8Array, size: number) =>
   unpack(packed, { maxOutputLength: Math.max(size, 1) });
 
-/** The decompressors. By default each page gets its own buffer, against which hyparquet checks its bounds. */
-export const listUnpackers = (decoder: PageDecoder, allocate = allocateNewArray): Compressors => ({
-  SNAPPY: (packed, size) => decoder.unpack('SNAPPY', packed, allocate(Uint8Array, size)),
-  ZSTD: (packed, size) => decoder.unpack('ZSTD', packed, allocate(Uint8Array, size)),
+const listUnpackers = (decoder: PageDecoder): Compressors => ({
+  SNAPPY: (packed, size) => decoder.unpack('SNAPPY', packed, decoder.allocate(Uint8Array, size)),
+  ZSTD: (packed, size) => decoder.unpack('ZSTD', packed, decoder.allocate(Uint8Array, size)),
   GZIP: limitOutput(gunzipSync),
   BROTLI: limitOutput(brotliDecompressSync),
   LZ4: decompressLz4,
   LZ4_RAW: decompressLz4Raw,
 });
 
-/** A column within a row group. `schemaPath`: the root and the column. */
+/** A leaf within a row group of `rows` rows. */
 export type ColumnChunk = {
   readonly file: ByteReader;
   readonly metadata: ColumnMetaData;
-  readonly schemaPath: SchemaTree[];
+  readonly leaf: SchemaNode;
+  readonly rows: number;
   readonly decoder: PageDecoder;
 };
 
 type PageHeader = ReturnType<typeof parquetHeader>;
-type Page = { readonly header: PageHeader; readonly bytes: Uint8Array };
+type StoredPage = { readonly header: PageHeader; readonly start: number };
+
+/** The levels of some entries, and a cell for each. */
+export type Entries = Record<'definitions' | 'repetitions', () => Int32Array> & {
+  readonly values: () => SimpleColumn;
+};
+
+/** The rows that begin in a page of `count` entries. In a list, `starts` has the first entry of each. */
+export type Page = Range & {
+  readonly count: number;
+  readonly starts: Int32Array | undefined;
+  readonly entries: Entries;
+};
 
 /** Most headers have a few dozen bytes, but their statistics may hold long texts. */
 const HEADER_BYTES = [1024, 16 * 2 ** 20];
@@ -81,52 +80,57 @@ function readHeader(file: ByteReader, at: number) {
   throw new RangeError('a page has no header');
 }
 
-function readPageBytes({ file, decoder }: ColumnChunk, start: number, size: number): Uint8Array {
+function readPageBytes(
+  { file, decoder, leaf }: ColumnChunk,
+  { header, start }: StoredPage,
+): Uint8Array {
+  const { compressed_page_size: size, crc } = header;
   const bytes = start + size <= file.size ? decoder.allocate(Uint8Array, size) : undefined;
   if (bytes === undefined || file.copy(bytes, start) < size) throw new RangeError(CUT_PAGE);
-  return bytes;
+  if (crc === undefined || crc32(bytes) === crc >>> 0) return bytes;
+  throw new RangeError(
+    `the page of "${nameNode(leaf)}" at byte ${start} does not match its checksum`,
+  );
 }
 
-/** Decodes a whole page with hyparquet. */
-function decodeRarePage(chunk: ColumnChunk, { header, bytes }: Page): SimpleColumn {
-  const { metadata, schemaPath } = chunk;
-  const { element } = schemaPath.at(-1)!;
-  const { type, codec, path_in_schema: pathInSchema } = metadata;
-  const options = {
-    compressors: listUnpackers(chunk.decoder),
-    parsers: DEFAULT_PARSERS,
-    utf8: false,
+const unpack = ({ metadata, decoder }: ColumnChunk, bytes: Uint8Array, size: number) =>
+  decompressPage(bytes, size, metadata.codec, listUnpackers(decoder));
+
+/** The encoded levels and values of a page. */
+function splitPage(chunk: ColumnChunk, page: StoredPage) {
+  const {
+    uncompressed_page_size: size,
+    data_page_header: v1,
+    data_page_header_v2: v2,
+  } = page.header;
+  let rest = readPageBytes(chunk, page);
+  const take = (length: number) => {
+    if (!(length >= 0 && length <= rest.length)) throw new RangeError(CUT_PAGE);
+    const bytes = rest.subarray(0, length);
+    rest = rest.subarray(length);
+    return bytes;
   };
-  const converter = createLeafConverter(element);
-  const decoder = { pathInSchema, type, element, schemaPath, codec, ...options };
-  // A copy, because hyparquet checks the bounds of a damaged page only against its buffer.
-  const reader = toReader(bytes.slice());
-  const { data = [] } = readPage(reader, header, decoder, undefined, undefined, 0);
-  const values = header.type === 'DICTIONARY_PAGE' ? convert(data, decoder) : data;
-  const cells = Array.from(values as ArrayLike<unknown>, (raw) => {
-    const value =
-      converter === undefined || raw === null || raw === undefined ? raw : converter(raw);
-    // Geometries have no cell.
-    return typeof value === 'object' && !(value instanceof Date) ? null : (value as Cell);
-  });
-  return buildColumn(cells, isInstantType(element));
-}
-
-/** The definition levels and the values of a data page, decompressed. */
-function splitPage({ metadata: { codec }, decoder }: ColumnChunk, page: Page, isOptional: boolean) {
-  const unpackers = listUnpackers(decoder, decoder.allocate);
-  const { uncompressed_page_size: size, data_page_header_v2: second } = page.header;
-  if (second !== undefined) {
-    const first = second.repetition_levels_byte_length;
-    const last = first + second.definition_levels_byte_length;
-    const rest = page.bytes.subarray(last);
-    const isPacked = second.is_compressed !== false && rest.length > 0;
-    const values = isPacked ? decompressPage(rest, size - last, codec, unpackers) : rest;
-    return { levels: page.bytes.subarray(first, last), values };
+  if (v2 !== undefined) {
+    const repetitions = take(v2.repetition_levels_byte_length);
+    const definitions = take(v2.definition_levels_byte_length);
+    const isPacked = v2.is_compressed !== false && rest.length > 0;
+    const values = () =>
+      isPacked ? unpack(chunk, rest, size - repetitions.length - definitions.length) : rest;
+    return { repetitions, definitions, values };
   }
-  const bytes = decompressPage(page.bytes, size, codec, unpackers);
-  const last = isOptional ? 4 + toDataView(bytes).getUint32(0, true) : 0;
-  return { levels: bytes.subarray(4, last), values: bytes.subarray(last) };
+  rest = unpack(chunk, rest, size);
+  const takeLevels = (kind: 'repetition' | 'definition') => {
+    if (v1 === undefined || chunk.leaf[kind] === 0) return take(0);
+    const length = toDataView(take(4)).getUint32(0, true);
+    if (v1[`${kind}_level_encoding`] === 'BIT_PACKED')
+      throw unsupportedParquetError(`BIT_PACKED levels in "${nameNode(chunk.leaf)}"`);
+    return take(length);
+  };
+  return {
+    repetitions: takeLevels('repetition'),
+    definitions: takeLevels('definition'),
+    values: () => rest,
+  };
 }
 
 /** `takeRows`, by the decoder where that is faster. */
@@ -136,69 +140,83 @@ function gatherRows(decoder: PageDecoder, column: SimpleColumn, rows: Int32Array
   return values ? { ...column, values } : takeRows(column, rows, decoder.allocate);
 }
 
-/** Returns a function that decodes the pages of a column chunk in their order: at least the first `rows` of each. */
-function createPageReader(chunk: ColumnChunk) {
-  const { element } = chunk.schemaPath.at(-1)!;
-  const { decoder } = chunk;
-  const isOptional = element.repetition_type !== 'REQUIRED';
-  const decodePlain = findPlainDecoder(element, decoder.allocate);
-  let dictionary: SimpleColumn | undefined;
-  const lookUp = (bytes: Uint8Array, count: number) => {
-    const [width = 0] = bytes;
-    if (dictionary === undefined) throw new RangeError('a dictionary is missing');
-    const limit = countRows(dictionary);
-    const codes = decoder.decodeHybrid(bytes.subarray(1), { width, count, limit });
-    // A code of the file is a code of its texts, unless they were decoded as cells.
-    const areCodes = dictionary.type === 'strings' && element.type === 'BYTE_ARRAY' && decodePlain;
-    return areCodes ? { ...dictionary, codes } : gatherRows(decoder, dictionary, codes);
-  };
-  return (page: Page, rows: number): SimpleColumn => {
-    const { data_page_header: first, data_page_header_v2, dictionary_page_header } = page.header;
-    if (dictionary_page_header !== undefined) {
-      const { values } = decodePlain === undefined ? {} : splitPage(chunk, page, false);
-      dictionary = values && decodePlain!(values, dictionary_page_header.num_values);
-      return (dictionary ??= decodeRarePage(chunk, page));
-    }
-    const { encoding } = first ?? data_page_header_v2!;
-    const plain = encoding === 'PLAIN' ? decodePlain : undefined;
-    const decode = encoding.endsWith('_DICTIONARY') ? lookUp : plain;
-    if (decode === undefined) return decodeRarePage(chunk, page);
-    const { levels, values } = splitPage(chunk, page, isOptional);
-    const mayHaveNulls = isOptional && !isRunOfOnes(levels, rows);
-    const { count, places } = mayHaveNulls ? decoder.locateValues(levels, rows) : { count: rows };
-    const column = decode(values, count);
-    return places === undefined ? column : gatherRows(decoder, column, places);
-  };
+function once<T>(compute: () => T): () => T {
+  let value: T | undefined;
+  return () => (value ??= compute());
 }
 
-/**
- * Returns a function that reads ascending ranges of a column chunk's rows, up to row `end`. `groupRows`: all its rows.
- * @throws RangeError for a damaged page
- */
-export function createColumnCursor(chunk: ColumnChunk, end: number, groupRows: number) {
-  const decodePage = createPageReader(chunk);
-  const extent = locateChunk(chunk.metadata);
-  let [at, first, last] = [extent.first, 0, 0];
-  let current: SimpleColumn | undefined;
-  /** Moves to the next page. It is decoded unless it ends before row `from`. */
-  const advance = (from: number) => {
-    const { header, start } = readHeader(chunk.file, at);
-    const { num_values: rows = 0 } = header.data_page_header ?? header.data_page_header_v2 ?? {};
-    if (at >= extent.last || !(rows >= 0 && last + rows <= groupRows))
-      throw new RangeError('the pages do not match their row group');
-    [at, first, last] = [start + header.compressed_page_size, last, last + rows];
-    if (header.type !== 'DICTIONARY_PAGE' && (rows === 0 || last <= from)) return;
-    const bytes = readPageBytes(chunk, start, header.compressed_page_size);
-    const wanted = Math.min(last, end) - first;
-    current = decodePage({ header, bytes }, wanted);
-    if (countRows(current) < wanted) throw new RangeError(CUT_PAGE);
+type ChunkState = ColumnChunk & {
+  readonly decodePlain: ReturnType<typeof createLeafDecoder>;
+  dictionary?: () => SimpleColumn;
+};
+
+function lookUpCodes(chunk: ChunkState, bytes: Uint8Array, count: number): SimpleColumn {
+  const [{ decoder, leaf }, dictionary, [width = 0]] = [chunk, chunk.dictionary?.(), bytes];
+  if (dictionary === undefined) throw new RangeError('a dictionary is missing');
+  const codes = decoder.decodeHybrid(bytes.subarray(1), {
+    width,
+    count,
+    limit: countRows(dictionary),
+  });
+  // A code of the file is a code of its texts, unless they were decoded as cells.
+  const areCodes =
+    dictionary.type === 'strings' &&
+    leaf.element.type === 'BYTE_ARRAY' &&
+    getLeafType(leaf.element).kind === 'string';
+  return areCodes ? { ...dictionary, codes } : gatherRows(decoder, dictionary, codes);
+}
+
+/** A data page that begins at row `first`. Its entries are decoded at least up to row `last`. */
+function openDataPage(chunk: ChunkState, page: StoredPage, { first, last }: Range): Page {
+  const { decoder, leaf } = chunk;
+  const { element, definition, repetition } = leaf;
+  const { encoding, num_values: count } =
+    page.header.data_page_header ?? page.header.data_page_header_v2!;
+  const parts = once(() => splitPage(chunk, page));
+  const starts =
+    repetition > 0 ? decoder.findRowStarts(parts().repetitions, count, repetition) : undefined;
+  const isCoded = /_DICTIONARY$/.test(encoding);
+  const end = starts === undefined ? last - first : starts[last - first];
+  // Rare encodings are decoded as a whole.
+  const wanted = isCoded || encoding === 'PLAIN' ? Math.min(end ?? count, count) : count;
+  const decodeValues = () => {
+    const { definitions, values } = parts();
+    const mayHaveNulls = definition > 0 && !isRunOf(definition, definitions, wanted);
+    const { count: present, places } = mayHaveNulls
+      ? decoder.locateValues(definitions, wanted, definition)
+      : { count: wanted };
+    const column = isCoded
+      ? lookUpCodes(chunk, values(), present)
+      : chunk.decodePlain(convertToPlain(values(), { element, encoding, count: present }), present);
+    return places === undefined ? column : gatherRows(decoder, column, places);
   };
-  return (range: Range): SimpleColumn => {
-    const parts: SimpleColumn[] = [];
-    for (let row = range.first; row < range.last; row = last) {
-      while (last <= row) advance(row);
-      parts.push(sliceColumn(current!, row - first, Math.min(range.last, last) - first));
-    }
-    return concatColumns(parts);
+  const entries = {
+    values: once(decodeValues),
+    definitions: once(() => decoder.decodeLevels(parts().definitions, wanted, definition)),
+    repetitions: once(() => decoder.decodeLevels(parts().repetitions, wanted, repetition)),
   };
+  return { first, last: first + (starts?.length ?? count), count, starts, entries };
+}
+
+/** The data pages of a column chunk. Rows from `end` on are not decoded. @throws RangeError for a damaged page */
+export function* readPages(stored: ColumnChunk, end: number): Generator<Page, void> {
+  const { file, metadata, leaf, decoder, rows } = stored;
+  const chunk: ChunkState = { ...stored, decodePlain: createLeafDecoder(leaf, decoder.allocate) };
+  const extent = locateChunk(metadata);
+  let [at, row, left] = [extent.first, 0, leaf.repetition > 0 ? Number(metadata.num_values) : rows];
+  while (left > 0) {
+    const found = readHeader(file, at);
+    const { data_page_header, data_page_header_v2, dictionary_page_header } = found.header;
+    const { num_values: count = 0 } = data_page_header ?? data_page_header_v2 ?? {};
+    if (at >= extent.last || !(count >= 0 && count <= left)) throw new RangeError(UNMATCHED_PAGES);
+    [at, left] = [found.start + found.header.compressed_page_size, left - count];
+    if (dictionary_page_header !== undefined)
+      chunk.dictionary = once(() =>
+        chunk.decodePlain(splitPage(chunk, found).values(), dictionary_page_header.num_values),
+      );
+    if (count === 0) continue;
+    const page = openDataPage(chunk, found, { first: row, last: end });
+    if ((row = page.last) > rows) throw new RangeError(UNMATCHED_PAGES);
+    yield page;
+  }
 }

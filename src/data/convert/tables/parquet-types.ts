@@ -153,54 +153,6 @@ export function createLeafConverter(element: SchemaElement): ValueConverter | un
   };
 }
 
-/** Extends a converter to nulls and lists. hyparquet returns lists as plain arrays, and maps as objects. */
-function liftOverLists(converter: ValueConverter): ValueConverter {
-  const read: ValueConverter = (value) => {
-    if (value === null || value === undefined) return null;
-    return Array.isArray(value) ? value.map(read) : converter(value);
-  };
-  return read;
-}
-
-/** The converter for a column's values; undefined if they need no conversion. */
-function createConverter({ element, children }: SchemaTree): ValueConverter | undefined {
-  const convertLeaf = createLeafConverter(element);
-  if (convertLeaf !== undefined) return liftOverLists(convertLeaf);
-  const converters = children.map((child) => [child.element.name, createConverter(child)] as const);
-  if (converters.every(([, converter]) => converter === undefined)) return undefined;
-  const { converted_type } = element;
-  const [[, first] = []] = converters;
-  if (converted_type === 'LIST') {
-    // In the schema, a list has a repeated group, usually with one more level for the item.
-    const [item] = children[0]?.children ?? [];
-    const single = children[0]?.children.length === 1 && item !== undefined;
-    return single ? createConverter(item) : first;
-  }
-  if (converted_type === 'MAP') {
-    const values = children[0]?.children[1];
-    const converter = values && createConverter(values);
-    return liftOverLists((value) =>
-      Object.fromEntries(
-        Object.entries(value as object).map(([key, item]) => [key, converter?.(item) ?? item]),
-      ),
-    );
-  }
-  const byName = new Map(converters);
-  return liftOverLists((value) =>
-    Object.fromEntries(
-      Object.entries(value as object).map(([name, item]) => {
-        return [name, byName.get(name)?.(item) ?? item];
-      }),
-    ),
-  );
-}
-
-export function createConverters(
-  columns: readonly SchemaTree[],
-): ReadonlyMap<string, ValueConverter | undefined> {
-  return new Map(columns.map((column) => [column.element.name, createConverter(column)]));
-}
-
 /** Checks the nesting depth. The schema lists its tree in preorder. @throws ERR_DATA for too many levels */
 export function assertShallow(path: string, { schema }: FileMetaData): void {
   const open: number[] = [];

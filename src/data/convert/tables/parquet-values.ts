@@ -22,14 +22,14 @@ function requireBytes(bytes: Uint8Array, size: number): void {
 export const toDataView = ({ buffer, byteOffset, length }: Uint8Array): DataView =>
   new DataView(buffer, byteOffset, length);
 
-/** True if runs of one bit begin with `count` repetitions of 1, as the levels of a page without nulls do. */
-export function isRunOfOnes(bytes: Uint8Array, count: number): boolean {
+/** True if levels begin with `count` repetitions of `level`, as those of a page without nulls do. */
+export function isRunOf(level: number, bytes: Uint8Array, count: number): boolean {
   let [header, at] = [0, 0];
   for (let byte = 128; byte >= 128; at++) {
     byte = bytes[at] ?? 0;
     header |= (byte & 127) << (7 * at);
   }
-  return (header & 1) === 0 && header >>> 1 >= count && bytes[at] === 1;
+  return (header & 1) === 0 && header >>> 1 >= count && bytes[at] === level;
 }
 
 /** The bytes of a page's values, their number, and the memory for the results. */
@@ -57,7 +57,7 @@ function widenValues(Type: ArrayType<ArrayLike<number>>, page: PlainValues): Flo
   return values;
 }
 
-function decodeStrings(page: Uint8Array, count: number): StringColumn {
+export function decodeStrings(page: Uint8Array, count: number): StringColumn {
   requireBytes(page, 4 * count);
   const view = toDataView(page);
   const [codes, offsets] = [new Int32Array(count), new Int32Array(count + 1)];

@@ -1,6 +1,7 @@
-// Reads a Parquet file as typed columns. Flat columns are decoded page by page (parquet-pages.ts). Nested ones are
-// assembled by hyparquet, and flattened like the records of a JSON file.
-import type { FileMetaData, SchemaTree } from 'hyparquet';
+// Reads a Parquet file as typed columns: its footer, the names of its columns, and its chunks of rows.
+//
+//   pages (parquet-pages.ts)  →  rows of a leaf (parquet-cursor.ts)  →  columns of a field (parquet-fields.ts)
+import type { FileMetaData } from 'hyparquet';
 import { readExactly, type ByteReader } from '../../../base/files/bytes.ts';
 import { maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
@@ -10,48 +11,34 @@ import {
   type ColumnReader,
   type RowChunk,
 } from '../../columns/source.ts';
-import { buildColumn } from '../../columns/transform.ts';
-import type { Cell } from './cells.ts';
-import { PageDecoder } from './parquet-decoder.ts';
-import { parquetMetadata, parquetRead, parquetSchema } from './parquet-packages.ts';
-import { createColumnCursor, listUnpackers, locateChunk } from './parquet-pages.ts';
+import type { SimpleColumn } from '../../columns/transform.ts';
 import { isUnnamedIndex, matchIndexColumns } from './pandas-metadata.ts';
 import {
-  assertShallow,
-  createConverters,
-  findMetadataValue,
-  getLeafType,
-  resolveTypes,
-} from './parquet-types.ts';
-import {
-  chooseFlatteningRules,
-  flattenValue,
-  matchListCells,
-  mergeColumns,
-  type FlatteningRules,
-} from './rows.ts';
+  createLeafCursor,
+  type LeafBatch,
+  type LeafCursor,
+  type LeafRows,
+} from './parquet-cursor.ts';
+import { PageDecoder } from './parquet-decoder.ts';
+import { findUnsupported } from './parquet-encodings.ts';
+import { listFields, type Field } from './parquet-fields.ts';
+import { parquetMetadata, parquetSchema } from './parquet-packages.ts';
+import { locateChunk } from './parquet-pages.ts';
+import { assignLevels, listLeaves, nameNode, type SchemaNode } from './parquet-schema.ts';
+import { assertShallow, findMetadataValue, getLeafType, resolveTypes } from './parquet-types.ts';
+import { chooseFlatteningRules } from './rows.ts';
 
 type Table = {
   readonly file: ByteReader;
   readonly metadata: FileMetaData;
-  readonly root: SchemaTree;
-  readonly converters: ReturnType<typeof createConverters>;
-  readonly rules: FlatteningRules;
+  readonly leaves: readonly SchemaNode[];
+  readonly fields: readonly Field[];
   /** The rows of each row group. */
   readonly groups: readonly Range[];
 };
 
-/** A table while one of its chunks is read. */
-type ChunkReader = Table & { readonly decoder: PageDecoder };
-
 /** A row group is cut into chunks of at least this many rows. Smaller ones would decode the same pages. */
 const CHUNK_ROWS = 200_000;
-
-/** True if the cells of a column are objects or lists. */
-function isNested({ children, element }: SchemaTree): boolean {
-  const plain = element.converted_type !== 'JSON' && element.logical_type?.type !== 'VARIANT';
-  return children.length > 0 || !plain || element.repetition_type === 'REPEATED';
-}
 
 /** The last footer that this thread parsed: each task of a file needs it. */
 let recent: WeakRef<{ readonly footer: Buffer; readonly metadata: FileMetaData }> | undefined;
@@ -69,67 +56,9 @@ function readMetadata(file: ByteReader) {
   return { metadata: parsed.metadata, extent: { first, last: file.size } };
 }
 
-/** The values of the nested columns in a row group, by name. */
-async function readNested({ file, metadata, root, decoder }: ChunkReader, { first, last }: Range) {
-  const columns = root.children.filter(isNested).map(({ element }) => element.name);
-  const chunks = new Map(columns.map((name) => [name, [] as ArrayLike<unknown>[]]));
-  const slice = (start: number, end = file.size) =>
-    readExactly(file, start, end - start).buffer as ArrayBuffer;
-  await parquetRead({
-    file: { byteLength: file.size, slice },
-    metadata,
-    columns,
-    compressors: listUnpackers(decoder),
-    utf8: false,
-    rowStart: first,
-    rowEnd: last,
-    onChunk: ({ columnName, columnData }) => void chunks.get(columnName)!.push(columnData),
-  });
-  const join = (parts: ArrayLike<unknown>[]) => parts.flatMap((part) => Array.from(part));
-  return new Map([...chunks].map(([name, parts]) => [name, join(parts)]));
-}
-
-function flattenCell(
-  { converters, rules }: Table,
-  name: string,
-  value: unknown,
-  put: (column: string, cell: Cell) => void,
-): void {
-  const converter = converters.get(name);
-  flattenValue(name, converter === undefined ? value : converter(value), put, rules);
-}
-
-/** The names of the flattened columns. With nested columns, that takes a pass over them. */
-async function listNames(
-  { path, legacyTypes }: ColumnFile,
-  table: Table,
-): Promise<readonly string[]> {
-  const isIndex = matchIndexColumns(
-    legacyTypes ? undefined : findMetadataValue(table.metadata, 'pandas'),
-  );
-  const all = table.root.children.map(({ element }) => element.name);
-  const names = [...all.filter(isIndex), ...all.filter((name) => !isIndex(name))];
-  const groups = table.groups.filter(({ first, last }) => first < last);
-  if (!table.root.children.some(isNested) || groups.length === 0) return [...new Set(names)];
-  const { columns } = await mergeColumns(path, table.rules, async (rules, add) => {
-    const tried = { ...table, rules };
-    for (const group of groups) {
-      const decoder = PageDecoder.borrow();
-      const nested = await readNested({ ...table, decoder }, group).finally(() =>
-        decoder.release(),
-      );
-      for (let row = 0; row < group.last - group.first; row++) {
-        add((put) => {
-          for (const name of names)
-            flattenCell(tried, name, nested.has(name) ? nested.get(name)![row] : '', put);
-        });
-      }
-    }
-  });
-  return columns.names;
-}
-
-function listChunks({ metadata, root, groups }: Table): RowChunk[] {
+function listChunks({ metadata, leaves, groups }: Table): RowChunk[] {
+  // Rows of a list are found only by decompressing all earlier pages.
+  const hasLists = leaves.some(({ repetition }) => repetition > 0);
   return groups.flatMap(({ first, last }, i) => {
     const extents = metadata.row_groups[i]!.columns.map(({ meta_data }) => locateChunk(meta_data!));
     const extent = {
@@ -137,7 +66,7 @@ function listChunks({ metadata, root, groups }: Table): RowChunk[] {
       last: maxBy(extents, (one) => one.last, 0),
     };
     const rows = last - first;
-    const count = root.children.some(isNested) ? 1 : Math.max(Math.floor(rows / CHUNK_ROWS), 1);
+    const count = hasLists ? 1 : Math.max(Math.floor(rows / CHUNK_ROWS), 1);
     return upTo(Math.min(count, rows)).map((part) => {
       const range = splitRange(rows, count, part);
       return { first: first + range.first, last: first + range.last, extent };
@@ -145,66 +74,99 @@ function listChunks({ metadata, root, groups }: Table): RowChunk[] {
   });
 }
 
-/** The cursors of a row group's flat columns among `names`, for its rows up to `end`. */
-function openCursors(table: ChunkReader, group: number, names: ReadonlySet<string>, end: number) {
-  const { file, root, decoder } = table;
-  const { columns, num_rows } = table.metadata.row_groups[group]!;
-  const chunks = new Map(columns.map(({ meta_data }) => [meta_data!.path_in_schema[0], meta_data]));
-  const flat = root.children.filter(
-    (column) => !isNested(column) && names.has(column.element.name),
-  );
-  return new Map(
-    flat.map((column) => {
-      const { name } = column.element;
-      const metadata = chunks.get(name)!;
-      const chunk = {
-        file,
-        metadata,
-        schemaPath: [root, column],
-        decoder,
-      };
-      return [name, createColumnCursor(chunk, end, Number(num_rows))];
-    }),
-  );
+/** Reads some rows of one row group, in batches that suit `width` columns and the entries of `fields`. */
+function* readBatches(
+  table: Table,
+  chunk: Range,
+  fields: readonly Field[],
+  width = 1,
+): Generator<LeafBatch, void> {
+  const index = table.groups.findIndex(({ last }) => last > chunk.first);
+  const [group, { columns }] = [table.groups[index]!, table.metadata.row_groups[index]!];
+  const [start, end, rows] = [
+    chunk.first - group.first,
+    chunk.last - group.first,
+    group.last - group.first,
+  ];
+  const leaves = fields.flatMap(({ node }) => listLeaves(node));
+  const decoder = PageDecoder.borrow();
+  const open = (leaf: SchemaNode): [SchemaNode, LeafCursor] => {
+    const stored = columns[leaf.column]!;
+    const error = findUnsupported(stored, nameNode(leaf));
+    if (error !== undefined) throw error;
+    return [
+      leaf,
+      createLeafCursor({ file: table.file, metadata: stored.meta_data!, leaf, rows, decoder }, end),
+    ];
+  };
+  try {
+    const cursors = new Map(leaves.map(open));
+    const entries = sumBy(leaves, ({ column }) => Number(columns[column]!.meta_data!.num_values));
+    const count = Math.ceil((end - start) / countBatchRows(Math.max(width, entries / rows || 1)));
+    for (let i = 0; i < count; i++) {
+      const { first, last } = splitRange(end - start, count, i);
+      const parts: (readonly LeafRows[])[] = [];
+      const readLeaf = (leaf: SchemaNode) =>
+        (parts[leaf.column] ??= cursors.get(leaf)!({ first: start + first, last: start + last }));
+      yield { rows: last - first, allocate: decoder.allocate, readLeaf };
+    }
+  } finally {
+    decoder.release();
+  }
 }
 
-async function* readChunk(
-  table: ChunkReader,
-  names: readonly (string | undefined)[],
+const isSupported = ({ metadata }: Table, { node }: Field) =>
+  listLeaves(node).every(({ column }) =>
+    metadata.row_groups.every(({ columns }) => !findUnsupported(columns[column]!, '')),
+  );
+
+/** The names of the columns of each field. */
+async function listNames({ names, widths }: ColumnFile, table: Table) {
+  let end = 0;
+  if (names && widths) return widths.map((width) => names.slice(end, (end += width)));
+  const groups = table.groups.filter(({ first, last }) => first < last);
+  const lists: (readonly string[])[] = [];
+  for (const field of table.fields) {
+    const scan = function* () {
+      for (const group of groups) yield* readBatches(table, group, [field]);
+    };
+    const hasValues = groups.length > 0 && isSupported(table, field);
+    lists.push(hasValues ? await field.listNames(scan) : [nameNode(field.node)]);
+  }
+  return lists;
+}
+
+function* readChunk(
+  table: Table & { readonly lists: readonly (readonly string[])[] },
   chunk: RowChunk,
+  isUsed: (column: number) => boolean,
 ) {
-  const index = table.groups.findIndex(({ last }) => last > chunk.first);
-  const group = table.groups[index]!;
-  const [start, end] = [chunk.first - group.first, chunk.last - group.first];
-  const used = new Set(names.filter((name) => name !== undefined));
-  const cursors = openCursors(table, index, used, end);
-  const others = [...used].filter((name) => !cursors.has(name));
-  const nested = others.length === 0 ? [] : await readNested(table, group);
-  const step = Math.ceil((end - start) / Math.ceil((end - start) / countBatchRows(names.length)));
-  for (let first = start; first < end; first += step) {
-    const last = Math.min(first + step, end);
-    const cells = new Map(others.map((name) => [name, new Array<Cell>(last - first).fill(null)]));
-    for (const [name, values] of nested) {
-      for (let row = first; row < last; row++) {
-        flattenCell(table, name, values[row], (column, cell) => {
-          const list = cells.get(column);
-          if (list !== undefined) list[row - first] = cell;
-        });
-      }
+  let width = 0;
+  const wanted = table.fields.flatMap((field, i) => {
+    const [names, at] = [table.lists[i]!, width];
+    width += names.length;
+    const used = upTo(names.length).filter((k) => isUsed(at + k));
+    const isSkipped = used.length === 0 || (chunk.isSample && !isSupported(table, field));
+    return isSkipped ? [] : [{ field, names, at, used }];
+  });
+  const fields = wanted.map(({ field }) => field);
+  for (const batch of readBatches(table, chunk, fields, width)) {
+    const columns = new Array<SimpleColumn | undefined>(width).fill(undefined);
+    for (const { field, names, at, used } of wanted) {
+      for (const [k, column] of field.read(batch, names, used).entries())
+        columns[at + used[k]!] = column;
     }
-    const read = (name: string) =>
-      cursors.get(name)?.({ first, last }) ?? buildColumn(cells.get(name)!);
-    const columns = names.map((name) => (name === undefined ? undefined : read(name)));
-    yield { rows: last - first, columns };
+    yield { rows: batch.rows, columns };
   }
 }
 
 export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
-  const { path, file, names: known } = source;
+  const { path, file, legacyTypes } = source;
   const { metadata: stored, extent } = readMetadata(file);
   assertShallow(path, stored);
-  const metadata = resolveTypes(stored, source.legacyTypes);
-  const root = parquetSchema(metadata);
+  const metadata = resolveTypes(stored, legacyTypes);
+  const nodes = assignLevels(parquetSchema(metadata));
+  const leaves = nodes.flatMap(listLeaves);
   let rows = 0;
   const groups = metadata.row_groups.map(({ num_rows }) => ({
     first: rows,
@@ -212,29 +174,33 @@ export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
   }));
   if (rows !== Number(metadata.num_rows) || groups.some(({ first, last }) => last < first))
     throw new RangeError('its row groups do not add up');
-  const converters = createConverters(root.children);
-  const table = { file, metadata, root, converters, groups, rules: chooseFlatteningRules(source) };
-  const names = known ?? (await listNames(source, table));
-  table.rules = { ...table.rules, isListCell: matchListCells(names) };
+  const isIndex = matchIndexColumns(
+    legacyTypes ? undefined : findMetadataValue(metadata, 'pandas'),
+  );
+  const ctx = { path, rules: chooseFlatteningRules(source), leaves: leaves.length };
+  const fields = nodes
+    .toSorted((a, b) => Number(isIndex(b.element.name)) - Number(isIndex(a.element.name)))
+    .flatMap((node) => listFields(ctx, node));
+  const table = { file, metadata, leaves, fields, groups };
+  const lists = await listNames(source, table);
+  const names = lists.flat();
   return {
     headings: names.map((name) => (isUnnamedIndex(name) ? '' : name)),
-    types: new Map(root.children.map(({ element }) => [element.name, getLeafType(element)])),
+    types: new Map(
+      [...nodes, ...fields.map(({ node }) => node)].map((node) => [
+        nameNode(node),
+        getLeafType(node.element),
+      ]),
+    ),
     width: names.length,
     isTable: () => true,
     describe() {
       const columns = metadata.row_groups.flatMap((group) => group.columns);
       const bytes = sumBy(columns, ({ meta_data }) => Number(meta_data!.total_uncompressed_size));
       const textBytes = Math.max(bytes, 4 * rows * names.length);
-      return { names, metadata: extent, chunks: listChunks(table), textBytes };
+      const widths = lists.map(({ length }) => length);
+      return { names, widths, metadata: extent, chunks: listChunks(table), textBytes };
     },
-    async *read(chunk, isUsed) {
-      const used = names.map((name, i) => (isUsed(i) ? name : undefined));
-      const decoder = PageDecoder.borrow();
-      try {
-        yield* readChunk({ ...table, decoder }, used, chunk);
-      } finally {
-        decoder.release();
-      }
-    },
+    read: (chunk, isUsed) => readChunk({ ...table, lists }, chunk, isUsed),
   };
 }

@@ -1,0 +1,205 @@
+// Flattens a Parquet schema to the columns that the same records have in a JSON file (rows.ts). Each member of a struct
+// is a field of its own, which is decoded only if one of its columns is used.
+//
+//   field                       columns         named by
+//   scalar                      a.b             the schema
+//   list of numbers, vector     a.0, a.1, …     the longest list; one column if the numbers are tags
+//   other list                  a               the schema
+//   map, JSON, variant          a.key, …        the values
+import { SystemError } from '../../../base/errors.ts';
+import { upTo } from '../../../base/lists.ts';
+import type { Fields } from '../../cells/extended-json.ts';
+import { TagDetector } from '../../cells/integer-tags.ts';
+import { isSparkVector, requireSparkVector, TAG_SEPARATOR } from '../../cells/lists.ts';
+import { buildColumn, type SimpleColumn } from '../../columns/transform.ts';
+import type { Cell } from './cells.ts';
+import { COLUMNS_MAX } from './columns.ts';
+import { joinRows, joinValues, type LeafBatch, type LeafRows } from './parquet-cursor.ts';
+import { classifyLeaf } from './parquet-leaves.ts';
+import {
+  countItems,
+  detectTags,
+  joinStrings,
+  splitVectors,
+  type ListLevels,
+} from './parquet-lists.ts';
+import { assembleValues } from './parquet-records.ts';
+import {
+  isLeaf,
+  isRepeated,
+  isVariant,
+  listLeaves,
+  nameNode,
+  unwrapList,
+  unwrapMap,
+  type SchemaNode,
+} from './parquet-schema.ts';
+import { isInstantType } from './parquet-values.ts';
+import { flattenValue, matchListCells, mergeColumns, type FlatteningRules } from './rows.ts';
+
+export type Field = {
+  readonly node: SchemaNode;
+  /** Names its columns. `scan` makes a pass over the file. */
+  listNames(scan: () => Iterable<LeafBatch>): readonly string[] | Promise<readonly string[]>;
+  /** Reads the columns at the indices `used` among its `names`. */
+  read(batch: LeafBatch, names: readonly string[], used: readonly number[]): SimpleColumn[];
+};
+
+/** `path`: the file's name in messages. `leaves`: their number in the file. */
+type Context = { readonly path: string; readonly rules: FlatteningRules; readonly leaves: number };
+
+/** Reads any node, a row at a time. `isListCell`: by default, that follows from the names. */
+function createRecordField(ctx: Context, node: SchemaNode, isListCell?: () => boolean): Field {
+  const [name, leaves] = [nameNode(node), listLeaves(node)];
+  const isInstant = leaves.some(({ element }) => isInstantType(element));
+  // The merger reorders the last column of the records, so a placeholder stands for the later fields.
+  const placeholder = node.column + leaves.length < ctx.leaves ? `\0${name}` : undefined;
+  return {
+    node,
+    async listNames(scan) {
+      const { columns } = await mergeColumns(ctx.path, ctx.rules, async (rules, add) => {
+        for (const batch of scan()) {
+          for (const value of assembleValues(node, batch)) {
+            add((put) => {
+              flattenValue(name, value, put, rules);
+              if (placeholder !== undefined) put(placeholder, '');
+            });
+          }
+        }
+      });
+      return columns.names.filter((column) => column !== placeholder);
+    },
+    read(batch, names, used) {
+      const rules = { ...ctx.rules, isListCell: isListCell ?? matchListCells(names) };
+      const cells = new Map(used.map((i) => [names[i], new Array<Cell>(batch.rows).fill(null)]));
+      for (const [row, value] of assembleValues(node, batch).entries()) {
+        const put = (column: string, cell: Cell) => {
+          const list = cells.get(column);
+          if (list !== undefined) list[row] = cell;
+        };
+        flattenValue(name, value, put, rules);
+      }
+      return [...cells.values()].map((list) => buildColumn(list, isInstant));
+    },
+  };
+}
+
+/** `read` returns undefined if some rows are not vectors. */
+type Vectors = ListLevels & { read(batch: LeafBatch): readonly LeafRows[] | undefined };
+
+function createVectorField(ctx: Context, node: SchemaNode, vectors: Vectors): Field {
+  const [name, records] = [nameNode(node), createRecordField(ctx, node)];
+  return {
+    node,
+    listNames(scan) {
+      if (ctx.rules.isListCell?.(name, [])) return [name];
+      const detector = new TagDetector();
+      let [width, mayBeTags] = [0, ctx.rules.isListCell === undefined];
+      for (const batch of scan()) {
+        const parts = vectors.read(batch);
+        if (parts === undefined) return records.listNames(scan);
+        for (const part of parts) {
+          const lengths = countItems(part, vectors);
+          width = lengths.reduce((a, b) => Math.max(a, b), width);
+          mayBeTags &&= detectTags(detector, part, lengths);
+        }
+      }
+      if (width === 0 || detector.hasTags) return [name];
+      if (width <= COLUMNS_MAX) return upTo(width).map((i) => `${name}.${i}`);
+      const rule = `a list can have at most ${COLUMNS_MAX} numbers, one per column`;
+      const actual = `"${name}" has ${width}; shorten it, or write the file without it`;
+      throw new SystemError('ERR_DATA', `${ctx.path}: ${rule}; ${actual}`);
+    },
+    read(batch, names, used) {
+      const parts = used.every((i) => names[i] === `${name}.${i}`) && vectors.read(batch);
+      return parts ? splitVectors(parts, used, batch.allocate) : records.read(batch, names, used);
+    },
+  };
+}
+
+/** The item of a list and its levels. `kind`: of the item, if it is a scalar. */
+function describeList(node: SchemaNode) {
+  const list = isRepeated(node) ? { repeated: node, item: node } : unwrapList(node);
+  if (list === undefined) return undefined;
+  const { repeated, item } = list;
+  const kind = isLeaf(item) && item.repetition === 1 ? classifyLeaf(item) : undefined;
+  return { item, kind, filled: repeated.definition, present: item.definition };
+}
+
+/** Expands structs of Spark's VectorUDT to lists, all of whose entries are items. */
+function expandSparkVectors(name: string, structs: readonly (Fields | null)[], level: number) {
+  if (!structs.every((struct) => struct === null || isSparkVector(struct))) return undefined;
+  const lists = structs.map((struct) => (struct ? requireSparkVector(`"${name}"`, struct) : []));
+  let last = 0;
+  const starts = Int32Array.from(lists, ({ length }) => (last += length) - length);
+  const join = (): SimpleColumn => {
+    const values = new Float64Array(last);
+    let at = 0;
+    for (const list of lists)
+      for (let i = 0; i < list.length; i++) values[at++] = (list[i] ?? NaN) as number;
+    return { type: 'numbers', values };
+  };
+  const levels = () => new Int32Array(last).fill(level);
+  return [
+    { first: 0, last, starts, entries: { values: join, definitions: levels, repetitions: levels } },
+  ];
+}
+
+/** The field of a struct that may hold Spark's vectors; undefined for other structs. */
+function findSparkField(ctx: Context, node: SchemaNode): Field | undefined {
+  const members = Object.fromEntries(node.children.map((child) => [child.element.name, child]));
+  const list = members['values'] && describeList(members['values']);
+  const { type } = members;
+  if (
+    ctx.rules.keepsWrappers ||
+    !list ||
+    !type ||
+    !isSparkVector({ ...members, type: 1, values: [] })
+  )
+    return undefined;
+  const isUsual = list.kind === 'number' && type.element.type === 'INT32' && !isRepeated(type);
+  if (!isUsual) return createRecordField(ctx, node);
+  const read = (batch: LeafBatch) => {
+    const types = joinValues(batch.readLeaf(type));
+    if (types.type === 'numbers' && types.values.every((code) => code === 1))
+      return batch.readLeaf(list.item);
+    return expandSparkVectors(
+      nameNode(node),
+      assembleValues(node, batch) as Fields[],
+      list.present,
+    );
+  };
+  return createVectorField(ctx, node, { ...list, read });
+}
+
+function findListField(ctx: Context, node: SchemaNode): Field | undefined {
+  const list = describeList(node);
+  if (list === undefined) return undefined;
+  const { item, kind } = list;
+  if (kind === 'json' || isVariant(item)) return createRecordField(ctx, node);
+  if (kind === 'number' || kind === 'bigint')
+    return createVectorField(ctx, node, { ...list, read: (batch) => batch.readLeaf(item) });
+  const records = createRecordField(ctx, node, () => false);
+  const { between = TAG_SEPARATOR } = ctx.rules;
+  return {
+    node,
+    listNames: () => [nameNode(node)],
+    read(batch, names, used) {
+      const texts = kind === 'text' && joinStrings(joinRows(batch.readLeaf(item)), list, between);
+      return texts ? [texts] : records.read(batch, names, used);
+    },
+  };
+}
+
+export function listFields(ctx: Context, node: SchemaNode): Field[] {
+  const field = findListField(ctx, node) ?? findSparkField(ctx, node);
+  if (field !== undefined) return [field];
+  const name = nameNode(node);
+  if (isLeaf(node) && classifyLeaf(node) !== 'json')
+    return [{ node, listNames: () => [name], read: (batch) => [joinValues(batch.readLeaf(node))] }];
+  // `flattenValue` may read the only member of "output" as a class.
+  const mayBeClass = name === 'output' && node.children.length === 1;
+  if (isLeaf(node) || isVariant(node) || unwrapMap(node) || mayBeClass)
+    return [createRecordField(ctx, node)];
+  return node.children.flatMap((child) => listFields(ctx, child));
+}
