@@ -41,11 +41,11 @@ export type World = {
     options?: GatherOptions,
   ): Promise<readonly Uint8Array[]>;
   /**
-   * Reads `bytes` bytes at offset `from` of a file that only rank 0 has. Returns fewer only at the end of the file.
-   * Rank 0 answers at any time, independent of its own job.
-   * @throws rank 0's read error; ERR_PEER_LOST when rank 0 is gone.
+   * Reads `bytes` bytes at offset `from` of another host's file. Returns fewer only at the end of the file.
+   * That host answers at any time, independent of its own job.
+   * @throws its read error; ERR_PEER_LOST when it is gone.
    */
-  readRemote(path: string, from: number, bytes: number): Promise<Uint8Array>;
+  readRemote(file: HostFile, from: number, bytes: number): Promise<Uint8Array>;
 };
 
 export function singleHostWorld(threads: number): World {
@@ -83,3 +83,6 @@ export function hostPartitionRange(
 ): Range {
   return hostPartitions(numberWorkers(threads, shares), partitions, rank);
 }
+
+/** A file on the disk of one host. */
+export type HostFile = { readonly rank: number; readonly path: string };

@@ -69,7 +69,9 @@ async function combineTextFiles(
   options: CorpusOptions,
 ): Promise<readonly string[]> {
   const [first = ''] = paths;
-  const all = await expandPaths(paths, session.files.originalPath);
+  const { remote, originalPath } = session.files;
+  const expand = (path: string) => remote?.get(path)?.parts?.map((part) => part.path) ?? path;
+  const all = await expandPaths(paths.flatMap(expand), originalPath);
   const isImageFile = ({ folder, name }: NamedFile) =>
     folder !== undefined && imageNamePattern.test(name);
   const files = all.filter((file) => !isImageFile(file));

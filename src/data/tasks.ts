@@ -36,7 +36,7 @@ import type {
 } from '../engine/dataset/dataset.ts';
 import type { Violation } from './parse/codes.ts';
 import type { SpillFile } from '../engine/dataset/spill/locations.ts';
-import type { ByteSource } from '../base/files/bytes.ts';
+import type { ByteSource, SparseFile } from '../base/files/bytes.ts';
 import type { PackedFormat } from '../base/packed-formats.ts';
 import type { NamedArguments, KernelName } from '../engine/memory/signatures.ts';
 import type { BlockStats, MergeResult, MergeOptions, RangeMerge } from './merge-pairs.ts';
@@ -121,6 +121,10 @@ export type ProbeTask = FileFormatOptions & {
   readonly place?: string | undefined;
   /** In-memory text that a program passes instead of a file. */
   readonly text?: SharedArrayBuffer | undefined;
+  /** Read instead of `place` if the file is only partly fetched. */
+  readonly sparse?: SparseFile | undefined;
+  /** The file is one of several. If it is blank, it gets a probe without rows instead of an error. */
+  readonly mayBeEmpty?: boolean | undefined;
   /** Bit flags for what is already known about the text (convert/text-flags.ts). */
   readonly known?: number | undefined;
   /** True if every line must become a row, including lines below a table. */
@@ -158,7 +162,7 @@ export type TypedProbeTask = Omit<ProbeTask, 'kind'> &
   };
 
 /** Formats the first rows of a typed table, until they have `bytes`. */
-export type ExcerptTask = Pick<ProbeTask, 'path' | 'place' | 'text'> & {
+export type ExcerptTask = Pick<ProbeTask, 'path' | 'place' | 'text' | 'sparse'> & {
   readonly kind: 'excerpt';
   readonly table: TypedTable;
   readonly bytes: number;
@@ -179,7 +183,7 @@ export type Wrapping =
   | 'npy'
   /** A table that must be reshaped to have one sample or one rating per line. */
   | 'layout'
-  /** A file of a table that needs other columns, or another column order, to match the other files. */
+  /** A file of ratings that gets a column from its path. */
   | 'columns'
   /** Lines of text that begin with their labels, as in fastText: __label__x. */
   | 'labelled';

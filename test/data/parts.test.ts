@@ -2,8 +2,11 @@
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { parquetWriteBuffer } from 'hyparquet-writer';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { upTo } from '../../src/base/lists.ts';
+import { listPartFiles } from '../../src/data/convert/part-files.ts';
 import { inspectFile } from '../../src/data/inspect.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 import { readCell, type Row } from '../../src/models/anywhere/cells.ts';
@@ -16,7 +19,7 @@ import {
   toDenseRows,
 } from '../helpers/loading.ts';
 import { openAsText } from '../helpers/opened.ts';
-import { closeShares, getTestHost, loadShares, values } from '../helpers/shares.ts';
+import { assertShares, closeShares, getTestHost, loadShares, values } from '../helpers/shares.ts';
 
 test.after(closeShares);
 
@@ -65,6 +68,92 @@ test('other folders are not tables', async () => {
   assert.match(await refuse([delta.folder]), /Delta Lake/);
 });
 
+const [low, high] = ['a,y\n1,u\n2,v\n', 'a,y\n7,u\n3,v\n'];
+const bothRows = ['1 u', '2 v', '7 u', '3 v'];
+
+test('parts without rows are skipped, in a folder and among named files', async () => {
+  const schema = parquetWriteBuffer({ columnData: [{ name: 'a', data: [], type: 'DOUBLE' }] });
+  const empty = ['', '\n', '[]', 'a,y\n', gzipSync(''), new Uint8Array(schema)];
+  const parts = [...empty, low, high].map((part, i) => [`part-${i}.csv`, part] as const);
+  const { folder, paths } = writeFolder({ _SUCCESS: '{}', ...Object.fromEntries(parts) });
+  for (const named of [[folder], paths]) {
+    const { rows, notes } = await load(named);
+    assert.equal([rows, notes], [bothRows, '']);
+  }
+  assert.match(await refuse(paths.slice(1, 3)), /part-0.csv:1:1: the file has no data/);
+  const pair = writeFolder({ 'X.csv': low, 'y.csv': '' });
+  assert.match((await load(pair.paths)).notes, /y.csv: skipping this file/);
+});
+
+test('parts may lie in date folders, and have no extension', async () => {
+  for (const [first, second] of [
+    ['2026/01/31/data.csv', '2026/02/01/data.csv'],
+    ['2026-01-31/events-1.csv', '2026-02-01/events-1.csv'],
+    ['20260131_101500_00007_kqzrw_0', '20260201_101500_00003_xmnop_0'],
+    ['0000_part_00', '0001_part_00'],
+  ] as const) {
+    const { folder } = writeFolder({ [first]: low, [second]: high });
+    assert.equal((await load([folder])).rows, bothRows, first);
+  }
+  const texts = writeFolder({ '2025/1': 'Dear Ada, hello\n', '2026/2': 'Dear Bob, hello\n' });
+  assert.is(await listPartFiles(texts.folder), undefined);
+});
+
+test('a column that later parts gained is missing in earlier ones, and is not the label', async () => {
+  const wider = 'a,y,b\n5,u,6\n4,v,2\n';
+  const { folder } = writeFolder({ 'part-0.csv': low, 'part-1.csv': high, 'part-2.csv': wider });
+  const { rows, notes } = await load([folder]);
+  assert.equal(rows, ['1,4 u', '2,4 v', '7,4 u', '3,4 v', '5,6 u', '4,2 v']);
+  assert.match(notes, /part-0.csv and 1 more: no record has "b"/);
+  const unrelated = writeFolder({ 'train.csv': wider, 'test.csv': low });
+  assert.match(await refuse(unrelated.paths), /the columns must be those of/);
+});
+
+test('any path in a Delta Lake, Iceberg or Hudi table is recognized', async () => {
+  for (const log of ['_delta_log/0.json', 'metadata/v1.metadata.json', '.hoodie/1.commit']) {
+    const { folder, paths } = writeFolder({ 'data/k=1/part-0.csv': low, [log]: '{}' });
+    for (const inner of ['', 'data', 'data/k=1'])
+      assert.match(await refuse([join(folder, inner)]), /export its live rows/);
+    assert.match((await load(paths.slice(0, 1))).notes, /export its live rows/);
+  }
+  const other = writeFolder({ 'data/part-0.csv': low, 'metadata/shop.metadata.json': '{}' });
+  assert.is((await load([join(other.folder, 'data')])).notes, '');
+});
+
+test('partitioned CSV is read in place, and equals one file with those columns', async () => {
+  const keys = [
+    ['north "x"', '2026-01-31', '07', '1.5'],
+    ['south', '2026-03-01', '12', ''],
+  ];
+  const lines = upTo(30).map((i) => [Math.sin(i), 'uv'[i % 2]]);
+  const names = ['region', 'day', 'code', 'rate'];
+  const text = `a,y\n${lines.join('\n')}\n`;
+  const toPath = (cells: string[]) =>
+    cells.map((cell, i) => `${names[i]}=${encodeURIComponent(cell)}`).join('/');
+  const { folder } = writeFolder(
+    Object.fromEntries(keys.map((cells) => [`${toPath(cells)}/0.csv`, text + text])),
+  );
+  const rows = keys.flatMap((cells) => [...lines, ...lines].map(([a, y]) => [a, ...cells, y]));
+  const { paths } = writeFolder({ 'all.csv': `a,${names.join()},y\n${rows.join('\n')}\n` });
+  // No temporary file can be created below a file.
+  const spill = { directory: join(paths[0]!, 'none') };
+  for (const table of [{}, { text: ['region'] }]) {
+    const [parts, whole] = [await load([folder], { spill, table }), await load(paths, { table })];
+    assert.equal([parts.samples.columnNames, parts.rows], [whole.samples.columnNames, whole.rows]);
+  }
+});
+
+test('hosts read rows of parts that others have unpacked, rewritten or converted', async () => {
+  const { folder } = writeFolder({
+    'k=1/0.csv.gz': gzipSync(low),
+    'k=2/0.csv.gz': gzipSync(`y,a\n${'u,4\nv,6\n'.repeat(150)}"u\nv",5\nu,1\n`),
+    'k=3/0.json': '{"a":7.5,"y":"u"}\n{"a":2.5,"y":"v"}\n',
+    'k=4/0.csv.gz': gzipSync(high),
+  });
+  const shares = values(await loadShares([1, 1, 1], () => [folder]));
+  assertShares(shares, (await load([folder])).samples, [1, 1, 1], 'parts');
+});
+
 test('partition columns are read from the paths, on any number of hosts', async () => {
   const { folder, paths } = writeFolder({
     'size%20m=20/part-0.csv': 'a;y\n1,5;u\n3,5;v\n',
@@ -103,7 +192,7 @@ test('ratings take their columns from the paths, too', async () => {
   assert.equal(data.map(([, , rating]) => rating).toSorted(), [2, 2, 5, 5]);
 });
 
-test('records of a part may lack a column, and lines may not lack a cell', async () => {
+test('records of a part may lack a column, and lines may not have an extra cell', async () => {
   const records = writeFolder({
     '0.json': '{"y":"u","a":1.5}\n{"y":"v","a":0.5}\n',
     '1.json': '{"a":7.5,"b":6,"y":"u"}\n{"a":2.5,"b":2,"y":"v"}\n',
@@ -113,9 +202,9 @@ test('records of a part may lack a column, and lines may not lack a cell', async
   assert.is(notes, `${records.paths[0]}: no record has "b"; treating these values as missing`);
   const cut = writeFolder({
     '0.csv': 'a,b,y\n1,2,u\n',
-    '1.csv': 'b,a,y\n1,2,u\n3,4\n5,6,v\n7,8,v\n',
+    '1.csv': 'b,a,y\n1,2,u\n3,4,u,9\n5,6,v\n7,8,v\n',
   });
-  assert.match(await refuse(cut.paths), /1\.csv:3:1: a row must have 3 fields/);
+  assert.match(await refuse(cut.paths), /1\.csv:3:\d+: .*3 fields/);
 });
 
 test('Extended JSON has one column for a field, whatever its types', async () => {

@@ -53,7 +53,7 @@ export function fakeWorlds(size: number, options: WorldsOptions = {}): World[] {
         });
       },
       // oxlint-disable-next-line typescript/require-await -- throws as a promise does
-      async readRemote(path, from, bytes) {
+      async readRemote({ path }, from, bytes) {
         options.onRead?.(path, from, bytes);
         const file = openSync(options.remote?.(path) ?? path, 'r');
         try {

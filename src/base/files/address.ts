@@ -16,8 +16,11 @@ export type RemoteFile = {
   readonly parts?: readonly PartFile[];
   readonly warning?: string | undefined;
   readonly bytes: number;
-  /** Resolves once the bytes [first, last) are in the local copy. @throws ERR_DATA, ERR_LIMIT, ERR_ABORTED */
-  fetchRange(first: number, last: number): Promise<void>;
+  /**
+   * Resolves once the bytes [first, last) are in the local copy. `until`: read-ahead may go up to this byte.
+   * @throws ERR_DATA, ERR_LIMIT, ERR_ABORTED
+   */
+  fetchRange(first: number, last: number, until?: number): Promise<void>;
   /** For a part: frees the disk space of its copy. Bytes that are needed later are fetched again. */
   evict?(): Promise<void>;
 };

@@ -1,8 +1,16 @@
 // Bytes that tasks read: a file, or a program's text in a buffer that all threads share.
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import type { Range } from '../ranges.ts';
 
 /** The path of a file, or its contents. */
 export type ByteSource = string | SharedArrayBuffer;
+
+/** A file of which only some ranges have been fetched. A read outside them throws, and stores its range in `missed`. */
+export type SparseFile = {
+  readonly path: string;
+  readonly present: readonly Range[];
+  readonly missed: Float64Array;
+};
 
 export type ByteReader = {
   readonly size: number;
@@ -22,11 +30,20 @@ export function readInto(file: number, into: Uint8Array, at: number): number {
   return done;
 }
 
-export function openBytes(source: ByteSource): ByteReader {
+function requirePresent({ present, missed }: SparseFile, first: number, last: number): void {
+  if (first >= last || present.some((range) => range.first <= first && last <= range.last)) return;
+  missed.set([first, last]);
+  throw new RangeError('it has not been fetched');
+}
+
+export function openBytes(from: ByteSource | SparseFile): ByteReader {
+  const isSparse = typeof from === 'object' && 'present' in from;
+  const source = isSparse ? from.path : from;
   const text = new Uint8Array(typeof source === 'string' ? new ArrayBuffer(0) : source);
   const file = typeof source === 'string' ? openSync(source, 'r') : undefined;
   const size = file === undefined ? text.length : fstatSync(file).size;
   const copy = (into: Uint8Array, at: number): number => {
+    if (isSparse) requirePresent(from, at, Math.min(at + into.length, size));
     if (file !== undefined) return readInto(file, into, at);
     const chunk = text.subarray(at, at + into.length);
     into.set(chunk);
@@ -39,7 +56,7 @@ export function openBytes(source: ByteSource): ByteReader {
   return { size, copy, read, close: () => file !== undefined && closeSync(file) };
 }
 
-export function withBytes<R>(source: ByteSource, use: (bytes: ByteReader) => R): R {
+export function withBytes<R>(source: ByteSource | SparseFile, use: (bytes: ByteReader) => R): R {
   const bytes = openBytes(source);
   try {
     return use(bytes);

@@ -1,6 +1,6 @@
 // Opens a typed table on a loader thread, and reads a chunk of it as the fields of the table.
 import { nameTagColumn, selectListCells } from '../cells/integer-tags.ts';
-import { openBytes, type ByteSource } from '../../base/files/bytes.ts';
+import { openBytes, type ByteSource, type SparseFile } from '../../base/files/bytes.ts';
 import { toDamagedFileError } from '../convert/errors.ts';
 import type { ColumnReader, RowChunk, TypedSource } from './source.ts';
 import { readStoredBatch } from './store.ts';
@@ -35,7 +35,7 @@ function createBatchReader(names: readonly string[]): ColumnReader {
 
 /** Runs `use` with the reader of a table. `path`: its name in messages. @throws ERR_DATA for a damaged file */
 export async function withColumnReader<R>(
-  { path, place }: { readonly path: string; readonly place: ByteSource },
+  { path, place }: { readonly path: string; readonly place: ByteSource | SparseFile },
   { format, names, widths, keepsWrappers, knownColumns, legacyTypes }: TypedSource,
   use: (reader: ColumnReader) => Promise<R>,
 ): Promise<R> {

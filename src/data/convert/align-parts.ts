@@ -1,9 +1,10 @@
 // Gives the files of a load the same columns: some may lack partition columns (hive-partitions.ts) or have another
-// column order (match-parts.ts). Typed files are then read with other fields, and text files are rewritten.
-import { awaitAllSettled, formatTruncatedList } from '../../base/lists.ts';
+// column order (match-parts.ts). Such files are then read with other fields. Only text files of ratings are rewritten.
+import { formatTruncatedList } from '../../base/lists.ts';
 import type { Session } from '../load/session.ts';
 import { findRoleCandidates } from '../probe/roles.ts';
-import type { Probe } from '../probe/shapes.ts';
+import { deduplicateNames, scanFirstRows } from '../probe/csv.ts';
+import type { CsvShape, Probe } from '../probe/shapes.ts';
 import { foldName } from '../table/rewritten-names.ts';
 import {
   convertFile,
@@ -14,9 +15,12 @@ import {
 } from './detect-format.ts';
 import { findPartitionColumns, parsePartitions } from './hive-partitions.ts';
 import { listSources, matchParts, type ColumnSource, type PartColumns } from './match-parts.ts';
+import { arePartsOfTable } from './part-names.ts';
 import type { PartFile } from '../../base/files/address.ts';
 
-function listHeadings({ shape }: Probe): readonly string[] {
+export type InspectedPart = PartFile & { readonly inspection: FileInspection };
+
+export function listHeadings({ shape }: Probe): readonly string[] {
   if (shape?.kind === 'csv') return shape.headings;
   return shape?.kind === 'ratings' ? shape.names : [];
 }
@@ -36,13 +40,13 @@ function isRead(key: string, columns: readonly string[], request: ProbeRequest):
 
 /** Describes the columns of each file, and warns of partition columns that cannot be added. */
 function describeParts(
-  { texts, notify }: Session,
-  probes: readonly Probe[],
-  columns: readonly string[],
+  { notify }: Pick<Session, 'notify'>,
+  files: readonly InspectedPart[],
   request: ProbeRequest,
 ): readonly PartColumns[] {
   const unread = new Set<string>();
-  const parts = probes.map((probe) => {
+  const columns = findPartitionColumns(files);
+  const parts = files.map(({ inspection: { probe, omitsMissing = false } }) => {
     const headings = listHeadings(probe);
     const present = new Set(headings.map(foldName));
     const partitions = new Map<string, string>();
@@ -51,59 +55,109 @@ function describeParts(
       if (headings.length > 0 && isRead(key, columns, request)) partitions.set(key, value);
       else if (columns.includes(key)) unread.add(`"${key}"`);
     }
-    return { headings, partitions, omitsMissing: texts.of(probe.path).was.has('JSON') };
+    return { headings, partitions, omitsMissing };
   });
   if (unread.size > 0 && request.purpose !== 'ratings' && request.columns === undefined) {
     const what = `ignoring partition columns in the paths: ${formatTruncatedList([...unread])}`;
     const rule = 'they are only added to sample tables with a header';
-    notify({ text: `${probes[0]!.path}: ${what}; ${rule}`, doubt: true });
+    notify({ text: `${files[0]!.path}: ${what}; ${rule}`, doubt: true });
   }
   return parts;
 }
 
+/** Warns once of each set of columns that some files lack. */
 function warnOfAbsentColumns(
-  { notify }: Session,
-  path: string,
-  { partitions }: PartColumns,
-  sources: readonly ColumnSource[],
+  { notify }: Pick<Session, 'notify'>,
+  files: readonly (PartColumns & {
+    readonly path: string;
+    readonly sources: readonly ColumnSource[];
+  })[],
 ): void {
-  const absent = sources.filter(({ name, from }) => from === '' && !partitions.has(name));
-  if (absent.length === 0) return;
-  const list = formatTruncatedList(absent.map(({ name }) => `"${name}"`));
-  notify({ text: `${path}: no record has ${list}; treating these values as missing`, doubt: true });
+  const groups = new Map<string, { readonly path: string; readonly others: number }>();
+  for (const { path, partitions, sources } of files) {
+    const absent = sources.filter(({ name, from }) => from === '' && !partitions.has(name));
+    if (absent.length === 0) continue;
+    const list = formatTruncatedList(absent.map(({ name }) => `"${name}"`));
+    const group = groups.get(list);
+    groups.set(list, group ? { ...group, others: group.others + 1 } : { path, others: 0 });
+  }
+  for (const [list, { path, others }] of groups) {
+    const where = others === 0 ? path : `${path} and ${others} more`;
+    notify({
+      text: `${where}: no record has ${list}; treating these values as missing`,
+      doubt: true,
+    });
+  }
 }
 
-/** Rewrites the files that need it, and returns the inspections of all. */
-export async function alignParts(
+/** The shape that a text file would have with the columns `sources`. */
+function arrangeShape(shape: CsvShape, sources: readonly ColumnSource[]): CsvShape {
+  const headings = sources.map(({ name }) => name);
+  const origins = sources.map(({ from }) => (typeof from === 'string' ? from.normalize() : from));
+  const positions = new Map(origins.map((from, field) => [from, field]));
+  const move = (field: number) => positions.get(field)!;
+  // 0 is a plain number, about which the scan has nothing to report.
+  const row = origins.map((from) => (typeof from === 'string' ? from : '0'));
+  const delimiter = String.fromCharCode(shape.delimiter);
+  const constants = scanFirstRows({ rows: [row], columns: row.length, delimiter });
+  const { texts, rising = [], measured = [], narrow = [] } = shape;
+  return {
+    ...constants,
+    ...shape,
+    fields: sources.length,
+    names: deduplicateNames(headings),
+    headings,
+    stored: { headings: shape.headings, origins },
+    texts: [...texts.map(move), ...constants.texts],
+    rising: rising.map(move),
+    measured: measured.map(move),
+    narrow: [
+      ...narrow.map((range) => ({ ...range, field: move(range.field) })),
+      ...(constants.narrow ?? []),
+    ],
+  };
+}
+
+async function alignPart(
   session: Session,
-  files: readonly PartFile[],
-  inspections: readonly FileInspection[],
+  { inspection, sources }: InspectedPart & { readonly sources: readonly ColumnSource[] },
   request: ProbeRequest,
-): Promise<readonly FileInspection[]> {
-  const probes = inspections.map(({ probe }) => probe);
-  const parts = describeParts(session, probes, findPartitionColumns(files), request);
+): Promise<FileInspection> {
+  const { probe, table } = inspection;
+  const { path, typed, shape } = probe;
+  if (typed !== undefined) {
+    const arranged = await probeTypedFile(session, path, request, {
+      format: typed.format,
+      sources,
+    });
+    return { ...inspection, probe: arranged! };
+  }
+  if (shape?.kind === 'csv')
+    return { ...inspection, probe: { ...probe, shape: arrangeShape(shape, sources) } };
+  await convertFile(session, path, { wrapping: 'columns', part: { probe, sources } });
+  // A converted table knows of its header already, and would warn that the option has no effect.
+  return detectFormat(session, path, table ? request : { ...request, header: true });
+}
+
+/** For each file that needs other columns, by path: the function with which its owner probes it again. */
+export function planAlignment(
+  reporter: Pick<Session, 'notify'>,
+  files: readonly InspectedPart[],
+  request: ProbeRequest,
+): ReadonlyMap<string, (session: Session) => Promise<FileInspection>> {
+  if (files.length === 1 && parsePartitions(files[0]!.path).size === 0) return new Map();
+  const parts = describeParts(reporter, files, request);
   const isSamples = request.purpose === 'samples';
   // Files of ratings are read by their own names, in any order.
   const lists =
     isSamples && parts.every(({ headings }) => headings.length > 0)
-      ? matchParts(parts)
+      ? matchParts(parts, arePartsOfTable(files))
       : parts.map((part) => listSources(part, isSamples));
-  const align = async (i: number) => {
-    const [probe, sources] = [probes[i]!, lists[i]!];
-    if (sources.every(({ from }, at) => from === at)) return inspections[i]!;
-    warnOfAbsentColumns(session, probe.path, parts[i]!, sources);
-    if (probe.typed !== undefined) {
-      const { format } = probe.typed;
-      const typed = await probeTypedFile(session, probe.path, request, { format, sources });
-      return { ...inspections[i]!, probe: typed! };
-    }
-    await convertFile(session, probe.path, { wrapping: 'columns', part: { probe, sources } });
-    // A converted table knows of its header already, and would warn that the option has no effect.
-    const isConverted = session.texts.of(probe.path).table !== undefined;
-    return detectFormat(session, probe.path, isConverted ? request : { ...request, header: true });
-  };
-  // A file that is named twice is rewritten once.
-  const indices = new Map(probes.map(({ path }, i) => [path, i]));
-  const aligned = new Map([...indices].map(([path, i]) => [path, align(i)]));
-  return awaitAllSettled(probes.map(({ path }) => aligned.get(path)!));
+  const changed = files
+    .map((file, i) => ({ ...file, ...parts[i]!, sources: lists[i]! }))
+    .filter(({ sources }) => sources.some(({ from }, at) => from !== at));
+  warnOfAbsentColumns(reporter, changed);
+  return new Map(
+    changed.map((file) => [file.path, (session) => alignPart(session, file, request)]),
+  );
 }

@@ -2,10 +2,11 @@
 // is first rewritten to a local temporary file, one layer at a time. The calling thread only waits.
 import { stat } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
 import type { TypedSource } from '../columns/source.ts';
 import type { ColumnTable } from '../columns/store.ts';
 import type { Session } from '../load/session.ts';
-import type { CsvShape, Probe, FileFormatOptions } from '../probe/shapes.ts';
+import { hasNoRows, type CsvShape, type Probe, type FileFormatOptions } from '../probe/shapes.ts';
 import type { ProbeTask, Wrapped, Wrapping, ConversionResult } from '../tasks.ts';
 import { loadTextFlags, textFlag, resetTextFlags } from './text-flags.ts';
 import { isFolder } from './paths.ts';
@@ -19,15 +20,20 @@ export type ProbeRequest = Omit<ProbeTask, 'kind' | 'path' | 'place' | 'text' | 
 /** The result of probing a file. */
 export type FileInspection = {
   readonly probe: Probe;
-  /** Bytes of the named file; undefined if it has no size. */
-  readonly size: number | undefined;
   /** Path of the rewritten text, if the named file is not read directly. */
   readonly place?: string;
   /** Set if compression is the only layer, so that any host can unpack the file itself. */
   readonly packing?: Wrapping;
   /** The `textFlag` bits known for the text (text-flags.ts). */
   readonly known: number;
+  /** See `TextState`. */
+  readonly table?: FileFormatOptions | undefined;
+  /** See `PartColumns`. */
+  readonly omitsMissing?: boolean;
 };
+
+/** The columns of a table's first file with rows. */
+type FirstColumns = Promise<readonly string[] | undefined>;
 
 /** Maximum layers to unwrap. Real data has at most three, such as a workbook inside two nested archives. */
 const LAYERS_MAX = 5;
@@ -195,22 +201,22 @@ export async function inspectBatches(
     path,
     table,
   });
-  return { probe: probe!, size: undefined, known: 0 };
+  return { probe: probe!, known: 0 };
 }
 
-/** Probes a file, unwrapping it as often as needed. `first`: the table's first file, whose reading of lists it follows. */
+/** Probes a file, unwrapping it as often as needed. It reads lists as the file with the `firstColumns` does. */
 export async function detectFormat(
   session: Session,
   path: string,
   request: ProbeRequest,
-  first?: Promise<FileInspection>,
+  firstColumns?: FirstColumns,
 ): Promise<FileInspection> {
   const { files, texts, opening, given } = session;
   const { arrays, purpose } = request;
   const keepsWrappers = areWrappersKept(session, request);
   const text = texts.of(path);
   await convertTextFolder(session, path, request);
-  const size = await resolveFileSize(session, path);
+  await receivePipe(session, path);
   if (text.anomalies !== 0 && text.last !== undefined) {
     const { shape } = text.last;
     const broken = (text.anomalies & textFlag.oddQuotes) !== 0 && shape?.kind === 'csv';
@@ -236,7 +242,7 @@ export async function detectFormat(
     const mayHaveLists =
       purpose === 'samples' && result.kind !== 'probe' && /^(json|parquet)$/.test(result.wrapping);
     const knownColumns = mayHaveLists
-      ? (request.names ?? (session.keepsPositions ? [] : listColumns((await first)?.probe)))
+      ? (request.names ?? (session.keepsPositions ? [] : await firstColumns))
       : undefined;
     const found =
       result.kind === 'probe'
@@ -254,15 +260,16 @@ export async function detectFormat(
       continue;
     }
     text.last = found;
-    warnOfUnusedFormat(session, found, request);
+    if (!hasNoRows(found)) warnOfUnusedFormat(session, found, request);
     const isTexts = labelledTexts.some((was) => text.was.has(was));
     const probe = { ...found, ...(isTexts && { isTexts }) };
     const packing = compressions.find((name) => [...text.was].join() === name);
     const isRewritten = localPath !== files.originalPath(path);
     return {
       probe,
-      size,
       known,
+      table: text.table,
+      omitsMissing: text.was.has('JSON'),
       ...(isRewritten && { place: localPath }),
       ...(packing && { packing }),
     };
@@ -273,19 +280,15 @@ export async function detectFormat(
   );
 }
 
-/** Size of the file in bytes, or undefined if it has none. A pipe is first copied to a temporary file. */
-export async function resolveFileSize({ files, control, notify, given }: Session, path: string) {
-  const text = given.get(path);
-  if (text !== undefined) return text.byteLength;
+/** If `path` is a pipe, copies it to a temporary file, which is read in its place. */
+export async function receivePipe({ files, control, notify, given }: Session, path: string) {
   const originalPath = files.originalPath(path);
+  if (given.has(path) || files.resolvePath(path) !== originalPath) return;
   const stats = await stat(originalPath).catch(() => undefined);
-  if (stats?.isFile() === true) return stats.size;
-  if (files.resolvePath(path) === originalPath && isPipe(path, stats)) {
-    const to = await files.scratch.create();
-    await copyPipe(path, { to, control, notify });
-    files.alias(path, to.place);
-  }
-  return undefined;
+  if (stats?.isFile() === true || !isPipe(path, stats)) return;
+  const to = await files.scratch.create();
+  await copyPipe(path, { to, control, notify });
+  files.alias(path, to.place);
 }
 
 /**
@@ -301,7 +304,7 @@ function findLabelField({ headings, fields, rising = [] }: CsvShape, data: CsvSh
 const JOINED = 'two tables';
 
 /** Joins a table with the labels of its rows, which are in a file of their own: X.csv and y.csv. */
-async function joinLabelFile(
+export async function joinLabelFile(
   session: Session,
   inspections: readonly FileInspection[],
   request: ProbeRequest,
@@ -324,7 +327,8 @@ async function joinLabelFile(
   if (typed !== undefined) {
     const wrapping = typed.typed!.format as Wrapping;
     await convertFile(session, typed.path, { wrapping, arrays: request.arrays });
-    return detectFormats(session, [path, labels!.path], request);
+    const converted = await startDetection(session, [path, labels!.path], request).inspections;
+    return joinLabelFile(session, converted, request);
   }
   const localPath = await files.fetchFile(labels!.path);
   await convertFile(session, path, {
@@ -334,15 +338,29 @@ async function joinLabelFile(
   return [await detectFormat(session, path, request)];
 }
 
-/** Examines all files. @throws the error of the first file that has no format */
-export async function detectFormats(
+/**
+ * Starts to examine distinct files, a few at a time. `earlier`: from files before them. `inspections` rejects with the
+ * error of the first file that has no format.
+ */
+export function startDetection(
   session: Session,
   paths: readonly string[],
   request: ProbeRequest,
-): Promise<readonly FileInspection[]> {
-  const inspections = new Map<string, Promise<FileInspection>>();
-  for (const path of new Set(paths))
-    inspections.set(path, detectFormat(session, path, request, inspections.get(paths[0]!)));
-  const results = await awaitAllSettled(paths.map((path) => inspections.get(path)!));
-  return request.purpose === 'samples' ? joinLabelFile(session, results, request) : results;
+  earlier?: FirstColumns,
+) {
+  const concurrency = session.pool.threads + limits.remoteConnections;
+  const all: Promise<FileInspection>[] = [];
+  let firstColumns: FirstColumns = Promise.resolve(earlier).catch(() => undefined);
+  for (const path of paths) {
+    const before = firstColumns;
+    const turn = Promise.resolve(all[all.length - concurrency]);
+    const inspection = turn.then(() => detectFormat(session, path, request, before));
+    const own = inspection.then(
+      ({ probe }) => (hasNoRows(probe) ? undefined : listColumns(probe)),
+      () => undefined,
+    );
+    firstColumns = before.then((columns) => columns ?? own);
+    all.push(inspection);
+  }
+  return { inspections: awaitAllSettled(all), firstColumns };
 }

@@ -28,9 +28,12 @@ export function listSources(
 
 /**
  * The columns of each file, in the order of the first file that has the most. Files that cannot be matched keep their
- * own order: they have other columns, or several of one name.
+ * own order: they have other columns, or several of one name. `mayGrow`: the table may have gained columns over time.
  */
-export function matchParts(parts: readonly PartColumns[]): readonly (readonly ColumnSource[])[] {
+export function matchParts(
+  parts: readonly PartColumns[],
+  mayGrow: boolean,
+): readonly (readonly ColumnSource[])[] {
   const lists = parts.map((part) => listSources(part, true));
   const indexes = lists.map((list) => new Map(list.map((one) => [foldName(one.name), one])));
   if (indexes.some(({ size }, i) => size < lists[i]!.length)) return lists;
@@ -38,11 +41,18 @@ export function matchParts(parts: readonly PartColumns[]): readonly (readonly Co
   const others = new Map(
     indexes.flatMap((index) => [...index].filter(([key]) => !widest.has(key))),
   );
-  const columns = insertBeforeLast([...widest], [...others]);
+  const all = insertBeforeLast([...widest], [...others]);
   const areMatched = indexes.every(({ size }, i) =>
-    parts[i]!.omitsMissing ? 2 * size > columns.length : size === columns.length,
+    parts[i]!.omitsMissing ? 2 * size > all.length : size === all.length,
   );
-  if (!areMatched) return lists;
+  const narrowest = indexes.reduce((a, b) => (b.size < a.size ? b : a));
+  // A single column is more likely a file of labels.
+  const hasGrown = mayGrow && others.size === 0 && narrowest.size > 1;
+  if (!areMatched && !hasGrown) return lists;
+  // A column that was appended later must not become the default label.
+  const gained = all.filter(([key]) => !narrowest.has(key));
+  const columns =
+    areMatched || gained.at(-1) !== all.at(-1) ? all : insertBeforeLast([...narrowest], gained);
   return indexes.map((index) =>
     columns.map(([key, { name }]) => index.get(key) ?? { name, from: '' }),
   );

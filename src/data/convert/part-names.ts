@@ -5,7 +5,8 @@
 // Any other folder, such as one with train.csv and test.csv, is not a table. The same rules hold for local folders
 // (part-files.ts) and for prefixes in a bucket (remote/parts.ts).
 import { basename } from 'node:path';
-import { isPartitionFolder } from './hive-partitions.ts';
+import type { PartFile } from '../../base/files/address.ts';
+import { findPartitionColumns, isPartitionFolder } from './hive-partitions.ts';
 import { compareText, type NamedFile } from './paths.ts';
 
 /** `name`: the path below the folder, with forward slashes. */
@@ -58,8 +59,20 @@ const listStems = (files: readonly Named[]) => [
   ...new Set(files.map((file) => stripCompression(file).replace(SERIAL, '/'))),
 ];
 
-/** True if the file names differ only in a serial number, or not at all. */
-export const haveOneStem = (files: readonly Named[]): boolean => listStems(files).length === 1;
+const haveSerials = (files: readonly Named[]) =>
+  listStems(files).every((stem) => stem.includes('/'));
+
+/** True if the file names follow one pattern. Those of Trino and Athena have random letters, and no extension. */
+const areNamedAlike = (files: readonly Named[]): boolean =>
+  listStems(files).length === 1 ||
+  files.every(({ name }) => basename(name).startsWith('part-')) ||
+  (haveSerials(files) && files.every(lacksExtension));
+
+/** True if the files were found in a folder or by a wildcard, or are named like such files. */
+export const arePartsOfTable = (files: readonly PartFile[]): boolean =>
+  files.every(({ inner }) => inner !== undefined) ||
+  findPartitionColumns(files).length > 0 ||
+  areNamedAlike(files.map(({ path }) => ({ name: path })));
 
 type Evidence = {
   /** Each file could be a document, so numbered names alone do not make a table. */
@@ -87,9 +100,5 @@ export function isTableFolder(
   if (mayBeDocuments && !files.every((file) => isBare(file) || TYPED_EXTENSION.test(file.name)))
     return false;
   if (folders.some((path) => isPartitionFolder(basename(path)))) return true;
-  if (files.every(({ name }) => basename(name).startsWith('part-'))) return true;
-  const haveSerials = listStems(files).every((stem) => stem.includes('/'));
-  if (haveOneStem(files)) return haveSerials || folders.length > 0 || isPartFolder(root);
-  // Trino and Athena put random letters in their names.
-  return haveSerials && files.every(lacksExtension);
+  return areNamedAlike(files) && (haveSerials(files) || folders.length > 0 || isPartFolder(root));
 }

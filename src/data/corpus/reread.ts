@@ -4,12 +4,16 @@ import { readFileChunks } from '../parse/stream.ts';
 import type { Probe } from '../probe/shapes.ts';
 import { CONTROL_BYTES } from '../tasks.ts';
 
-async function* rereadChunks(session: Session, path: string): AsyncGenerator<Uint8Array> {
+async function* rereadChunks(
+  session: Session,
+  path: string,
+  bytesMax?: number,
+): AsyncGenerator<Uint8Array> {
   const inMemory = session.given.get(path);
   // A separate control block, so that re-read bytes do not count as load progress.
   const control = new SharedArrayBuffer(CONTROL_BYTES);
   if (inMemory !== undefined) yield Buffer.from(new Uint8Array(inMemory));
-  else yield* readFileChunks({ path: await session.files.fetchFile(path), control });
+  else yield* readFileChunks({ path: await session.files.fetchFile(path, bytesMax), control });
 }
 
 export type TextFile = Pick<Probe, 'path' | 'typed'>;
@@ -24,7 +28,7 @@ export async function rereadStart(
     const source = { path, place: session.files.resolvePath(path), text: session.given.get(path) };
     return session.ask({ kind: 'excerpt', ...source, table: typed, bytes });
   }
-  for await (const chunk of rereadChunks(session, path)) return chunk.subarray(0, bytes);
+  for await (const chunk of rereadChunks(session, path, bytes)) return chunk.subarray(0, bytes);
   return new Uint8Array(0);
 }
 

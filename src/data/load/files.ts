@@ -11,14 +11,7 @@ import {
   type Violation,
   type ErrorContext,
 } from '../parse/codes.ts';
-import {
-  detectFormats,
-  convertFile,
-  inspectBatches,
-  type ProbeRequest,
-} from '../convert/detect-format.ts';
-import { parsePartitions } from '../convert/hive-partitions.ts';
-import { expandParts } from '../convert/part-files.ts';
+import { detectFormat, inspectBatches, type ProbeRequest } from '../convert/detect-format.ts';
 import { describeDetection } from '../probe/head.ts';
 import {
   splitLabelTexts,
@@ -30,10 +23,8 @@ import {
 } from '../tasks.ts';
 import type { Format, Probe, Probes } from '../probe/shapes.ts';
 import type { ParseRules } from '../parse/rules.ts';
-import { statFileSize } from './file-resolver.ts';
 import type { Session } from './session.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
-import { resetTextFlags } from '../convert/text-flags.ts';
 import { runSharded, isFailedParse } from './shared-tasks.ts';
 
 /** A file, the rules for its lines, and the destination of its values. */
@@ -77,62 +68,13 @@ export type ParsedFiles = {
 /** Labels to process before yielding to the event loop: about 2 ms of work. */
 const LABELS_PER_YIELD = 10_000;
 
-/** Probes the files, and gives them the same columns. A folder that holds a table stands for its parts. */
-async function inspectParts(session: Session, named: readonly string[], request: ProbeRequest) {
-  const table = session.tables.get(named[0]!);
-  if (table !== undefined) return [await inspectBatches(session, named[0]!, table, request)];
-  const { given, files, notify } = session;
-  const parts = named.some((path) => given.has(path))
-    ? named.map((path) => ({ path }))
-    : await expandParts(named, { remote: files.remote, notify });
-  const paths = parts.map(({ path }) => path);
-  const inspections = await detectFormats(session, paths, request);
-  if (paths.length === 1 && parsePartitions(paths[0]!).size === 0) return inspections;
-  const { alignParts } = await import('../convert/align-parts.ts');
-  return alignParts(session, parts, inspections, request);
-}
-
-/**
- * Probes all files, on rank 0. Other hosts fetch a file from rank 0 if they lack it, or if rank 0 had to rewrite it. A
- * compressed file is unpacked by each host that has it.
- */
-async function probeOnAllHosts(
-  session: Session,
-  named: readonly string[],
-  request: ProbeRequest,
-): Promise<readonly Probe[]> {
-  const { world, comm, files, texts } = session;
-  const inspections = world.rank > 0 ? [] : await inspectParts(session, named, request);
-  if (world.size === 1) return inspections.map(({ probe }) => probe);
-  const statSizes = (paths: readonly string[]) =>
-    Promise.all(paths.map((path) => statFileSize(files.originalPath(path))));
-  const found = inspections.map(({ probe }) => probe.path);
-  const parts = found.some((path, i) => path !== named[i]) ? found : null;
-  const first = await comm.allGather({ sizes: await statSizes(named), looks: inspections, parts });
-  const { looks: agreed, parts: listed } = first[0]!;
-  // The other hosts learn the parts of a folder only now.
-  const paths = listed ?? named;
-  const all = listed ? await comm.allGather({ sizes: await statSizes(listed) }) : first;
-  const { sizes } = all[world.rank]!;
-  for (const [i, { probe, size, place: localPath, packing, known }] of agreed.entries()) {
-    const { path, bytes } = probe;
-    for (const [rank, host] of all.entries()) {
-      const other = host.sizes[i];
-      if (typeof other !== 'number' || size === undefined || other === size) continue;
-      const rule = `${path}: the file must be identical on all hosts, or exist only on rank 0`;
-      const actual = `it has ${size} bytes on rank 0 and ${other} on rank ${rank}`;
-      throw new SystemError('ERR_DATA', `${rule}; ${actual}`);
-    }
-    if (world.rank === 0) continue;
-    const isLocal = sizes[i] !== 'none' && (localPath === undefined || packing !== undefined);
-    if (!isLocal) await files.mirror(path, bytes, localPath ?? path);
-    else if (texts.of(path).was.size === 0) {
-      files.alias(path, files.originalPath(paths[i] ?? path));
-      if (packing !== undefined) await convertFile(session, path, { wrapping: packing });
-    }
-    resetTextFlags(texts.of(path), known);
-  }
-  return agreed.map(({ probe }) => probe);
+/** Probes files or a program's data. */
+async function inspectInputs(session: Session, paths: readonly string[], request: ProbeRequest) {
+  const table = session.tables.get(paths[0]!);
+  if (table !== undefined) return [await inspectBatches(session, paths[0]!, table, request)];
+  if (session.world.size === 1 && paths.length === 1 && session.given.has(paths[0]!))
+    return [await detectFormat(session, paths[0]!, request)];
+  return (await import('./probe-parts.ts')).probeParts(session, paths, request);
 }
 
 /** Examines all files; they must have one format. @throws ERR_DATA for the first that is wrong. */
@@ -142,7 +84,8 @@ export async function probeFiles(
   request: ProbeRequest,
 ): Promise<Probes> {
   if (paths.length === 0) throw new SystemError('ERR_CONFIG', 'no data file was given');
-  const [first, ...others] = await probeOnAllHosts(session, paths, request);
+  const inspections = await inspectInputs(session, paths, request);
+  const [first, ...others] = inspections.map(({ probe }) => probe);
   assert(first !== undefined, 'every path has a probe');
   for (const other of others) {
     if (other.format === first.format) continue;
@@ -204,7 +147,8 @@ export function createParseTasks(session: Session, plan: FilePlan): ParseTask[] 
 
 function collectErrorContext({ probe: { format, shape }, wording }: FilePlan): ErrorContext {
   if (shape?.kind === 'ratings') return { format: 'ratings', fields: shape.fields };
-  return { format, ...shape, ...wording };
+  const stored = shape?.kind === 'csv' && shape.stored;
+  return { format, ...shape, ...(stored && { fields: stored.headings.length }), ...wording };
 }
 
 /** Turns a violation into an error. `lines`: the number of data lines before the task that found it. */

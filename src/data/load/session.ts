@@ -22,7 +22,7 @@ import {
   type TextStates,
 } from '../convert/text-flags.ts';
 import type { RemoteFiles } from '../../base/files/address.ts';
-import { createFileResolver, type FileResolver } from './file-resolver.ts';
+import { createFileResolver, planReadAhead, type FileResolver } from './file-resolver.ts';
 import {
   CONTROL_BYTES,
   controlCell,
@@ -167,25 +167,26 @@ function createTaskRunner(
 ): Pick<Session, TaskMethod> {
   const { pool, files, control, spill } = load;
   /** Fetches the bytes that a task reads, then runs it on a thread. */
-  const run = async <T extends LoaderTask>(task: T): Promise<TaskResult<T> | TaskFailure> => {
-    try {
-      await files.prefetch(task);
-    } catch (error) {
-      return { kind: 'failure', ...toFault(error, 'ERR_DATA') };
-    }
-    const result = await pool.run(task);
+  const run = async <T extends LoaderTask>(
+    task: T,
+    until: number,
+  ): Promise<TaskResult<T> | TaskFailure> => {
+    const result = await files
+      .runFetched(task, (fetched) => pool.run(fetched), until)
+      .catch((error: unknown): TaskFailure => ({ kind: 'failure', ...toFault(error, 'ERR_DATA') }));
     const violation = (result as Partial<ParseResult> | null)?.violation;
     if ('source' in task && violation !== undefined) flagLikelyAnomaly(task.source, violation);
     return result;
   };
   const askAll: Session['askAll'] = async (tasks, failed) => {
     const results: (TaskResult<(typeof tasks)[number]> | TaskFailure)[] = [];
+    const readAhead = planReadAhead(tasks);
     let next = 0;
     let end = tasks.length;
     const runner = async () => {
       while (next < end && !signal?.aborted) {
         const at = next++;
-        const result = await run(tasks[at]!);
+        const result = await run(tasks[at]!, readAhead[at]!);
         results[at] = result;
         if (isFailure(result) || failed(result)) end = Math.min(end, at + 1);
       }

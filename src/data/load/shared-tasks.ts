@@ -11,13 +11,20 @@ type TaskOutcome = ParseResult | TaskFailure;
 export const isFailedParse = (outcome: TaskOutcome): boolean =>
   outcome.kind === 'failure' || outcome.violation !== undefined;
 
-/** Assigns each task to a host, so that a host's share of the bytes matches its share of the partitions. */
-function assignHosts({ world, partitions }: Session, weights: readonly number[]): number[] {
+/**
+ * Assigns each task or file to the host of its middle byte, so that a host's share of the bytes matches its share of the
+ * partitions. `weightMax`: take the middle of at most this many leading bytes.
+ */
+export function assignHosts(
+  { world, partitions }: Session,
+  weights: readonly number[],
+  weightMax = Infinity,
+): number[] {
   const ends = world.threads.map((_, rank) => hostPartitionRange(world, partitions, rank).last);
   const total = sumBy(weights);
   let before = 0;
   return weights.map((weight) => {
-    const middle = ((before + weight / 2) / total) * partitions;
+    const middle = ((before + Math.min(weight, weightMax) / 2) / total) * partitions;
     before += weight;
     const rank = ends.findIndex((end) => middle < end);
     return rank < 0 ? world.size - 1 : rank;
@@ -34,15 +41,22 @@ function omitDistinctTexts(outcome: TaskOutcome): TaskOutcome {
   return { ...outcome, pieces };
 }
 
+const weighTask = ({ source: { endsAt, chunkBytes, typed }, chunk }: ParseTask) =>
+  typed ? chunkBytes : Math.min(endsAt - chunk * chunkBytes, chunkBytes);
+
+/** The tasks that `runSharded` would run on this host. */
+export function selectOwnTasks(session: Session, tasks: readonly ParseTask[]): ParseTask[] {
+  const owners = assignHosts(session, tasks.map(weighTask));
+  return tasks.filter((_, i) => session.whole || owners[i] === session.world.rank);
+}
+
 /**
  * Runs `tasks` on all hosts; hosts that hold all rows run all tasks. Returns the results up to the first failure or
  * violation, and for each task whether this host ran it and holds its blocks.
  */
 export async function runSharded(session: Session, tasks: readonly ParseTask[]) {
   const { world, whole, comm } = session;
-  const weights = tasks.map(({ source: { endsAt, chunkBytes, typed }, chunk }) =>
-    typed ? chunkBytes : Math.min(endsAt - chunk * chunkBytes, chunkBytes),
-  );
+  const weights = tasks.map(weighTask);
   const owners = assignHosts(session, weights);
   const isLocal = owners.map((rank) => whole || rank === world.rank);
   const localTasks = findIndices(isLocal, Boolean);

@@ -5,6 +5,7 @@ import { countTextBytes, type Probe } from '../probe/shapes.ts';
 import { createParseTasks, type FilePlan } from './files.ts';
 import type { SpillFile } from '../../engine/dataset/spill/locations.ts';
 import type { Session } from './session.ts';
+import { selectOwnTasks } from './shared-tasks.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 
@@ -88,8 +89,11 @@ export async function applySpillPolicy(
   if (!maySpill(probes, spillPolicy)) return session;
   const tasks = plans.flatMap((plan) => createParseTasks(session, { ...plan, measured: true }));
   if (tasks.length === 0) return session;
-  const count = Math.min(tasks.length, sampledChunks);
-  const sampledTasks = upTo(count).map((i) => tasks[Math.floor((i * tasks.length) / count)]!);
+  // A host samples the chunks that it has to fetch anyway.
+  const own = session.world.size > 1 ? selectOwnTasks(session, tasks) : [];
+  const pool = own.length > 0 ? own : tasks;
+  const count = Math.min(pool.length, sampledChunks);
+  const sampledTasks = upTo(count).map((i) => pool[Math.floor((i * pool.length) / count)]!);
   const shortened = sampledTasks.map(shortenTask);
   const factor = sumBy(tasks, measureTask) / sumBy(shortened, measureTask);
   const sample = extrapolate(await session.askEach(shortened), factor);

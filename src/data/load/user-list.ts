@@ -1,6 +1,6 @@
 // Reads the file of `recommend --users`: one id a line, or a table whose header names a user column.
 import { SystemError } from '../../base/errors.ts';
-import { resolveFileSize } from '../convert/detect-format.ts';
+import { receivePipe } from '../convert/detect-format.ts';
 import { readDocument } from '../convert/document.ts';
 import { splitCells } from '../probe/cells.ts';
 import { findRoleCandidates } from '../probe/roles.ts';
@@ -32,7 +32,7 @@ export async function readUserList(
   }: { readonly isUser: (id: string) => Promise<boolean>; readonly signal: AbortSignal },
 ): Promise<readonly string[]> {
   const { text } = await withSession(host, { signal }, async (session) => {
-    await resolveFileSize(session, path); // receives a pipe
+    await receivePipe(session, path);
     return readDocument(path, await session.files.fetchFile(path), undefined);
   });
   const lines = text.split(/[\r\n]+/).filter((line) => line.trim() !== '');

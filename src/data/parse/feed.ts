@@ -2,15 +2,16 @@
 // makes them from lines of text, and stage.ts from the batches of a typed table.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { sumBy } from '../../base/lists.ts';
 import { runKernel, type LineBatch } from './kernel.ts';
-import { fieldNeed } from './needs.ts';
+import { CELL_BYTES, COLUMN_BYTES, countRoomBytes, fieldNeed } from './needs.ts';
+import { arrangeColumns, blankRepeatedHeaders, listStoredNeeds } from './part-fields.ts';
+import { createCellSegmenter } from './segment-words.ts';
 import type { ColumnRules } from './rules.ts';
 import { createOutputAllocator, type LoaderThread } from './thread.ts';
 
 /** These numbers must match assembly/parse/columns.ts and split.ts. */
-export const COLUMN_BYTES = 32;
 export const valueType = { numbers: 1, dates: 2, instants: 3 } as const;
-const CELL_BYTES = 17;
 const SLOTS_BYTES = 16_384 * 4;
 /** For the fixed buffers of a pass, and for alignment. */
 const SPARE_BYTES = 4 * 2 ** 20;
@@ -56,9 +57,19 @@ export const hasWords = ({ needs }: ColumnRules): boolean =>
 /** Splits lines into columns, in as many batches as the scratch requires. */
 export function feedLines(all: LineBatch, rules: ColumnRules, pass: TablePass): void {
   const { thread, end, done } = all;
-  const { fields } = rules;
+  const { stored } = rules;
+  if (stored) blankRepeatedHeaders(all, stored, rules.delimiter);
+  const needs = stored ? listStoredNeeds(rules.needs, stored) : rules.needs;
+  const fields = needs.length;
+  const origins = stored?.origins.map((from, field) =>
+    typeof from === 'string' ? createCellSegmenter(all, field)(from) : from,
+  );
+  // The words of a constant count in every row.
+  const constants = hasWords(rules) ? origins?.filter((from) => typeof from === 'string') : [];
+  const rowWordBytes = sumBy(constants ?? [], (text) => Buffer.byteLength(text) + 1);
+  const rowBytes = pass.rowBytes + rowWordBytes * pass.wordFactor;
   const wordBytes = hasWords(rules) ? Math.min(end - all.begin, 2 * limits.chunkBytes) : 0;
-  const fitting = countFittingRows(thread, rules, pass, wordBytes);
+  const fitting = countFittingRows(thread, rules, { ...pass, rowBytes }, wordBytes);
   let remaining = thread.kernels.text_lines(all.begin, end);
   for (let { begin } = all; begin < end && done.violation === undefined;) {
     const lines = { ...all, begin };
@@ -69,13 +80,17 @@ export function feedLines(all: LineBatch, rules: ColumnRules, pass: TablePass): 
       columns: allocate(fields * COLUMN_BYTES),
       lines: allocate(rowsMax * 4),
       slots: allocate(SLOTS_BYTES),
-      room: allocate(fields * (rowsMax * CELL_BYTES + 7)),
+      room: allocate(fields * countRoomBytes(rowsMax)),
     };
-    thread.arena.u8.set(rules.needs, buffers.needs);
-    const state = runKernel(lines, 'table_split', { ...rules, ...buffers, rowsMax });
+    thread.arena.u8.set(needs, buffers.needs);
+    const state = runKernel(lines, 'table_split', { ...rules, ...buffers, fields, rowsMax });
     if (state === undefined) return;
     const { rows } = state;
-    if (rows > 0) pass.run({ ...lines, ...buffers, rows, wordBytes, allocate });
+    if (rows > 0) {
+      const batch = { ...lines, ...buffers, rows, allocate };
+      const columns = origins ? arrangeColumns(batch, rules.needs, origins) : buffers.columns;
+      pass.run({ ...batch, columns, wordBytes: wordBytes + rows * rowWordBytes });
+    }
     done.lines += state.lines;
     remaining -= state.lines;
     begin = state.at;

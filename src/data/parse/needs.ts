@@ -9,3 +9,10 @@ export const fieldNeed = {
   /** The cells are split into words. */
   words: 16,
 } as const;
+
+/** These sizes must match assembly/parse/columns.ts and split.ts. */
+export const COLUMN_BYTES = 32;
+export const CELL_BYTES = 17;
+
+/** The scratch that `table_split` needs for one field. */
+export const countRoomBytes = (rows: number): number => rows * CELL_BYTES + 7;

@@ -10,7 +10,8 @@ import {
 import type { ChunkProfile, ParsedBlock } from '../tasks.ts';
 import { DAY_MS } from '../../base/format-day.ts';
 import { formatDateCell } from '../convert/tables/cells.ts';
-import { COLUMN_BYTES, valueType, type StagedBatch, type TablePass } from './feed.ts';
+import { valueType, type StagedBatch, type TablePass } from './feed.ts';
+import { COLUMN_BYTES } from './needs.ts';
 import { emptyParsedBlock, readScratchText } from './kernel.ts';
 import type { ProfileRules } from './rules.ts';
 import { callParseKernel, type LoaderThread } from './thread.ts';

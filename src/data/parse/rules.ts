@@ -99,7 +99,10 @@ export type TextFields = {
   /** Flags that make invalid dates or labels count as missing: see assembly/parse/text.ts. */
   readonly lenient: number;
 };
-export type LineFormat = Pick<CsvShape, 'delimiter' | 'comment' | 'fields' | 'weightField'>;
+export type LineFormat = Pick<
+  CsvShape,
+  'delimiter' | 'comment' | 'fields' | 'weightField' | 'stored'
+>;
 
 /** What all passes over the typed columns of a table share. */
 export type ColumnRules = LineFormat & {

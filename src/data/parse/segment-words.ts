@@ -156,7 +156,11 @@ export function segmentLines(lines: LineBatch): LineBatch {
     const joined = phrases === undefined ? original : joinPhrases(original, phrases);
     return hasRuns ? segmentTextCached(joined) : joined;
   };
-  const { by, fields = [] } = findTextFields(task.rules) ?? {};
+  const { by, fields: cut = [] } = findTextFields(task.rules) ?? {};
+  const stored = 'needs' in task.rules ? task.rules.stored : undefined;
+  const fields = cut
+    .map((field) => stored?.origins[field] ?? field)
+    .filter((from) => typeof from === 'number');
   const transformLine = (line: string) => {
     if (phrases === undefined && line.search(RUN) < 0) return line;
     return mapFields(line, String.fromCharCode(by!), fields, transform);

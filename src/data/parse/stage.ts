@@ -17,9 +17,9 @@ import {
 import { formatDateCell, formatPlainCell } from '../convert/tables/cells.ts';
 import { createViolation } from './chunk.ts';
 import { parseErrorCode } from './codes.ts';
-import { COLUMN_BYTES, countFittingRows, hasWords, valueType, type TablePass } from './feed.ts';
+import { countFittingRows, hasWords, valueType, type TablePass } from './feed.ts';
 import type { LineBatch } from './kernel.ts';
-import { fieldNeed } from './needs.ts';
+import { COLUMN_BYTES, fieldNeed } from './needs.ts';
 import type { ColumnRules } from './rules.ts';
 import { createCellSegmenter } from './segment-words.ts';
 import { isCancelled } from './stream.ts';

@@ -2,7 +2,8 @@
 import type { KnownTask, Tallies, UnreadCells } from '../tasks.ts';
 import type { TableRules, WordsRules } from './rules.ts';
 import { storeBlock } from './chunk.ts';
-import { COLUMN_BYTES, type StagedBatch, type TablePass } from './feed.ts';
+import type { StagedBatch, TablePass } from './feed.ts';
+import { COLUMN_BYTES } from './needs.ts';
 import { readScratchText, runKernel } from './kernel.ts';
 import type { LoaderThread } from './thread.ts';
 

@@ -34,12 +34,14 @@ function readField(
 }
 
 export function blankZeroWeights(lines: LineBatch): void {
-  const { delimiter, weightField: field } = lines.task.rules as LineFormat;
-  if (field === undefined) return;
+  const { delimiter, weightField, stored } = lines.task.rules as LineFormat;
+  if (weightField === undefined) return;
+  const field = stored?.origins[weightField] ?? weightField;
   const { bytes, scratch } = lines.thread;
   for (let start = lines.begin - scratch; start < lines.end - scratch;) {
     const end = bytes.indexOf(LINE_FEED, start);
-    const weight = readField(bytes, { start, end }, { delimiter, field });
+    const weight =
+      typeof field === 'string' ? field : readField(bytes, { start, end }, { delimiter, field });
     if (isZeroWeight(weight)) bytes.fill(BLANK, start, end);
     start = end + 1;
   }

@@ -86,7 +86,11 @@ function findNarrow(columns: readonly (readonly string[])[], texts: ReadonlySet<
 }
 
 /** Checks the first rows for signs that the table is not just plain numbers. */
-function scanFirstRows({ rows, columns, delimiter }: Dialect) {
+export function scanFirstRows({
+  rows,
+  columns,
+  delimiter,
+}: Pick<Dialect, 'rows' | 'columns' | 'delimiter'>) {
   const all = transposeRows(rows, columns);
   const has = (test: RegExp) => rows.some((row) => row.some((cell) => test.test(cell)));
   const texts = findIndices(all, (cells) => !cells.every(isPlain));

@@ -31,6 +31,9 @@ const HEAD_BYTES = [64 * 1024, 1024 * 1024, limits.lineBytesMax + 64 * 1024];
 /** Size of the tail that is searched for notes and totals. */
 const TAIL_BYTES = 16 * 1024;
 
+/** What writers leave for a table without rows and columns. */
+const BLANK = /^\s*((\[\s*\]|"")\s*)?$/;
+
 /** File size of an image, 0 for an image folder, else undefined. @throws ERR_DATA for other non-regular files */
 function statImageBytes({ path, text, place = path, purpose, format = 'images' }: ProbeTask) {
   const mayBeImages = purpose === 'samples' && format === 'images';
@@ -45,10 +48,10 @@ function statImageBytes({ path, text, place = path, purpose, format = 'images' }
 }
 
 function readHead(
-  { path, place = path, text: inMemory, purpose }: ProbeTask,
+  { path, place = path, text: inMemory, sparse, purpose }: ProbeTask,
   headBytes: number,
 ): FileHead {
-  return withBytes(inMemory ?? place, ({ size: bytes, read }) => {
+  return withBytes(inMemory ?? sparse ?? place, ({ size: bytes, read }) => {
     const text = read(0, headBytes);
     const whole = bytes <= headBytes;
     const at = Math.max(headBytes, bytes - TAIL_BYTES);
@@ -158,6 +161,8 @@ export function probeWithLayout(task: ProbeTask): ProbeWithLayout | Wrapped {
   if (bytes !== undefined) return { path, bytes, format: 'images', dataAt: 0, dataLine: 1 };
   for (const headBytes of HEAD_BYTES) {
     const head = readHead(task, headBytes);
+    if (task.mayBeEmpty && head.whole && BLANK.test(head.text.toString('latin1')))
+      return { path, bytes: 0, format: 'text', dataAt: 0, dataLine: 1 };
     if (head.text.length === 0) {
       throw positionedError(path, 1, 1, 'the file has no data', 'the end of the file');
     }

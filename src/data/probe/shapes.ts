@@ -26,6 +26,13 @@ export type FileFormatOptions = {
 /** The range of a column's values in the lines that a probe has seen, without outliers. */
 export type FieldRange = Readonly<Record<'field' | 'least' | 'largest', number>>;
 
+/** The fields of a text file, if they differ from those of its table: see parse/part-fields.ts. */
+export type StoredFields = {
+  readonly headings: readonly string[];
+  /** For each field of the table: its index in the file, or its text in all rows. */
+  readonly origins: readonly (number | string)[];
+};
+
 export type CsvShape = {
   readonly kind: 'csv';
   /** The delimiter's byte value; 32 stands for any run of blanks. */
@@ -40,6 +47,7 @@ export type CsvShape = {
   readonly comment: number;
   /** Lines whose cell in this column is 0 are skipped: see parse/zero-weights.ts. */
   readonly weightField?: number | undefined;
+  readonly stored?: StoredFields | undefined;
   /** Columns whose first rows are not all plain numbers. */
   readonly texts: readonly number[];
   /** Columns that may be a row index: integers that ascend in the first rows. */
@@ -149,3 +157,9 @@ export type Probes = readonly [Probe, ...Probe[]];
 /** The size of a file's text; for a typed table, an estimate. */
 export const countTextBytes = ({ bytes, typed }: Pick<Probe, 'bytes' | 'typed'>): number =>
   typed?.textBytes ?? bytes;
+
+/** True for a file that is blank, or a table that has only a header or a schema. */
+export function hasNoRows({ format, typed, dataAt, bytes }: Probe): boolean {
+  if (typed !== undefined) return typed.chunks.length === 0;
+  return ['text', 'csv', 'ratings'].includes(format) && dataAt >= bytes;
+}

@@ -50,20 +50,25 @@ export function formatExcerpt({
   path,
   place,
   text,
+  sparse,
   table,
   bytes,
 }: ExcerptTask): Promise<Uint8Array> {
-  return withColumnReader({ path, place: text ?? place ?? path }, table, async (reader) => {
-    const lines = formatHeader(reader, table);
-    let size = 0;
-    // A row has at least a byte for each field.
-    const range = { first: 0, last: Math.ceil(bytes / reader.width) };
-    for await (const { line } of formatRows(reader, table, range)) {
-      lines.push(line);
-      if ((size += line.length) >= bytes) break;
-    }
-    return Uint8Array.from(Buffer.concat(lines).subarray(0, bytes));
-  });
+  return withColumnReader(
+    { path, place: text ?? sparse ?? place ?? path },
+    table,
+    async (reader) => {
+      const lines = formatHeader(reader, table);
+      let size = 0;
+      // A row has at least a byte for each field.
+      const range = { first: 0, last: Math.ceil(bytes / reader.width) };
+      for await (const { line } of formatRows(reader, table, range)) {
+        lines.push(line);
+        if ((size += line.length) >= bytes) break;
+      }
+      return Uint8Array.from(Buffer.concat(lines).subarray(0, bytes));
+    },
+  );
 }
 
 async function sampleLines(reader: ColumnReader, table: TypedTable, header: readonly Buffer[]) {
@@ -151,7 +156,7 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
     legacyTypes,
     table: given,
   } = task;
-  const place = text ?? task.place ?? path;
+  const place = text ?? task.sparse ?? task.place ?? path;
   return withColumnReader(
     { path, place },
     { format, keepsWrappers, legacyTypes, knownColumns: task.knownColumns, names: given?.names },

@@ -7,6 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { createBrotliDecompress, createInflate, createInflateRaw } from 'node:zlib';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import type { Range } from '../../base/ranges.ts';
 import { readFirstBytes } from '../../base/files/bytes.ts';
 import type { ScratchFile, RemoteFile } from '../../base/files/address.ts';
 import { toTempFileError } from '../../base/files/failure.ts';
@@ -127,23 +128,34 @@ function probeServer(from: Connection) {
   );
 }
 
-/** Returns a function that fetches a byte range in parts, with read-ahead. Each part is fetched once. */
-function createPartFetcher(download: Download, bytes: number): RemoteFile['fetchRange'] {
+/**
+ * Returns a function that fetches a byte range, with read-ahead. Each byte is fetched once, and no request spans two
+ * parts of `remotePartBytes`.
+ */
+function createPartFetcher(download: Download): RemoteFile['fetchRange'] {
   const { remotePartBytes, remotePartsAhead } = limits;
-  const count = Math.ceil(bytes / remotePartBytes);
-  const parts: Promise<number>[] = [];
-  const part = (i: number) => {
-    const first = i * remotePartBytes;
-    parts[i] ??= fetchBytes(download, first, Math.min(first + remotePartBytes, bytes));
-    return parts[i];
-  };
-  return async (first, last) => {
-    for (let i = Math.floor(first / remotePartBytes); i * remotePartBytes < last; i++) {
-      for (let ahead = i + 1; ahead < Math.min(i + remotePartsAhead, count); ahead++) {
-        // A read-ahead error is thrown later, when that part is needed.
-        part(ahead).catch(() => undefined);
+  /** The requests within each part, in the order of their bytes. */
+  const parts: (Range & { readonly done: Promise<number> })[][] = [];
+  const requestGaps = (part: number, range: Range) => {
+    const requests = (parts[part] ??= []);
+    const end = Math.min(range.last, (part + 1) * remotePartBytes);
+    for (let i = 0, at = Math.max(range.first, part * remotePartBytes); at < end; i++) {
+      const last = Math.min(requests[i]?.first ?? end, end);
+      if (at < last) {
+        const done = fetchBytes(download, at, last);
+        // A read-ahead error is thrown later, when those bytes are needed.
+        done.catch(() => undefined);
+        requests.splice(i, 0, { first: at, last, done });
       }
-      await part(i);
+      at = Math.max(at, requests[i]!.last);
+    }
+  };
+  return async (first, last, until = last) => {
+    for (let i = Math.floor(first / remotePartBytes); i * remotePartBytes < last; i++) {
+      for (let ahead = 0; ahead < remotePartsAhead; ahead++)
+        requestGaps(i + ahead, { first, last: until });
+      const needed = parts[i]!.filter((request) => request.first < last && request.last > first);
+      await Promise.all(needed.map(({ done }) => done));
     }
   };
 }
@@ -201,7 +213,7 @@ export async function openRemoteFile(
   }
   if (usesRanges && hasRanges && bytes !== undefined) {
     await to.file.truncate(bytes);
-    return { ...to, bytes, fetchRange: createPartFetcher(download, bytes) };
+    return { ...to, bytes, fetchRange: createPartFetcher(download) };
   }
   const all = bytes === 0 ? 0 : await fetchBytes(download, 0);
   return { ...to, bytes: all, fetchRange: () => Promise.resolve() };

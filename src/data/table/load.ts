@@ -127,7 +127,7 @@ async function createRowPlans(
 ) {
   const { like, labels, table = {}, compared = false, columns, stride } = options;
   const exactCount = schema.targets?.length ?? Number(mapping.label?.kind === 'number');
-  if (plain !== undefined && probes.some(({ typed }) => typed !== undefined)) {
+  if (plain !== undefined && probes.some((probe) => probe.typed ?? asCsvShape(probe).stored)) {
     const rows = { columns, stride, labelled: false, gaps: 'plain', exactCount } as const;
     return { plans: await planRows(session, probes, mapping, rows), labelled: false };
   }

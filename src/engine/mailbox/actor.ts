@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises';
 import { assert } from '../../base/assert.ts';
 import { SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { freeBuffer } from '../../base/free.ts';
-import type { GatherOptions } from '../../base/world.ts';
+import type { HostFile, GatherOptions } from '../../base/world.ts';
 import type { LinkStatistics } from '../transport/network.ts';
 import { joinMesh, type Mesh, type MeshOptions } from '../transport/tcp/mesh.ts';
 import { createActor, type Actor, type Boot, type Outcome } from '../runtime/actor.ts';
@@ -25,7 +25,9 @@ export type JoinCallbacks = { listening(port: number): void; log(line: string): 
 async function readFileChunk(path: string, from: number, bytes: number): Promise<Uint8Array> {
   const file = await open(path).catch((cause: unknown) => {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new SystemError('ERR_DATA', `${path} cannot be read on rank 0: ${reason}`, { cause });
+    throw new SystemError('ERR_DATA', `${path} cannot be read for another host: ${reason}`, {
+      cause,
+    });
   });
   try {
     const buffer = new Uint8Array(bytes);
@@ -53,7 +55,7 @@ export type MailboxActor = Actor<MailboxSummary> & {
     receivers?: GatherOptions,
   ): Promise<Outcome<readonly Uint8Array[]>>;
   /** See World.readRemote. */
-  read(path: string, from: number, bytes: number): Promise<Outcome<Uint8Array>>;
+  read(file: HostFile, from: number, bytes: number): Promise<Outcome<Uint8Array>>;
   statistics(): Promise<Outcome<readonly LinkStatistics[]>>;
   /** Traffic of a watched run. */
   report(): Promise<Outcome<MailboxReport>>;
@@ -124,7 +126,7 @@ export function createMailboxActor(boot: Boot, transfer: Transfer): MailboxActor
       );
       return transfer({ ok: true, value }, buffers);
     },
-    read: (path, from, bytes) => toOutcome(() => requireJoined().link.read(path, from, bytes)),
+    read: (file, from, bytes) => toOutcome(() => requireJoined().link.read(file, from, bytes)),
     statistics: () => Promise.resolve({ ok: true, value: joined?.link.statistics ?? [] }),
     report() {
       const links = joined?.link.statistics ?? [];

@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { fromFault, SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { selectMessage, type GatherOptions } from '../../base/world.ts';
+import { type HostFile, selectMessage, type GatherOptions } from '../../base/world.ts';
 import type { LinkStatistics, Network, NetworkListener, Packet } from '../transport/network.ts';
 import { acquirePayloadCopy } from '../transport/payloads.ts';
 import type { PeerMessage, RouterMessage } from './messages.ts';
@@ -54,7 +54,7 @@ export class PacketDispatcher implements NetworkListener {
   readonly #earlyPackets: { from: number; packet: Packet }[] = [];
   readonly #lost = new Map<number, Fault>();
   readonly #serveFile: ServeFile;
-  readonly #reads = new Map<number, Deferred<Uint8Array>>();
+  readonly #reads = new Map<number, Deferred<Uint8Array> & { readonly rank: number }>();
   /** Senders of large parts that wait for send capacity, by the rank of the receiver. */
   readonly #waiting = new Map<number, (() => void)[]>();
   #readId = 0;
@@ -127,11 +127,11 @@ export class PacketDispatcher implements NetworkListener {
   }
 
   /** See World.readRemote. */
-  async read(path: string, from: number, bytes: number): Promise<Uint8Array> {
+  async read(file: HostFile, from: number, bytes: number): Promise<Uint8Array> {
     const chunks: Uint8Array[] = [];
     for (let done = 0; done < bytes;) {
       const chunkBytes = Math.min(limits.wireBytes, bytes - done);
-      const chunk = await this.#readChunk(path, from + done, chunkBytes);
+      const chunk = await this.#readChunk(file, from + done, chunkBytes);
       chunks.push(chunk);
       done += chunk.length;
       if (chunk.length < chunkBytes) break;
@@ -139,13 +139,13 @@ export class PacketDispatcher implements NetworkListener {
     return Buffer.concat(chunks);
   }
 
-  #readChunk(path: string, offset: number, bytes: number): Promise<Uint8Array> {
-    const lost = this.#lost.get(0);
+  #readChunk({ rank, path }: HostFile, offset: number, bytes: number): Promise<Uint8Array> {
+    const lost = this.#lost.get(rank);
     if (lost !== undefined) return Promise.reject(fromFault(lost));
     this.#readId += 1;
     const id = this.#readId;
-    this.#send(0, { kind: 'read', id, path, offset, bytes });
-    return new Promise((resolve, reject) => this.#reads.set(id, { resolve, reject }));
+    this.#send(rank, { kind: 'read', id, path, offset, bytes });
+    return new Promise((resolve, reject) => this.#reads.set(id, { rank, resolve, reject }));
   }
 
   #send(to: number, header: LinkMessage, payload: Uint8Array = new Uint8Array(0)): void {
@@ -196,9 +196,11 @@ export class PacketDispatcher implements NetworkListener {
       this.#gathers.delete(name);
     }
     for (const to of this.#waiting.keys()) this.#wake(to);
-    if (rank !== 0) return;
-    for (const { reject } of this.#reads.values()) reject(fromFault(fault));
-    this.#reads.clear();
+    for (const [id, read] of this.#reads) {
+      if (read.rank !== rank) continue;
+      read.reject(fromFault(fault));
+      this.#reads.delete(id);
+    }
   }
 
   #bufferEarly(from: number, packet: Packet): void {

@@ -51,7 +51,7 @@ export class Membership {
           this.addIdleTime({ communicationMs: 0, waitingMs: performance.now() - startMs });
         return all;
       },
-      readRemote: (path, from, bytes) => this.#call((actor) => actor.read(path, from, bytes)),
+      readRemote: (file, from, bytes) => this.#call((actor) => actor.read(file, from, bytes)),
     };
     const placements = await collective(world, 'cores', (comm) =>
       comm.allGather(detectPlacement(mesh.threads)),

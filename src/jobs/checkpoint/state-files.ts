@@ -77,7 +77,7 @@ async function withFile<T>(
     try {
       for (let from = 0; from < bytes; from += limits.saveBatchBytes) {
         const length = Math.min(limits.saveBatchBytes, bytes - from);
-        await copy.writeFile(await world.readRemote(path, from, length));
+        await copy.writeFile(await world.readRemote({ rank: 0, path }, from, length));
       }
     } finally {
       await copy.close();

@@ -74,7 +74,7 @@ test('remote file: only the parts that are asked for come, and some ahead', asyn
   await withFile(bytes, async ({ server, open }) => {
     const file = await open();
     assert.is(file.bytes, bytes.length);
-    await file.fetchRange(10, 20);
+    await file.fetchRange(0, 20, file.bytes);
     const read = await readFile(file.place);
     assert.is(read.length, bytes.length);
     assert.ok(read.subarray(0, part).equals(bytes.subarray(0, part)));
@@ -84,6 +84,19 @@ test('remote file: only the parts that are asked for come, and some ahead', asyn
     assert.ok((await readFile(file.place)).subarray(11 * part).equals(bytes.subarray(11 * part)));
     assert.ok((await readWhole(file)).equals(bytes));
     assert.is(server.requests.length, 14, 'one for the size, and one for each part');
+  });
+});
+
+test('remote file: without read-ahead, only the missing bytes of a range are fetched', async () => {
+  const bytes = randomBytes(100);
+  await withFile(bytes, async ({ server, open }) => {
+    const file = await open();
+    await file.fetchRange(40, 50);
+    await file.fetchRange(10, 20);
+    await file.fetchRange(15, 60);
+    const ranges = server.requests.slice(1).map(({ range }) => range!.slice('bytes='.length));
+    assert.equal(ranges.sort(), ['10-19', '20-39', '40-49', '50-59']);
+    assert.ok((await readWhole(file)).equals(bytes));
   });
 });
 

@@ -114,20 +114,21 @@ test('addresses: a task brings its chunk and the end of its last line', async ()
   }
   const files = createFileResolver(singleHostWorld(1), { remote });
   const control = new SharedArrayBuffer(CONTROL_BYTES);
+  const run = () => Promise.resolve();
   const parse = (path: string, chunk: number) => {
     const place = { path: files.resolvePath(path), dataAt: 0, endsAt: Infinity };
     const source = { ...place, chunkBytes: 20, control };
     const rules = { kind: 'libsvm', integers: false } as never;
-    return files.prefetch({ kind: 'parse', source, chunk, rules, sink: { kind: 'none' } });
+    return files.runFetched({ kind: 'parse', source, chunk, rules, sink: { kind: 'none' } }, run);
   };
   const bytes = text.length;
   await parse('plain', 2);
   assert.equal(brought.splice(0), ['plain 39-60', `plain 60-${bytes}`]);
   const packing = { path: 'packed', place: files.resolvePath('packed'), wrapping: 'gzip' } as const;
-  await files.prefetch({ kind: 'open', ...packing, to: '', control });
+  await files.runFetched({ kind: 'open', ...packing, to: '', control }, run);
   const size = statSync(packed).size;
   assert.equal(brought.splice(0), [`packed 0-${size}`]);
-  await files.prefetch({ kind: 'steps', control, steps: [] });
+  await files.runFetched({ kind: 'steps', control, steps: [] }, run);
   assert.equal(brought, []);
   await files.close();
 });

@@ -3,7 +3,8 @@ import { gzipSync } from 'node:zlib';
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { RemoteFiles } from '../../../src/base/files/address.ts';
+import { sumBy, upTo } from '../../../src/base/lists.ts';
+import type { RemoteFile, RemoteFiles } from '../../../src/base/files/address.ts';
 import { openRemoteFiles } from '../../../src/data/remote/files.ts';
 import {
   createBucketVariables,
@@ -19,6 +20,7 @@ import {
   loadShares,
   values,
 } from '../../helpers/shares.ts';
+import { fakeWorlds, onAll } from '../../helpers/worlds.ts';
 
 test.after(closeShares);
 
@@ -67,7 +69,7 @@ test('bucket: a prefix or a wildcard stands for its parts', () =>
       't/2026/01/part-0.csv': '',
       't/2026/01/part-10': formatParquet([5, 2]),
       't/2026/01/part-2.csv.gz': gzipSync(formatCsv(7, 3)),
-      "t/2026/02/part-o'neil&co.parquet": formatParquet([8, 1]),
+      "t/2026/02/part-1-o'neil&co.parquet": formatParquet([8, 1]),
       'two/a[1].csv': formatCsv(6, 4),
       'two/test.csv': formatCsv(1, 0),
     },
@@ -110,6 +112,61 @@ for (const [format, log] of Object.entries(logs)) {
         assert.match(await refuse(key), message);
       for (const key of ['t/**/*.parquet', 't/data/k=1/0.parquet'])
         assert.match((await load(key)).notes, message);
+    }));
+}
+
+/** Loads `key` on four hosts. Returns the bytes that each has fetched. */
+async function measureShares(server: FileServer, key: string): Promise<number[]> {
+  const [address, cast] = [`s3://lake/${key}`, [1, 1, 1, 1]];
+  const { samples } = await load(key);
+  const fetched = cast.map(() => new Map<string, Uint8Array>());
+  const spillPolicy = { minBytes: 0, choose: () => Promise.resolve(undefined) };
+  server.requests.length = 0;
+  const shares = await onAll(fakeWorlds(4, { threads: cast }), (world) =>
+    withOpened(address, (remote) => {
+      const record = ([name, file]: readonly [string, RemoteFile]) => {
+        const marks = new Uint8Array(file.bytes);
+        fetched[world.rank]!.set(name, marks);
+        const fetchRange = (first: number, last: number, until = last) => {
+          marks.fill(1, first, until);
+          return file.fetchRange(first, last, until);
+        };
+        return [name, { ...file, fetchRange }] as const;
+      };
+      const options = { remote: new Map([...remote].map(record)), spillPolicy };
+      return loadPlainSamples({ ...getTestHost(world.rank), world }, [address], options);
+    }),
+  );
+  assertShares(values(shares), samples, cast, key);
+  const bytes = fetched.map((files) =>
+    sumBy([...files.values()], (marks) => marks.reduce((a, b) => a + b)),
+  );
+  const ranges = server.requests.map(({ range }) => /(\d+)-(\d+)/.exec(range ?? '0-0')!);
+  assert.ok(
+    sumBy(ranges, ([, from, to]) => Number(to) - Number(from)) <= sumBy(bytes),
+    'the server sent no more',
+  );
+  return bytes;
+}
+
+const listCells = (count: number, seed: number) => upTo(count).map((i) => Math.sin(i + seed / 17));
+const listParts = (extension: string, format: (cells: number[]) => Uint8Array): Files =>
+  Object.fromEntries(
+    upTo(20).map((i) => [`t/part-${i}.${extension}`, format(listCells(200 + ((i * 7) % 20), i))]),
+  );
+
+const splittable: Readonly<Record<string, () => Files>> = {
+  'gzip parts': () => listParts('csv.gz', (cells) => gzipSync(formatCsv(...cells))),
+  'Parquet parts': () => listParts('parquet', formatParquet),
+  'row groups': () => ({ 't/all.parquet': formatParquet(listCells(160_000, 0), 5000) }),
+};
+
+for (const [kind, createFiles] of Object.entries(splittable)) {
+  test(`bucket: each of four hosts fetches at most 35 % of ${kind}`, () =>
+    withBucket(createFiles(), async (server) => {
+      const total = sumBy([...server.files.values()], ({ length }) => length);
+      const shares = (await measureShares(server, 't/')).map((bytes) => bytes / total);
+      assert.ok(Math.max(...shares) <= 0.35, shares.join());
     }));
 }
 

@@ -1,9 +1,9 @@
-// Rewrites a file with the columns that match-parts.ts gives it. The delimiter stays, since it is evidence of how
+// Rewrites a file of ratings with the columns that match-parts.ts gives it. The delimiter stays, since it is evidence of how
 // numbers are written.
 import { withBytes } from '../../../base/files/bytes.ts';
 import { positionedError } from '../../parse/codes.ts';
 import { splitCells } from '../../probe/cells.ts';
-import type { CsvShape, Probe, RatingsShape } from '../../probe/shapes.ts';
+import type { Probe, RatingsShape } from '../../probe/shapes.ts';
 import type { ConversionResult, OpenTask } from '../../tasks.ts';
 import { withOutput } from '../output.ts';
 import { forEachLine } from '../rewrite.ts';
@@ -24,7 +24,7 @@ function formatLine(cells: readonly string[], delimiter: string): string {
 /** @throws ERR_DATA for a line with another number of cells than the header */
 export async function rearrangeColumns(task: OpenTask): Promise<ConversionResult> {
   const { probe, sources } = task.part!;
-  const shape = probe.shape as CsvShape | RatingsShape;
+  const shape = probe.shape as RatingsShape;
   const { fields, names, comment } = shape;
   const delimiter = String.fromCharCode(shape.delimiter);
   const footerLines = countFooterLines(task.place, probe);
@@ -49,7 +49,5 @@ export async function rearrangeColumns(task: OpenTask): Promise<ConversionResult
       if (pending.push([line, number]) > footerLines) writeRow(...pending.shift()!);
     });
   });
-  const doubts = shape.kind === 'csv' ? shape.doubts : [];
-  const warnings = doubts.map((text) => ({ text: `${task.path}: ${text}`, doubt: true }));
-  return { content: 'text', was: 'a part of a table', notes: [...notes, ...warnings] };
+  return { content: 'text', was: 'a part of a table', notes };
 }

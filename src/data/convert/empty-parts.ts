@@ -1,0 +1,24 @@
+// Skips the parts without rows, which pipelines write for empty partitions: no text, only a header, or only a schema.
+import type { Session } from '../load/session.ts';
+import { hasNoRows } from '../probe/shapes.ts';
+import { listHeadings, type InspectedPart } from './align-parts.ts';
+import { arePartsOfTable } from './part-names.ts';
+
+/** Returns the other parts. Warns if the files do not look like a pipeline's output. */
+export function dropEmptyParts(
+  { notify }: Pick<Session, 'notify'>,
+  parts: readonly InspectedPart[],
+): readonly InspectedPart[] {
+  if (parts.length === 1) return parts;
+  const probes = parts.map(({ inspection }) => inspection.probe);
+  const headings = new Set(probes.filter((probe) => !hasNoRows(probe)).flatMap(listHeadings));
+  const isExpected = arePartsOfTable(parts);
+  return parts.filter(({ path, inspection: { probe } }) => {
+    if (!hasNoRows(probe)) return true;
+    // A single line with other words than the table's header may be a row.
+    if (!probe.typed && !listHeadings(probe).every((name) => headings.has(name))) return true;
+    if (!isExpected)
+      notify({ text: `${path}: skipping this file, which has no rows`, doubt: true });
+    return false;
+  });
+}

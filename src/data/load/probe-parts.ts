@@ -1,0 +1,160 @@
+// Probes the files of a load. Each file has one owner: the host that will parse most of it. Only the owner downloads,
+// unpacks and probes it. A host that needs a few of its rows fetches their unpacked text from the owner.
+//
+//   rank 0   lists the parts ─▶ │ sizes ─▶ │ probes parts 0…3 ─▶ │ aligns their columns ─▶ │
+//   rank 1                      │ sizes ─▶ │ probes parts 4…7 ─▶ │ aligns their columns ─▶ │
+import { SystemError } from '../../base/errors.ts';
+import { isAddress, type PartFile } from '../../base/files/address.ts';
+import { awaitAllSettled, sumBy } from '../../base/lists.ts';
+import { planAlignment } from '../convert/align-parts.ts';
+import {
+  convertFile,
+  detectFormat,
+  joinLabelFile,
+  startDetection,
+  type FileInspection,
+  type ProbeRequest,
+} from '../convert/detect-format.ts';
+import { dropEmptyParts } from '../convert/empty-parts.ts';
+import { expandParts } from '../convert/part-files.ts';
+import { resetTextFlags } from '../convert/text-flags.ts';
+import type { LoadNote } from '../tasks.ts';
+import { statFileSize } from './file-resolver.ts';
+import type { Session } from './session.ts';
+import { assignHosts } from './shared-tasks.ts';
+
+/** `path` is rank 0's name of the file. `copy`: this host's, if it has the file. */
+type OwnedPart = PartFile & { readonly owner: number; readonly copy: string | undefined };
+
+/** The files of a load, by path. One that is named twice is examined once. */
+type OwnedParts = ReadonlyMap<string, OwnedPart>;
+
+/** Two named files may be data and labels. Joining them needs both on one host. */
+const mayHaveLabelFile = (parts: readonly PartFile[], { purpose }: ProbeRequest) =>
+  purpose === 'samples' && parts.length === 2 && parts.every(({ inner }) => inner === undefined);
+
+/** `sizes`: by rank. @throws ERR_DATA */
+function requireSameFile(path: string, sizes: readonly (number | string)[]): void {
+  const [size] = sizes;
+  const differs = (other: number | string) =>
+    other !== size && (typeof other === 'number' || isAddress(path));
+  const rank = sizes.findIndex(differs);
+  if (typeof size !== 'number' || rank < 0) return;
+  const rule = `${path}: the file must be identical on all hosts`;
+  const otherwise = isAddress(path) ? '' : ', or exist only on rank 0';
+  const actual = `it has ${size} bytes on rank 0 and ${sizes[rank]} on rank ${rank}`;
+  throw new SystemError('ERR_DATA', `${rule}${otherwise}; ${actual}`);
+}
+
+/** Divides the files by their sizes. Rank 0 owns those that their host lacks. `copies`: this host's names of them. */
+async function assignOwners(
+  session: Session,
+  parts: readonly PartFile[],
+  { copies, isDivided }: { readonly copies: readonly string[]; readonly isDivided: boolean },
+): Promise<OwnedParts> {
+  const { world, comm, files } = session;
+  const sizes = await Promise.all(copies.map((path) => statFileSize(files.originalPath(path))));
+  const mayOwn = isDivided && copies.every((path, i) => path === parts[i]!.path);
+  const hosts = await comm.allGather({ sizes, mayOwn });
+  const weights = hosts[0]!.sizes.map((size) => (typeof size === 'number' ? size : 0));
+  const shareBytes = Math.ceil(sumBy(weights) / world.size);
+  files.setShareBytes(shareBytes);
+  const ranks = assignHosts(session, weights, shareBytes);
+  const owned = parts.map((part, i) => {
+    const all = hosts.map((host) => host.sizes[i]!);
+    requireSameFile(part.path, all);
+    const rank = ranks[i]!;
+    const owner = i > 0 && hosts[rank]!.mayOwn && all[rank] === weights[i] ? rank : 0;
+    return { ...part, owner, copy: sizes[i] === 'none' ? undefined : copies[i] };
+  });
+  return new Map(owned.map((part) => [part.path, part]));
+}
+
+/** Runs `inspect` on each host, and returns the results of all by path. Rank 0 reports the notes of all. */
+async function gatherInspections(
+  session: Session,
+  inspect: (session: Session) => Promise<readonly FileInspection[]>,
+): Promise<ReadonlyMap<string, FileInspection>> {
+  const notes: LoadNote[] = [];
+  const isRoot = session.world.rank === 0;
+  const found = await inspect(
+    isRoot ? session : { ...session, notify: (note) => notes.push(note) },
+  );
+  const hosts = await session.comm.allGather({ found, notes });
+  if (isRoot) hosts.flatMap((host) => host.notes).forEach(session.notify);
+  return new Map(hosts.flatMap((host) => host.found).map((one) => [one.probe.path, one]));
+}
+
+/** Probes this host's files. Those with lists wait for the columns of the table's first file, which rank 0 sends. */
+async function detectShare(session: Session, paths: readonly string[], request: ProbeRequest) {
+  const { world, comm } = session;
+  const exchange = async (columns: readonly string[] | undefined) =>
+    (await comm.allGather(columns ?? null))[0] ?? undefined;
+  const received = world.rank > 0 ? exchange(undefined) : undefined;
+  const { inspections, firstColumns } = startDetection(session, paths, request, received);
+  await awaitAllSettled<unknown>([received ?? firstColumns.then(exchange), inspections]);
+  return inspections;
+}
+
+/** Makes the files of other owners readable on this host. */
+async function linkParts(
+  session: Session,
+  parts: OwnedParts,
+  inspections: readonly FileInspection[],
+): Promise<void> {
+  const { world, files, texts, whole } = session;
+  // Unpacking again costs less than receiving all of the text, or than one host sending it to all.
+  const mayUnpack = whole || [...parts.values()].every(({ owner }) => owner === 0);
+  for (const { probe, place, packing, known, table } of inspections) {
+    const { path, owner, copy } = parts.get(probe.path)!;
+    if (owner === world.rank) continue;
+    const text = texts.of(path);
+    if (copy === undefined || (place !== undefined && !(packing && mayUnpack))) {
+      await files.mirror(path, probe.bytes, { rank: owner, path: place ?? path });
+    } else if (text.was.size === 0) {
+      files.alias(path, files.originalPath(copy));
+      if (packing !== undefined) await convertFile(session, path, { wrapping: packing });
+    }
+    if (table !== undefined) text.table = table;
+    resetTextFlags(text, known);
+  }
+}
+
+/** Probes the files, and gives them the same columns. All hosts call this, and get the same result. */
+export async function probeParts(
+  session: Session,
+  named: readonly string[],
+  request: ProbeRequest,
+): Promise<readonly FileInspection[]> {
+  const { world, files, notify } = session;
+  const { listed, isExpanded } = await session.broadcast(async () => {
+    const all = await expandParts(named, { remote: files.remote, notify });
+    return { listed: all, isExpanded: all.some(({ path }, i) => path !== named[i]) };
+  });
+  const copies = listed.map(({ path }, i) => (isExpanded ? path : (named[i] ?? path)));
+  const mayJoin = mayHaveLabelFile(listed, request);
+  const parts = await assignOwners(session, listed, { copies, isDivided: !mayJoin });
+  const isOwn = (path: string) => parts.get(path)!.owner === world.rank;
+  const detected = await gatherInspections(session, async (host) => {
+    const paths = [...parts.keys()].filter(isOwn);
+    const own = await detectShare(host, paths, { ...request, mayBeEmpty: parts.size > 1 });
+    return mayJoin ? joinLabelFile(host, own, request) : own;
+  });
+  const all = listed.flatMap((part) => {
+    const inspection = detected.get(part.path);
+    return inspection === undefined ? [] : [{ ...part, inspection }];
+  });
+  const reporter = { notify: world.rank === 0 ? notify : () => undefined };
+  const kept = dropEmptyParts(reporter, all);
+  // If all files are empty, fail as the first one does on its own.
+  if (kept.length === 0)
+    await session.broadcast(() => detectFormat(session, all[0]!.path, request));
+  const table = kept.length === 0 ? all.slice(0, 1) : kept;
+  const steps = [...planAlignment(reporter, table, request)].filter(([path]) => isOwn(path));
+  const aligned = await gatherInspections(session, (host) =>
+    awaitAllSettled(steps.map(([, align]) => align(host))),
+  );
+  const inspections = table.map(({ path, inspection }) => aligned.get(path) ?? inspection);
+  await linkParts(session, parts, inspections);
+  return inspections;
+}

@@ -1,0 +1,85 @@
+// Reads a text file whose fields differ from its table's (convert/match-parts.ts): they are in another order, or some
+// are constants, such as partition columns. Lines are split as they are, and then the columns are rearranged.
+import { assert } from '../../base/assert.ts';
+import { splitCells } from '../probe/cells.ts';
+import type { StoredFields } from '../probe/shapes.ts';
+import { runKernel, type LineBatch } from './kernel.ts';
+import { COLUMN_BYTES, countRoomBytes } from './needs.ts';
+import type { ColumnRules } from './rules.ts';
+
+const [LINE_FEED, BLANK, COMMA] = [10, 32, 44];
+/** Kernels read a vector beyond each end of a text. */
+const PADDING_BYTES = 16;
+
+/** Blanks the headers that concatenated files repeat. With a constant cell, they would pass for rows. */
+export function blankRepeatedHeaders(
+  { thread: { bytes, scratch }, begin, end }: LineBatch,
+  { headings }: StoredFields,
+  delimiter: number,
+): void {
+  const text = bytes.subarray(begin - scratch, end - scratch);
+  const longest = headings.reduce((a, b) => (b.length > a.length ? b : a));
+  for (let at = text.indexOf(longest); at >= 0 && longest !== '';) {
+    const [first, last] = [text.lastIndexOf(LINE_FEED, at) + 1, text.indexOf(LINE_FEED, at)];
+    const line = text.toString('utf8', first, last).replace(/\r+$/, '');
+    const cells = splitCells(line, String.fromCharCode(delimiter));
+    if (headings.every((name, field) => cells[field] === name)) text.fill(BLANK, first, last);
+    at = text.indexOf(longest, last + 1);
+  }
+}
+
+/** The needs of the file's own fields. */
+export function listStoredNeeds(
+  needs: Uint8Array,
+  { headings, origins }: StoredFields,
+): Uint8Array {
+  const stored = new Uint8Array(headings.length);
+  for (const [field, from] of origins.entries())
+    if (typeof from === 'number') stored[from] = needs[field]!;
+  return stored;
+}
+
+type SplitBatch = LineBatch &
+  Readonly<Record<'rows' | 'columns' | 'slots', number>> & {
+    readonly allocate: (bytes: number) => number;
+  };
+
+/** Fills a column with one text. The kernel reads it as the first row, so that it means what it would in a line. */
+function fillColumn(
+  batch: SplitBatch,
+  column: number,
+  { text, need }: { readonly text: string; readonly need: number },
+): void {
+  const { thread, rows, slots, allocate } = batch;
+  const { u8, f64 } = thread.arena;
+  const line = Buffer.from(`"${text.replaceAll('"', '""').replace(/[\r\n]+/g, ' ')}"\n`);
+  const begin = allocate(line.length + 2 * PADDING_BYTES) + PADDING_BYTES;
+  const buffers = { needs: allocate(1), lines: allocate(4), room: allocate(countRoomBytes(rows)) };
+  u8.set(line, begin);
+  u8[buffers.needs] = need;
+  const form = { delimiter: COMMA, comment: 0, fields: 1, rowsMax: rows, columns: column, slots };
+  const lines = { ...batch, begin, end: begin + line.length };
+  const state = runKernel(lines, 'table_split', { ...form, ...buffers });
+  assert(state?.rows === 1, 'a quoted cell is a row');
+  if (need === 0) return;
+  const [cells, spellings] = [thread.u32[column / 4]!, thread.u32[column / 4 + 4]!];
+  // A text cell is a NaN with a payload, which only a copy of its bits preserves.
+  const bits = new BigUint64Array(f64.buffer, cells, rows);
+  bits.fill(bits[0]!);
+  u8.fill(u8[spellings]!, spellings, spellings + rows);
+}
+
+/** Builds the table's columns from those of the file, and returns their address. */
+export function arrangeColumns(
+  batch: SplitBatch,
+  needs: ColumnRules['needs'],
+  origins: StoredFields['origins'],
+): number {
+  const columns = batch.allocate(origins.length * COLUMN_BYTES);
+  for (const [field, from] of origins.entries()) {
+    const to = columns + field * COLUMN_BYTES;
+    if (typeof from === 'string') fillColumn(batch, to, { text: from, need: needs[field]! });
+    else batch.thread.kernels.bytes_copy(COLUMN_BYTES, batch.columns + from * COLUMN_BYTES, to);
+  }
+  return columns;
+}
