@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { perpetuum } from './command.ts';
 
-export const toArguments = (line: string, hosts = 1): readonly string[] =>
-  `${hosts > 1 ? `launch --local ${hosts} -- ` : ''}${line} --threads 1`.split(' ');
+export const toArguments = (line: string, hosts?: number): readonly string[] =>
+  `${hosts ? `launch --local ${hosts} -- ` : ''}${line} --threads 1`.split(' ');
 
 /** Returns the standard output of a command that must succeed. */
-export async function runOnHosts(folder: string, line: string, hosts = 1): Promise<string> {
+export async function runOnHosts(folder: string, line: string, hosts?: number): Promise<string> {
   const { code, out, err } = await perpetuum(toArguments(line, hosts), folder);
   assert.is(code, 0, `${line}: ${err}`);
   return out;

@@ -21,7 +21,7 @@ export function findSeaweedFs(folder: string): string | undefined {
 
 const startMs = 120_000;
 
-/** Runs `body` with the URL of a server that checks signatures, and has the buckets `bucket` and, with Object Lock, `locked`. */
+/** Runs `body` with the URL of a server that checks signatures, and has the buckets `bucket`, `lake` and, with Object Lock, `locked`. */
 export async function withSeaweedFs(
   program: string,
   folder: string,
@@ -83,6 +83,7 @@ export async function withSeaweedFs(
   };
   try {
     await put('bucket');
+    await put('lake');
     await put('locked', { 'x-amz-bucket-object-lock-enabled': 'true' });
     await body(url);
   } finally {

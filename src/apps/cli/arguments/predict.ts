@@ -81,9 +81,13 @@ export const predict = defineCommand({
     'predict churn --page churn.html',
   ],
   options: {
-    out: text('FILE', 'output file; .parquet, .arrow and .gz set its format', {
-      defaultText: 'stdout',
-    }),
+    out: text(
+      'FILE',
+      'output file, or FOLDER/ for parts; .parquet, .arrow and .gz set its format',
+      {
+        defaultText: 'stdout',
+      },
+    ),
     probabilities: flag('output class probabilities instead of labels'),
     as: dataDependent(
       choice('write a table of row IDs, predictions and probabilities', tableFormats),

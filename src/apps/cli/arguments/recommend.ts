@@ -64,9 +64,13 @@ export const recommend = defineCommand({
       default: 1,
       min: 1,
     }),
-    out: text('FILE', 'output file; .csv, .jsonl, .parquet, .arrow and .gz set its format', {
-      defaultText: 'stdout',
-    }),
+    out: text(
+      'FILE',
+      'output file, or FOLDER/ for parts; .csv, .jsonl, .parquet, .arrow and .gz set its format',
+      {
+        defaultText: 'stdout',
+      },
+    ),
     as: dataDependent(choice('write a table with one row per item', tableFormats), 'plain text'),
     raw: rawOption,
     threads,
