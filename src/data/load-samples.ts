@@ -33,6 +33,7 @@ import { listOffsets } from './offsets/saved.ts';
 export type { LoadHost, LoadOptions } from './load/session.ts';
 export type { Column, ColumnBatch } from './columns/batch.ts';
 export { createBatchStore, type ColumnTable } from './columns/store.ts';
+export { listTableFiles } from './convert/table-files.ts';
 
 const FORMATS: readonly Format[] = ['libsvm', 'csv', 'mtx', 'idx', 'images'];
 

@@ -55,7 +55,6 @@ export const interfaces: readonly GroupInterface[] = [
       'src/data/offsets/saved.ts',
       'src/data/exact-labels.ts',
       'src/data/data-files.ts',
-      'src/data/convert/table-files.ts',
       'src/data/merge-pairs.ts',
       'src/data/missing.ts',
       'src/data/worker-loader-pool.ts',

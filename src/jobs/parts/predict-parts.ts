@@ -3,7 +3,7 @@ import { broadcast } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
-import { listTableFiles } from '../../data/convert/table-files.ts';
+import { listTableFiles } from '../../data/load-samples.ts';
 import { countRecords, type Dataset } from '../../engine/dataset/dataset.ts';
 import { localSamples } from '../../models/core/parallel/rows.ts';
 import { applyAlone, type AppliedModel } from '../applied-model.ts';
