@@ -145,6 +145,7 @@ export async function withPartFolder<T>(
   );
   const started = `_started-${run}`;
   const clear = async () => {
+    await collective(world, 'first rows', () => Promise.resolve());
     await onRankZero(() => writeMarker(started));
     await collective(world, 'shared folder', () => checkShared(out, started, rank));
     await onRankZero(() => keepOnly(out, [started]));
