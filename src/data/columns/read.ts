@@ -36,7 +36,15 @@ function createBatchReader(names: readonly string[]): ColumnReader {
 /** Runs `use` with the reader of a table. `path`: its name in messages. @throws ERR_DATA for a damaged file */
 export async function withColumnReader<R>(
   { path, place }: { readonly path: string; readonly place: ByteSource | SparseFile },
-  { format, names, widths, keepsWrappers, knownColumns, legacyTypes }: TypedSource,
+  {
+    format,
+    names,
+    widths,
+    keepsWrappers,
+    knownColumns,
+    legacyTypes,
+    purpose = 'samples',
+  }: TypedSource,
   use: (reader: ColumnReader) => Promise<R>,
 ): Promise<R> {
   if (format === 'batches') return use(createBatchReader(names!));
@@ -52,7 +60,7 @@ export async function withColumnReader<R>(
         keepsWrappers,
         knownColumns,
         legacyTypes,
-        purpose: 'samples',
+        purpose,
       }),
     );
   } catch (error) {

@@ -24,6 +24,8 @@ export type TypedSource = {
   readonly names?: readonly string[] | undefined;
   /** How many of the names belong to each field of a Parquet file. Names alone may be ambiguous. */
   readonly widths?: readonly number[] | undefined;
+  /** What the table is read as, which decides how lists are flattened. Default: 'samples'. */
+  readonly purpose?: string | undefined;
   /** See `FlatteningRules`. */
   readonly keepsWrappers?: boolean | undefined;
   /** Reads values as for a model without `Schema.logicalTypes`. */

@@ -32,7 +32,7 @@ export async function openColumnFile(
   return (await import('./tables/parquet.ts')).openParquet(source);
 }
 
-/** Writes a Parquet file as CSV, for the readers of ratings and documents, and for special layouts. */
+/** Writes a Parquet file as CSV, for the reader of documents, and for special layouts. */
 async function convertParquet(task: OpenTask, file: ByteReader): Promise<ConversionResult> {
   const reader = await openColumnFile('parquet', { ...task, file });
   const readCell = task.purpose === 'samples' ? readZonedCell : readColumnCell;

@@ -172,7 +172,7 @@ export async function probeTypedFile(
     'sources' | 'knownColumns'
   >,
 ): Promise<Probe | null> {
-  if ((format !== 'parquet' && format !== 'npy') || request.purpose !== 'samples') return null;
+  if ((format !== 'parquet' && format !== 'npy') || request.purpose === 'corpus') return null;
   const place = { path, place: session.files.resolvePath(path), text: session.given.get(path) };
   const probe = await session.ask({
     ...request,

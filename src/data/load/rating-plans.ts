@@ -6,7 +6,7 @@ import { violationError, type FilePlan, type ParsedFiles } from './files.ts';
 import type { Session } from './session.ts';
 import type { RatingsOptions } from './rating-options.ts';
 import { createKnownTask } from '../table/codes.ts';
-import type { TextIdRules } from '../parse/rules.ts';
+import type { RatingFields, TextIdRules } from '../parse/rules.ts';
 import { createIdTable, type IdMapping } from './ids.ts';
 import { createMtxPlan } from './coordinates.ts';
 import type { Preprocessing } from '../preprocessing.ts';
@@ -48,7 +48,23 @@ const separators: Readonly<Record<string, 'blanks' | '::' | undefined>> = {
   ':': '::',
 };
 
-/** The plan for a file with integer ids and the usual field order. */
+/** The rules for ratings that are plain numbers, without times. */
+function locateFields(probe: Probe, options: RatingsOptions): RatingFields {
+  const { fields, columns, marks } = asRatingsShape(probe);
+  return {
+    fields,
+    userField: columns.user,
+    itemField: columns.item,
+    valueField: findRatingField(probe, options),
+    valueOffset: options.labelOffset ?? 0,
+    timeField: -1,
+    lenient: false,
+    marks: 0,
+    markTexts: marks.map(([text]) => text),
+  };
+}
+
+/** The plan for a file with integer ids. A text file must have the usual field order. */
 export function createIntegerIdPlan(probe: Probe, options: RatingsOptions): FilePlan {
   if (probe.format === 'mtx') return createMtxPlan(probe);
   const separator = separators[String.fromCharCode(asRatingsShape(probe).delimiter)];
@@ -64,6 +80,7 @@ export function createIntegerIdPlan(probe: Probe, options: RatingsOptions): File
       itemMax: MAX_INTEGER_ID,
       fields: findRatingField(probe, options) < 0 ? 2 : 3,
       ...(separator && { separator }),
+      ...(probe.typed && { typed: locateFields(probe, options) }),
     },
   };
 }
@@ -84,17 +101,13 @@ export async function createTextIdPlans(
   const plans: FilePlan[] = [];
   for (const file of probes) {
     const probe = toRatingsProbe(file);
-    const { delimiter, comment, fields, columns, time, marks: texts } = asRatingsShape(probe);
+    const { delimiter, comment, time, marks: texts } = asRatingsShape(probe);
     const known = createKnownTask(texts.map(([text, value]) => [text, 0, 0, value]));
     const rules: TextIdRules = {
       kind: 'named',
       delimiter,
       comment,
-      fields,
-      userField: columns.user,
-      itemField: columns.item,
-      valueField: findRatingField(probe, options),
-      valueOffset: options.labelOffset ?? 0,
+      ...locateFields(probe, options),
       timeField: timed ? time : -1,
       lenient: everyLine !== true && file === probe,
       marks: texts.length === 0 ? 0 : await session.ask(known),

@@ -142,6 +142,13 @@ export const createViolation = (
   return { code: errorCode, line: lines, column: 1, found, field: 0 };
 };
 
+/** Keeps the first skipped line for the report, but an unreadable line in preference to one with a missing cell. */
+export function recordSkippedLine(done: ParseProgress, line: Violation): void {
+  const { emptyField } = parseErrorCode;
+  if (done.left === undefined || (done.left.code === emptyField && line.code !== emptyField))
+    done.left = line;
+}
+
 /** Makes the indices 1-based, and mirrors the entries of a symmetric matrix. Returns the new number of entries. */
 function normalizeTriples(
   { kernels, state }: LoaderThread,
@@ -179,11 +186,7 @@ export function parseLines(lines: LineBatch, rules: Parameters<typeof runParser>
     done.dropped += rules.kind === 'text' ? state.unknown : state.dropped;
     if (rules.kind === 'named' && state.dropped > 0) {
       done.incompleteRows += state.broken;
-      // Report an unreadable line in preference to one with a missing cell.
-      const isWorse =
-        done.left?.code === parseErrorCode.emptyField &&
-        state.left.code !== parseErrorCode.emptyField;
-      if (done.left === undefined || isWorse) done.left = readViolation(lines, state.left);
+      recordSkippedLine(done, readViolation(lines, state.left));
     }
     const entries = rules.kind === 'triples' ? rows : state.entries;
     if (rows > 0) done.pieces.push(storeBlock(lines, output, rows, entries));

@@ -83,7 +83,7 @@ function withLock(thread: LoaderThread, table: number, section: () => void): voi
 }
 
 /** Merges a block's table into the shared table, and remaps the `n` entry numbers at `at` in place. */
-function merge(
+export function mergeBlockTable(
   thread: LoaderThread,
   { block, table }: { readonly block: number; readonly table: number },
   { n, at, numbers }: { readonly n: number; readonly at: number; readonly numbers: number },
@@ -100,10 +100,22 @@ function merge(
   kernels.i32_remap(n, numbers, at, at);
 }
 
+/** Creates a block's table in the scratch. `grows`: it starts with few slots, which the kernel that fills it doubles. */
+export function createBlockTable(
+  { kernels, u32 }: LoaderThread,
+  allocate: (bytes: number) => number,
+  { entriesMax, grows }: { readonly entriesMax: number; readonly grows: boolean },
+): number {
+  const [table, slots] = [allocate(HEAD_BYTES), countSlots(entriesMax)];
+  u32.fill(0, table / 4, (table + HEAD_BYTES) / 4);
+  u32[table / 4 + idsCell.entriesAt] = allocate(entriesMax * ENTRY_BYTES);
+  kernels.ids_slots(table, allocate(slots * 4), grows ? Math.min(ENTRIES_MIN, slots) : slots);
+  return table;
+}
+
 /** Parses ratings with arbitrary ids. */
 export function parseTextIdRatings(lines: LineBatch, rules: TextIdRules): KernelOutput | undefined {
   const { thread, task, begin, end } = lines;
-  const { kernels, u32 } = thread;
   const allocate = createOutputAllocator(thread);
   // A row takes at least 4 bytes, and only the last row can extend past the chunk.
   const rowsMax = Math.min(((end - begin) >> 2) + 1, (task.source.chunkBytes >> 2) + 2);
@@ -113,22 +125,16 @@ export function parseTextIdRatings(lines: LineBatch, rules: TextIdRules): Kernel
     allocate(rowsMax * 4),
   ];
   const numbers = allocate(rowsMax * 4);
-  const createBlockTable = () => {
-    const table = allocate(HEAD_BYTES);
-    const slots = allocate(countSlots(rowsMax) * 4);
-    u32.fill(0, table / 4, (table + HEAD_BYTES) / 4);
-    u32[table / 4 + idsCell.entriesAt] = allocate(rowsMax * ENTRY_BYTES);
-    kernels.ids_slots(table, slots, Math.min(ENTRIES_MIN, countSlots(rowsMax)));
-    return table;
-  };
-  const [users, items] = [createBlockTable(), createBlockTable()];
+  const size = { entriesMax: rowsMax, grows: true };
+  const users = createBlockTable(thread, allocate, size);
+  const items = createBlockTable(thread, allocate, size);
   const times = rules.timeField < 0 ? 0 : allocate(rowsMax * 8);
   const out = { rowsMax, users, items, user: target, item: index, value, times };
   const n = runKernel(lines, 'parse_named_ratings', { ...rules, ...out })?.rows;
   if (n === undefined) return undefined;
   const merges = [
-    () => merge(thread, { block: users, table: rules.users }, { n, at: target, numbers }),
-    () => merge(thread, { block: items, table: rules.items }, { n, at: index, numbers }),
+    () => mergeBlockTable(thread, { block: users, table: rules.users }, { n, at: target, numbers }),
+    () => mergeBlockTable(thread, { block: items, table: rules.items }, { n, at: index, numbers }),
   ];
   // Half of the threads merge the items first, to reduce lock contention.
   for (const each of thread.number % 2 === 0 ? merges : merges.reverse()) each();

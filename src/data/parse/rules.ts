@@ -49,10 +49,11 @@ export type TripleRules = {
   readonly mirror?: 1 | -1;
   /** Numbers to add to the rows and columns of the file. */
   readonly shift?: Shift;
+  /** Where a typed table has its ratings. */
+  readonly typed?: RatingFields;
 };
-/** Ratings of users and items with any ids; fields are numbered from 0. */
-export type TextIdRules = Pick<RatingsShape, 'delimiter' | 'comment' | 'fields'> & {
-  readonly kind: 'named';
+/** How the fields of a table give ratings. They are numbered from 0. */
+export type RatingFields = Pick<RatingsShape, 'fields'> & {
   readonly userField: number;
   readonly itemField: number;
   /** −1: every rating is 1. */
@@ -65,10 +66,16 @@ export type TextIdRules = Pick<RatingsShape, 'delimiter' | 'comment' | 'fields'>
   readonly lenient: boolean;
   /** Address of a table of texts that mean a rating or "not rated" (table_know), or 0. */
   readonly marks: number;
-  /** Addresses of the tables that number the ids: parse/ids.ts. */
-  readonly users: number;
-  readonly items: number;
+  readonly markTexts: readonly string[];
 };
+/** Ratings of users and items with any ids. */
+export type TextIdRules = RatingFields &
+  Pick<RatingsShape, 'delimiter' | 'comment'> & {
+    readonly kind: 'named';
+    /** Addresses of the tables that number the ids: parse/ids.ts. */
+    readonly users: number;
+    readonly items: number;
+  };
 export type BagRules = BagShape & {
   /** Smallest and largest word index, as numbered in the file. */
   readonly least: number;

@@ -31,6 +31,7 @@ import type { LineBatch, ParseProgress } from './kernel.ts';
 import { checkTextAnomalies } from '../convert/text-flags.ts';
 import { mergePairs, mergeUserRange } from '../merge-pairs.ts';
 import { routeRatings, updateRatings } from './route-ratings.ts';
+import { readTypedRatings } from './typed-ratings.ts';
 import { runSteps } from './steps.ts';
 import { blankZeroWeights } from './zero-weights.ts';
 import { segmentLines } from './segment-words.ts';
@@ -78,9 +79,10 @@ async function parse(thread: LoaderThread, task: ParseTask): Promise<ParseResult
   const { source } = task;
   const none = { lines: 0, rows: 0, dropped: 0, incompleteRows: 0, mirrored: 0, notes: 0, last: 0 };
   const done: ParseProgress = { kind: 'parsed', ...none, bytesOnly: true, pieces: [] };
-  if (source.typed !== undefined && isTableTask(task)) {
+  if (source.typed === undefined) parseText(thread, task, done);
+  else if (isTableTask(task)) {
     await feedTyped({ thread, task, done, rules: task.rules }, createPass(task));
-  } else parseText(thread, task, done);
+  } else await readTypedRatings({ thread, task, done });
   // A chunk that is only measured will be read again.
   if (task.keep?.last !== 0) addProgress(source.control, source.chunkBytes);
   const { last: _, profile, ...result } = done;

@@ -78,17 +78,24 @@ function estimateRowCount({ text, bytes }: FileHead, lines: readonly HeadLine[])
   return (bytes / Math.max(read, 1)) * lines.length;
 }
 
-function isPlain(
+/** True if the lines suit the kernel for integer ids. */
+function arePlainLines(
   dialect: Dialect,
   lines: readonly HeadLine[],
   { user, item, rating }: RatingColumns,
-  ratings: number,
 ): boolean {
-  const { delimiter, rows, first } = dialect;
+  const { delimiter, first } = dialect;
   const isUsualOrder = user === 0 && item === 1 && (rating === 2 || rating === -1);
   if (!isUsualOrder || [';', '|'].includes(delimiter)) return false;
   const body = lines.filter(({ at }) => at >= (first?.at ?? 0));
-  if (body.some(({ text }) => text.includes('"') || COMMENT.test(text))) return false;
+  return !body.some(({ text }) => text.includes('"') || COMMENT.test(text));
+}
+
+function areSmallIntegers(
+  { rows }: Dialect,
+  { user, item }: RatingColumns,
+  ratings: number,
+): boolean {
   return [user, item].every((column) => {
     const ids = rows.map((row) => row[column] ?? '');
     if (!ids.every((id) => INTEGER.test(id))) return false;
@@ -146,7 +153,14 @@ function findCommentSign({ dialect, lines }: RatingLines): string {
   return comment !== '' ? comment : (commented?.text.trim()[0] ?? '');
 }
 
-function buildRatingsShape(head: FileHead, read: RatingLines, task: ProbeTask): RatingsShape {
+/** `typedRows`: the number of rows, if the lines are the sample of a typed table. */
+type RatingsProbeTask = ProbeTask & { readonly typedRows?: number };
+
+function buildRatingsShape(
+  head: FileHead,
+  read: RatingLines,
+  task: RatingsProbeTask,
+): RatingsShape {
   const { dialect, colons, lines } = read;
   const { delimiter, names, rows, doubts } = dialect;
   const { roles = {}, usual: trainedColumns = {}, unknown } = task;
@@ -179,8 +193,18 @@ function buildRatingsShape(head: FileHead, read: RatingLines, task: ProbeTask): 
     time: findTimeColumn(table, columns),
     marks,
     notes: [...warnings.map((text) => `${head.path}: ${text}`), ...notes],
-    plain: marks.length === 0 && isPlain(dialect, lines, columns, estimateRowCount(head, lines)),
+    plain:
+      marks.length === 0 &&
+      (task.typedRows !== undefined || arePlainLines(dialect, lines, columns)) &&
+      areSmallIntegers(dialect, columns, task.typedRows ?? estimateRowCount(head, lines)),
   };
+}
+
+/** Examines the sample of a typed table. With `mayConvert`, null if it does not have one rating per row. */
+export function probeTypedRatings(head: FileHead, task: RatingsProbeTask, mayConvert: boolean) {
+  const read = readLines(readHeadLines(head, LINES), task);
+  if (mayConvert && detectRatingLayout(head, read, task) !== undefined) return null;
+  return buildRatingsShape(head, read, task);
 }
 
 /** Null when the head is too short to hold the first line. */

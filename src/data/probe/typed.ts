@@ -1,5 +1,5 @@
 // Probes a table whose cells have types. Its first and last rows are formatted as lines, so that the rules for the
-// head and the foot of a CSV file (csv.ts) hold for it, too.
+// head and the foot of a CSV file (csv.ts, ratings.ts) hold for it, too.
 import { withBytes } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
@@ -12,6 +12,7 @@ import { sampleColumn } from '../offsets/fit.ts';
 import type { ExcerptTask, TypedProbeTask } from '../tasks.ts';
 import { probeCsv } from './csv.ts';
 import type { FileHead } from './head.ts';
+import { probeTypedRatings } from './ratings.ts';
 import type { CsvShape, Probe } from './shapes.ts';
 
 /** The sample has these rows, as far as they fit the bytes that a probe reads of a text file. */
@@ -86,7 +87,8 @@ async function sampleLines(reader: ColumnReader, table: TypedTable, header: read
     hasTotals ||= hasStrings || table.format === 'batches';
   }
   const rest = rows - (head.length - header.length);
-  const tailRows = hasTotals ? Math.ceil((TAIL_BYTES * head.length) / bytes) : 0;
+  const tailRows =
+    hasTotals && table.purpose !== 'ratings' ? Math.ceil((TAIL_BYTES * head.length) / bytes) : 0;
   const last = { first: rows - Math.min(rest, tailRows, TAIL_ROWS), last: rows };
   const tail: Buffer[] = [];
   for await (const { line } of formatRows(reader, table, last)) tail.push(line);
@@ -154,12 +156,20 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
     sources,
     keepsWrappers,
     legacyTypes,
+    purpose,
     table: given,
   } = task;
   const place = text ?? task.sparse ?? task.place ?? path;
   return withColumnReader(
     { path, place },
-    { format, keepsWrappers, legacyTypes, knownColumns: task.knownColumns, names: given?.names },
+    {
+      format,
+      keepsWrappers,
+      legacyTypes,
+      purpose,
+      knownColumns: task.knownColumns,
+      names: given?.names,
+    },
     async (reader) => {
       const mayConvert = given === undefined && sources === undefined;
       if (mayConvert && (reader.width > limits.typedColumnsMax || !reader.isTable(task.arrays)))
@@ -171,10 +181,30 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
         sources,
         keepsWrappers,
         legacyTypes,
+        purpose,
       };
       const header = formatHeader(reader, table);
       const sample = await sampleLines(reader, table, header);
       const form = { kind: 'probe', delimiter: ',', header: header.length > 0 } as const;
+      const bytes = given === undefined ? withBytes(place, ({ size }) => size) : table.textBytes;
+      if (purpose === 'ratings') {
+        const shape = probeTypedRatings(
+          toFileHead(sample, path),
+          { ...task, ...form, typedRows: sample.rows },
+          mayConvert,
+        );
+        return (
+          shape && {
+            path,
+            bytes,
+            format: purpose,
+            dataAt: 0,
+            dataLine: header.length + 1,
+            shape,
+            typed: table,
+          }
+        );
+      }
       const { shape, dataLine, endsAt, layout } = probeCsv(toFileHead(sample, path), {
         ...task,
         ...form,
@@ -188,7 +218,7 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
         };
       return {
         path,
-        bytes: given === undefined ? withBytes(place, ({ size }) => size) : table.textBytes,
+        bytes,
         format: 'csv',
         dataAt: 0,
         dataLine,
