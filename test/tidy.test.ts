@@ -111,7 +111,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   buffer: ['src/apps/tab/node/globals.ts'],
   '@noble/hashes': ['src/apps/tab/node/crypto.ts'],
   fflate: ['src/apps/tab/page/zip.ts'],
-  '@msgpack/msgpack': ['src/engine/transport/values.ts'],
+  '@msgpack/msgpack': ['src/base/message-pack.ts'],
   comlink: ['src/engine/supervisor/', 'actors/'],
   piscina: ['src/data/loader-pool.ts'],
   'xz-decompress': ['src/data/convert/compression/'],

@@ -4,6 +4,7 @@
 //   host 0    work ── value ──▶ │ work ── value ──▶ │ … done ──▶ │
 //   host 1    work ── value ──▶ │ work ── fault ──▶ │            both throw host 1's fault
 import { fromFault, toFault, type Fault } from './errors.ts';
+import { createValueDecoder, createValueEncoder } from './message-pack.ts';
 import { splitRange } from './ranges.ts';
 import type { GatherOptions, World } from './world.ts';
 
@@ -13,7 +14,7 @@ export type Communicator = {
    * @throws the fault of the lowest rank that failed before this round.
    */
   gather(bytes: Uint8Array, only?: number): Promise<readonly Uint8Array[]>;
-  /** Plain data of all hosts, by rank; it is sent as JSON. */
+  /** Plain data of all hosts, by rank; it is sent as MessagePack, which keeps NaN and infinities. */
   allGather<T>(value: T): Promise<readonly T[]>;
   /** Sends each host its own message, in one round. Both lists are by rank. */
   allToAll(messages: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
@@ -30,8 +31,9 @@ export const singleHostComm: Communicator = {
 /** Tags a message as a value or a fault. The tag is the last byte, so that the payload stays aligned. */
 const tags = { value: 0, fault: 1 } as const;
 
-const encoder = new TextEncoder();
-const decoder = new TextDecoder();
+const encode = (value: unknown): Uint8Array => createValueEncoder().encode(value);
+/** Copies first: decoded bytes would otherwise be views into a buffer that the hosts share. */
+const decode = (bytes: Uint8Array): unknown => createValueDecoder().decode(new Uint8Array(bytes));
 
 /** Number of calls so far. It is the same on all hosts, since all run the same job. */
 const callCounts = new WeakMap<World, number>();
@@ -52,14 +54,14 @@ export async function broadcast<T>(world: World, compute: () => Promise<T>): Pro
   const send = (bytes: Uint8Array) => world.allGather(name, bytes, { from: 0 });
   if (world.rank > 0) {
     const [message = new Uint8Array(0)] = await send(new Uint8Array(0));
-    return JSON.parse(decoder.decode(unwrapMessage(message))) as T;
+    return decode(unwrapMessage(message)) as T;
   }
   const value = await compute().catch(async (error: unknown) => {
     await send(appendTag(tags.fault, encodeFault(error)));
     throw error;
   });
   // Return the result even if the broadcast fails, for example because a lost host has stopped the run.
-  const sent = send(appendTag(tags.value, encoder.encode(JSON.stringify(value))));
+  const sent = send(appendTag(tags.value, encode(value)));
   await sent.catch(() => undefined);
   return value;
 }
@@ -125,8 +127,8 @@ function appendTag(tag: number, bytes: Uint8Array): Uint8Array {
   return message;
 }
 
-const encodeFault = (error: unknown) => encoder.encode(JSON.stringify(toFault(error)));
-const decodeFault = (bytes: Uint8Array) => fromFault(JSON.parse(decoder.decode(bytes)) as Fault);
+const encodeFault = (error: unknown) => encode(toFault(error));
+const decodeFault = (bytes: Uint8Array) => fromFault(decode(bytes) as Fault);
 
 /** The bytes of a message. @throws the fault that it holds */
 function unwrapMessage(message: Uint8Array): Uint8Array {
@@ -178,8 +180,8 @@ export async function collective<T>(
           ),
         );
   const allGather = async <V>(value: V) => {
-    const all = await gather(encoder.encode(JSON.stringify(value)));
-    return all.map((bytes) => JSON.parse(decoder.decode(bytes)) as V);
+    const all = await gather(encode(value));
+    return all.map((bytes) => decode(bytes) as V);
   };
   try {
     const result = await body({ gather, allGather, allToAll });

@@ -1,6 +1,6 @@
 // Puts work and partial results into packets. A value that is too long for the header goes into the payload.
 import { limits } from '../../base/limits.ts';
-import { createValueDecoder, createValueEncoder } from '../transport/values.ts';
+import { createValueDecoder, createValueEncoder } from '../../base/message-pack.ts';
 
 /** Bytes reserved for the other fields of a header. */
 const fieldsBytes = 1024;

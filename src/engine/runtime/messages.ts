@@ -22,7 +22,7 @@ import {
   packMessage,
   unpackMessage,
 } from '../transport/packed-messages.ts';
-import { cloneValue, createValueDecoder, createValueEncoder } from '../transport/values.ts';
+import { cloneValue, createValueDecoder, createValueEncoder } from '../../base/message-pack.ts';
 
 export type WorkOrder = {
   readonly kind: 'work';

@@ -18,7 +18,7 @@ import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { packMessage, unpackMessage } from './packed-messages.ts';
-import { createValueDecoder, createValueEncoder } from './values.ts';
+import { createValueDecoder, createValueEncoder } from '../../base/message-pack.ts';
 import { align } from '../memory/address.ts';
 
 /** Kinds of frames. On the wire, a kind is its 1-based index in this list. */

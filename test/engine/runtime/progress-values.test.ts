@@ -1,7 +1,7 @@
 // All reports of a program reach the host, and can be written as JSON there.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createValueDecoder, createValueEncoder } from '../../../src/engine/transport/values.ts';
+import { createValueDecoder, createValueEncoder } from '../../../src/base/message-pack.ts';
 import { toProgress } from '../../../src/engine/runtime/progress-values.ts';
 
 const roundTrip = (values: object): unknown =>

@@ -142,10 +142,9 @@ function gatherNamesAndDates(
   data: NamedTopics['data'],
 ): Promise<NamedTopics['data']> {
   return collective(world, 'named', async (comm) => {
-    // JSON has no NaN: null stands for a missing date.
-    const dates: readonly (number | null)[] = [...(data.dates ?? [])];
+    const dates = [...(data.dates ?? [])];
     const perHost = await comm.allGather({ names: data.names, dates });
-    const dated = perHost.flatMap((host) => host.dates.map((date) => date ?? NaN));
+    const dated = perHost.flatMap((host) => host.dates);
     return {
       ...data,
       first: 0,

@@ -1,11 +1,11 @@
-// Encodes the values that programs send: partial results and work. Plain data is MessagePack. Values that MessagePack
+// Encodes the values that programs and collectives send. Plain data is MessagePack. Values that MessagePack
 // would change (typed arrays become bytes, a Map an empty object) are sent as extensions, and values that cannot be
 // sent are refused. Threads and hosts use the same encoding, so a value arrives the same either way.
 //
 //   extension 1   u8 number of the type, then the bytes of the array
-//   extension 2   u8 0 Map, 1 Set, 2 BigInt, then its entries or its text as MessagePack
+//   extension 2   u8 0 Map, 1 Set, 2 BigInt, 3 object with a field `__proto__`, then its entries or its text as MessagePack
 import { Decoder, Encoder, ExtensionCodec, type ExtensionCodecType } from '@msgpack/msgpack';
-import { SystemError } from '../../base/errors.ts';
+import { SystemError } from './errors.ts';
 
 /** Uint8Array is not in the list: it is sent as bytes, and arrives as a Uint8Array. */
 const arrays = [
@@ -22,11 +22,15 @@ const arrays = [
 ] as const;
 const buffer = arrays.length;
 
+/** The decoder refuses this key, but a column or a class may have it as its name. */
+const hasProtoField = (value: unknown) => Object.hasOwn(value as object, '__proto__');
+
 const codec = new ExtensionCodec();
 /** Plain objects and arrays, which are nearly all values, need not be offered to each extension. */
 const extensionCodec: ExtensionCodecType<undefined> = {
   tryToEncode: (value) =>
-    Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype
+    Array.isArray(value) ||
+    (Object.getPrototypeOf(value) === Object.prototype && !hasProtoField(value))
       ? null
       : codec.tryToEncode(value, undefined),
   decode: (data, type) => codec.decode(data, type, undefined),
@@ -64,11 +68,14 @@ codec.register({
   encode(value) {
     if (typeof value === 'bigint') return tagged(2, createValueEncoder().encode(String(value)));
     if (value instanceof Map) return tagged(0, createValueEncoder().encode([...value]));
+    if (hasProtoField(value))
+      return tagged(3, createValueEncoder().encode(Object.entries(value as object)));
     return value instanceof Set ? tagged(1, createValueEncoder().encode([...value])) : null;
   },
   decode(data) {
     const value = createValueDecoder().decode(data.subarray(1));
     if (data[0] === 2) return BigInt(value as string);
+    if (data[0] === 3) return Object.fromEntries(value as [string, unknown][]);
     return data[0] === 0 ? new Map(value as [unknown, unknown][]) : new Set(value as unknown[]);
   },
 });

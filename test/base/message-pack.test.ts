@@ -1,13 +1,9 @@
 // Values that programs send arrive unchanged: one rule for threads and hosts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { SystemError } from '../../../src/base/errors.ts';
-import { decodeHeader, encodeHeader } from '../../../src/engine/transport/frame.ts';
-import {
-  cloneValue,
-  createValueDecoder,
-  createValueEncoder,
-} from '../../../src/engine/transport/values.ts';
+import { SystemError } from '../../src/base/errors.ts';
+import { decodeHeader, encodeHeader } from '../../src/engine/transport/frame.ts';
+import { cloneValue, createValueDecoder, createValueEncoder } from '../../src/base/message-pack.ts';
 
 const onThreads = (value: unknown) =>
   createValueDecoder().decode(createValueEncoder().encode(value));
