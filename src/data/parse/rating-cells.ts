@@ -3,7 +3,8 @@
 import { formatCsvRow } from '../convert/tables/cells.ts';
 import { isMissing } from '../missing.ts';
 import { parseErrorCode } from './codes.ts';
-import { COLUMN_BYTES, type StagedBatch } from './feed.ts';
+import type { StagedBatch } from './feed.ts';
+import { COLUMN_BYTES } from './needs.ts';
 import { createBlockTable } from './ids.ts';
 import { readKernelState, readScratchText } from './kernel.ts';
 import type { RatingFields } from './rules.ts';
