@@ -39,7 +39,7 @@ export async function withColumnReader<R>(
   {
     format,
     names,
-    widths,
+    owners,
     keepsWrappers,
     knownColumns,
     legacyTypes,
@@ -56,7 +56,7 @@ export async function withColumnReader<R>(
         path,
         file,
         names,
-        widths,
+        owners,
         keepsWrappers,
         knownColumns,
         legacyTypes,

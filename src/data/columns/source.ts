@@ -22,8 +22,8 @@ export type TypedSource = {
   readonly format: 'parquet' | 'npy' | 'batches';
   /** The names by which the reader finds its columns, if it needs them. */
   readonly names?: readonly string[] | undefined;
-  /** How many of the names belong to each field of a Parquet file. Names alone may be ambiguous. */
-  readonly widths?: readonly number[] | undefined;
+  /** For each name, the index of its field in a Parquet file, or −1. Names alone may be ambiguous. */
+  readonly owners?: readonly number[] | undefined;
   /** What the table is read as, which decides how lists are flattened. Default: 'samples'. */
   readonly purpose?: string | undefined;
   /** See `FlatteningRules`. */
@@ -60,7 +60,7 @@ export type ColumnRows = {
 /** An open file, and how its nested columns are flattened. `path`: its name in messages. */
 export type ColumnFile = Pick<
   TypedSource,
-  'names' | 'widths' | 'keepsWrappers' | 'knownColumns' | 'legacyTypes'
+  'names' | 'owners' | 'keepsWrappers' | 'knownColumns' | 'legacyTypes'
 > & {
   readonly path: string;
   readonly file: ByteReader;

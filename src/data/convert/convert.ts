@@ -41,7 +41,7 @@ async function convertParquet(task: OpenTask, file: ByteReader): Promise<Convers
     for (const chunk of reader.describe().chunks) {
       for await (const { rows, columns } of reader.read(chunk, () => true)) {
         for (let row = 0; row < rows; row++)
-          output.row(columns.map((column) => readCell(column!, row)));
+          output.row(columns.map((column) => column && readCell(column, row)));
       }
     }
   });

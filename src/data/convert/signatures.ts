@@ -95,6 +95,9 @@ export function matchSignature(head: Buffer): Wrapping | UnsupportedFormat | und
   const match =
     detectPackedFormat(text) ?? signatures.find(([magic]) => text.startsWith(magic))?.[1];
   if (match !== undefined) return match;
+  // An encrypted page begins with its length.
+  if (text.startsWith('PARE\x15') || (/^PAR[E1]/.test(text) && text.startsWith('\0\0', 6)))
+    return { description: 'an encrypted Parquet file', remedy: 'write it without encryption' };
   if (isImage(head)) {
     const remedy = 'pass image files or their folder to a model such as cnn';
     return { description: 'an image', remedy };

@@ -38,6 +38,8 @@ export type CsvShape = {
   /** The delimiter's byte value; 32 stands for any run of blanks. */
   readonly delimiter: number;
   readonly fields: number;
+  /** Fields of a columnar file that the load does not decode: table/unused-columns.ts. */
+  readonly unused?: readonly number[];
   /** Unique column names (`deduplicateNames` in csv.ts), '' for an unnamed column; empty without a header. */
   readonly names: readonly string[];
   /** The names exactly as written in the header. */

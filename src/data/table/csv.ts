@@ -13,6 +13,7 @@ import { hasSuspiciousLastLabel } from './non-data-rows.ts';
 import { mapColumnsByPosition, inferPlainSchema, findPlainLabel } from './plain.ts';
 import { profileTable, asCsvShape } from './profile.ts';
 import { findFarRange } from './offsets.ts';
+import { markUnusedColumns } from './unused-columns.ts';
 
 /**
  * True if the classes look wrong: free texts, dates, split names, or a single class. Another column may then be the
@@ -93,8 +94,10 @@ export async function loadCsv(
   // If the classes of a plain table were refused, its labels are read as numbers by the faster kernel, in a further load.
   const isPlain = findPlainLabel(first, options) !== undefined;
   const examined = isPlain ? { ...options, isNumericLabel: undefined } : options;
+  const isColumnar = /parquet|arrow/.test(first.typed?.format ?? '');
+  const marked = isColumnar ? markUnusedColumns(probes, options) : probes;
   const samples =
-    (await loadPlain(session, probes, options)) ?? (await loadTable(session, probes, examined));
+    (await loadPlain(session, probes, options)) ?? (await loadTable(session, marked, examined));
   const label = describeLabelChoice(first, samples, options);
   const warnings = [...warnOfGuessedLabel(first, label), ...samples.warnings];
   return { ...samples, ...(label !== undefined && { label }), warnings };

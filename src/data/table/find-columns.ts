@@ -38,7 +38,15 @@ function matchColumns(columns: readonly NamedColumn[], text: string): readonly N
   return /^\d+$/.test(text) ? columns.filter(({ at }) => at === Number(text)) : [];
 }
 
-/** Finds columns; a name selects all columns that have it, or all elements of a vector. @throws ERR_CONFIG for one that does not exist. */
+/** The elements of the vector that `text` names, or else the members of a struct or map. */
+function matchMembers(columns: readonly NamedColumn[], text: string): readonly NamedColumn[] {
+  const elements = columns.filter(
+    ({ name }) => toVectorName(name).toLowerCase() === text.toLowerCase(),
+  );
+  return elements.length > 0 ? elements : columns.filter(({ name }) => name.startsWith(`${text}.`));
+}
+
+/** Finds columns; a name selects all columns that have it, or all its members. @throws ERR_CONFIG for one that does not exist. */
 export function findColumns(
   columns: readonly NamedColumn[],
   requested: readonly string[] | undefined,
@@ -49,10 +57,7 @@ export function findColumns(
   const all = (requested ?? []).flatMap((text) => (names.has(text) ? [text] : text.split(',')));
   for (const text of all.map((text) => text.trim())) {
     const exact = matchColumns(columns, text);
-    const named =
-      exact.length > 0
-        ? exact
-        : columns.filter(({ name }) => toVectorName(name).toLowerCase() === text.toLowerCase());
+    const named = exact.length > 0 ? exact : matchMembers(columns, text);
     if (named.length === 0) throw unknownColumnError(columns, text, option);
     for (const { at } of named) indices.add(at);
   }

@@ -35,7 +35,7 @@ async function computeProfile(
   probes: Probes,
   { codes, skipped = [], ...options }: ProfileOptions,
 ): Promise<ColumnStats[]> {
-  const { fields } = asCsvShape(probes[0]);
+  const { fields, unused = [] } = asCsvShape(probes[0]);
   const missing =
     codes.length === 0
       ? 0
@@ -43,7 +43,7 @@ async function computeProfile(
   const { used, numbers, dates, spelled } = fieldNeed;
   const needs = new Uint8Array(fields).fill(used | numbers | dates | (missing && spelled));
   for (const field of options.asTexts) needs[field]! |= spelled;
-  for (const field of skipped) needs[field] = 0;
+  for (const field of [...skipped, ...unused]) needs[field] = 0;
   const plans = createTablePlans(probes, (form) => ({
     kind: 'profile',
     needs,

@@ -54,9 +54,9 @@ test('nulls become NaN, also when the reusable memory is full', () => {
   const full = new PageDecoder();
   full.allocate(Uint8Array, limits.decodingBufferBytes - 32);
   for (const one of [decoder, full]) {
-    const { count, places } = one.locateValues(Uint8Array.of(4, 1, 3, 0b010), 5, 1);
+    const { count, places } = one.locateValues(Uint8Array.of(4, 1, 3, 0b010), 6, 1);
     const values = one.gatherNumbers(Float64Array.of(7, 8, 9), places!)!;
-    assert.equal([count, ...values], [3, 7, 8, NaN, 9, NaN]);
+    assert.equal([count, ...values], [3, 7, 8, NaN, 9, NaN, NaN]);
   }
 });
 

@@ -226,6 +226,7 @@ test('wrappings: archives that are no table are named', async () => {
       createZip({ 'a.csv': plain, 'b.csv': plain }),
       /a zip of 2 files \(a\.csv, b\.csv\); .*unzip -p/,
     ],
+    [Buffer.from('PARE\x2e\0\0\0abc'), /an encrypted Parquet file/],
     [encryptedZip({ 'a.csv': plain }), /a password-protected zip/],
     [createZip({ 'content.xml': '<x/>' }), /an OpenDocument file.*save it as xlsx or CSV/],
     [createZip({ 'a.npy': createNpy("'|O'", [2], Int8Array.of(1)) }), /an array of Python objects/],

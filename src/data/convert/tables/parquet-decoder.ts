@@ -126,7 +126,7 @@ export class PageDecoder {
 
   /** The values at `indices`; −1 gives NaN. Undefined if they are in other memory, and not worth copying. */
   gatherNumbers(from: Float64Array, indices: Int32Array): Float64Array | undefined {
-    if (from.buffer !== this.#buffer && from.length > indices.length) return undefined;
+    if (from.buffer !== this.#buffer && 2 * from.length > indices.length) return undefined;
     const values = this.allocate(Float64Array, indices.length);
     this.#call(this.#decoders.gatherNumbers, indices, indices.length, from, values);
     return values;

@@ -19,7 +19,7 @@ import { classifyLeaf } from './parquet-leaves.ts';
 import {
   countItems,
   detectTags,
-  joinStrings,
+  joinItems,
   splitVectors,
   type ListLevels,
 } from './parquet-lists.ts';
@@ -111,6 +111,9 @@ function createVectorField(ctx: Context, node: SchemaNode, vectors: Vectors): Fi
       throw new SystemError('ERR_DATA', `${ctx.path}: ${rule}; ${actual}`);
     },
     read(batch, names, used) {
+      const tags = names.length === 1 && names[0] === name && vectors.read(batch);
+      const texts = tags && joinItems(joinRows(tags), vectors, ['[', ', ', ']']);
+      if (texts) return [texts];
       const parts = used.every((i) => names[i] === `${name}.${i}`) && vectors.read(batch);
       return parts ? splitVectors(parts, used, batch.allocate) : records.read(batch, names, used);
     },
@@ -123,7 +126,7 @@ function describeList(node: SchemaNode) {
   if (list === undefined) return undefined;
   const { repeated, item } = list;
   const kind = isLeaf(item) && item.repetition === 1 ? classifyLeaf(item) : undefined;
-  return { item, kind, filled: repeated.definition, present: item.definition };
+  return { item, kind, filled: repeated.definition };
 }
 
 /** Expands structs of Spark's VectorUDT to lists, all of whose entries are items. */
@@ -163,11 +166,7 @@ function findSparkField(ctx: Context, node: SchemaNode): Field | undefined {
     const types = joinValues(batch.readLeaf(type));
     if (types.type === 'numbers' && types.values.every((code) => code === 1))
       return batch.readLeaf(list.item);
-    return expandSparkVectors(
-      nameNode(node),
-      assembleValues(node, batch) as Fields[],
-      list.present,
-    );
+    return expandSparkVectors(nameNode(node), assembleValues(node, batch) as Fields[], list.filled);
   };
   return createVectorField(ctx, node, { ...list, read });
 }
@@ -185,7 +184,8 @@ function findListField(ctx: Context, node: SchemaNode): Field | undefined {
     node,
     listNames: () => [nameNode(node)],
     read(batch, names, used) {
-      const texts = kind === 'text' && joinStrings(joinRows(batch.readLeaf(item)), list, between);
+      const texts =
+        kind === 'text' && joinItems(joinRows(batch.readLeaf(item)), list, ['', between, '']);
       return texts ? [texts] : records.read(batch, names, used);
     },
   };

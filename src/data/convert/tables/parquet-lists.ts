@@ -1,14 +1,15 @@
-// Turns the entries of Parquet lists into columns: one for each position of a vector, or one text for a list of strings.
+// Turns the entries of Parquet lists into columns: one for each position of a vector, or one text for a list of tags.
 import { sumBy } from '../../../base/lists.ts';
 import type { TagDetector } from '../../cells/integer-tags.ts';
-import type { NumberColumn, StringColumn } from '../../columns/batch.ts';
+import type { NumberColumn, StringColumn, Utf8Strings } from '../../columns/batch.ts';
 import type { AllocateArray } from '../../columns/buffers.ts';
+import { encodeUtf8 } from '../../columns/pack.ts';
 import { formatColumn, takeRows, toUtf8, type SimpleColumn } from '../../columns/transform.ts';
-import { joinRows, type LeafRows } from './parquet-cursor.ts';
+import { joinRows, joinValues, type LeafRows } from './parquet-cursor.ts';
 import { createEntryReader } from './parquet-leaves.ts';
 
-/** The definition levels of a list that has items, and of an item that is not null. */
-export type ListLevels = { readonly filled: number; readonly present: number };
+/** The definition level from which a list has items. */
+export type ListLevels = { readonly filled: number };
 
 /** Rows that are transposed together, so that their cache lines are reused. */
 const TILE_ROWS = 32;
@@ -91,30 +92,33 @@ export function splitVectors(
   }));
 }
 
-/** Joins the strings of each row, as bytes. Undefined if an item is null. */
-export function joinStrings(
-  { starts, first, last, entries }: LeafRows,
-  { filled, present }: ListLevels,
-  between: string,
+/** Joins the texts of each row's items, as bytes. An empty list has no brackets. Undefined if an item is missing. */
+export function joinItems(
+  rows: LeafRows,
+  levels: ListLevels,
+  punctuation: readonly [open: string, between: string, close: string],
 ): StringColumn | undefined {
-  const [items, definitions] = [formatColumn(entries.values()), entries.definitions()];
-  const [{ codes }, from, separator] = [items, toUtf8(items), Buffer.from(between)];
-  let size = separator.length * (last - first);
-  for (let entry = first; entry < last; entry++) {
-    const code = codes[entry]!;
-    if (definitions[entry]! >= filled && definitions[entry]! < present) return undefined;
-    if (code >= 0) size += from.offsets[code + 1]! - from.offsets[code]!;
+  const [items, lengths] = [formatColumn(joinValues([rows])), countItems(rows, levels)];
+  const [{ codes }, from, marks] = [items, toUtf8(items), encodeUtf8(punctuation)];
+  let size = marks.bytes.length * codes.length;
+  for (let i = 0; i < codes.length; i++) {
+    if (codes[i]! >= 0) size += from.offsets[codes[i]! + 1]! - from.offsets[codes[i]!]!;
   }
-  const [bytes, offsets] = [new Uint8Array(size), new Int32Array(starts.length + 1)];
-  for (let row = 0, to = 0; row < starts.length; offsets[++row] = to) {
-    for (let entry = starts[row]!, end = starts[row + 1] ?? last; entry < end; entry++) {
-      if (entry > starts[row]!)
-        for (let i = 0; i < separator.length; i++) bytes[to++] = separator[i]!;
-      const code = codes[entry]!;
-      if (code < 0) continue;
-      for (let at = from.offsets[code]!; at < from.offsets[code + 1]!; at++)
-        bytes[to++] = from.bytes[at]!;
+  const [bytes, offsets] = [new Uint8Array(size), new Int32Array(lengths.length + 1)];
+  let to = 0;
+  const append = (texts: Utf8Strings, code: number) => {
+    for (let at = texts.offsets[code]!; at < texts.offsets[code + 1]!; at++)
+      bytes[to++] = texts.bytes[at]!;
+  };
+  for (let row = 0; row < lengths.length; offsets[++row] = to) {
+    for (let i = 0; i < lengths[row]!; i++) {
+      const code = codes[rows.starts[row]! - rows.first + i]!;
+      if (code < 0) return undefined;
+      append(marks, Math.min(i, 1));
+      append(from, code);
     }
+    if (lengths[row]! > 0) append(marks, 2);
   }
-  return { type: 'strings', codes: starts.map((_, row) => row), dictionary: { bytes, offsets } };
+  const dictionary = { bytes: bytes.subarray(0, to), offsets };
+  return { type: 'strings', codes: lengths.map((_, row) => row), dictionary };
 }

@@ -94,7 +94,9 @@ function readPageBytes(
 }
 
 const unpack = ({ metadata, decoder }: ColumnChunk, bytes: Uint8Array, size: number) =>
-  decompressPage(bytes, size, metadata.codec, listUnpackers(decoder));
+  size === 0
+    ? bytes.subarray(0, 0)
+    : decompressPage(bytes, size, metadata.codec, listUnpackers(decoder));
 
 /** The encoded levels and values of a page. */
 function splitPage(chunk: ColumnChunk, page: StoredPage) {
@@ -122,7 +124,8 @@ function splitPage(chunk: ColumnChunk, page: StoredPage) {
   const takeLevels = (kind: 'repetition' | 'definition') => {
     if (v1 === undefined || chunk.leaf[kind] === 0) return take(0);
     const length = toDataView(take(4)).getUint32(0, true);
-    if (v1[`${kind}_level_encoding`] === 'BIT_PACKED')
+    // Levels that fit as runs are read as runs, whatever the writer calls them.
+    if (length > rest.length && v1[`${kind}_level_encoding`] === 'BIT_PACKED')
       throw unsupportedParquetError(`BIT_PACKED levels in "${nameNode(chunk.leaf)}"`);
     return take(length);
   };

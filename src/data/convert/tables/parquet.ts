@@ -3,7 +3,7 @@
 //   pages (parquet-pages.ts)  →  rows of a leaf (parquet-cursor.ts)  →  columns of a field (parquet-fields.ts)
 import type { FileMetaData } from 'hyparquet';
 import { readExactly, type ByteReader } from '../../../base/files/bytes.ts';
-import { maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
+import { findIndices, groupBy, maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import {
   countBatchRows,
@@ -22,6 +22,7 @@ import {
 import { PageDecoder } from './parquet-decoder.ts';
 import { findUnsupported } from './parquet-encodings.ts';
 import { listFields, type Field } from './parquet-fields.ts';
+import { nameColumns, type ColumnNames } from './parquet-names.ts';
 import { parquetMetadata, parquetSchema } from './parquet-packages.ts';
 import { locateChunk } from './parquet-pages.ts';
 import { assignLevels, listLeaves, nameNode, type SchemaNode } from './parquet-schema.ts';
@@ -120,32 +121,16 @@ const isSupported = ({ metadata }: Table, { node }: Field) =>
     metadata.row_groups.every(({ columns }) => !findUnsupported(columns[column]!, '')),
   );
 
-/** The names of the columns of each field. */
-async function listNames({ names, widths }: ColumnFile, table: Table) {
-  let end = 0;
-  if (names && widths) return widths.map((width) => names.slice(end, (end += width)));
-  const groups = table.groups.filter(({ first, last }) => first < last);
-  const lists: (readonly string[])[] = [];
-  for (const field of table.fields) {
-    const scan = function* () {
-      for (const group of groups) yield* readBatches(table, group, [field]);
-    };
-    const hasValues = groups.length > 0 && isSupported(table, field);
-    lists.push(hasValues ? await field.listNames(scan) : [nameNode(field.node)]);
-  }
-  return lists;
-}
-
 function* readChunk(
-  table: Table & { readonly lists: readonly (readonly string[])[] },
+  table: Table & ColumnNames,
   chunk: RowChunk,
   isUsed: (column: number) => boolean,
 ) {
-  let width = 0;
+  const width = table.names.length;
+  const byField = groupBy(upTo(width), (column) => table.owners[column]);
   const wanted = table.fields.flatMap((field, i) => {
-    const [names, at] = [table.lists[i]!, width];
-    width += names.length;
-    const used = upTo(names.length).filter((k) => isUsed(at + k));
+    const at = byField.get(i) ?? [];
+    const [names, used] = [at.map((column) => table.names[column]!), findIndices(at, isUsed)];
     const isSkipped = used.length === 0 || (chunk.isSample && !isSupported(table, field));
     return isSkipped ? [] : [{ field, names, at, used }];
   });
@@ -154,7 +139,7 @@ function* readChunk(
     const columns = new Array<SimpleColumn | undefined>(width).fill(undefined);
     for (const { field, names, at, used } of wanted) {
       for (const [k, column] of field.read(batch, names, used).entries())
-        columns[at + used[k]!] = column;
+        columns[at[used[k]!]!] = column;
     }
     yield { rows: batch.rows, columns };
   }
@@ -178,12 +163,20 @@ export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
     legacyTypes ? undefined : findMetadataValue(metadata, 'pandas'),
   );
   const ctx = { path, rules: chooseFlatteningRules(source), leaves: leaves.length };
-  const fields = nodes
-    .toSorted((a, b) => Number(isIndex(b.element.name)) - Number(isIndex(a.element.name)))
-    .flatMap((node) => listFields(ctx, node));
+  const ordered = nodes.toSorted(
+    (a, b) => Number(isIndex(b.element.name)) - Number(isIndex(a.element.name)),
+  );
+  const fields = ordered.flatMap((node) => listFields(ctx, node));
   const table = { file, metadata, leaves, fields, groups };
-  const lists = await listNames(source, table);
-  const names = lists.flat();
+  const { names, owners } = await nameColumns(source, {
+    nodes: ordered,
+    fields,
+    canScan: (field) => rows > 0 && isSupported(table, field),
+    *scan(wanted) {
+      for (const group of table.groups)
+        if (group.first < group.last) yield* readBatches(table, group, wanted);
+    },
+  });
   return {
     headings: names.map((name) => (isUnnamedIndex(name) ? '' : name)),
     types: new Map(
@@ -198,9 +191,8 @@ export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
       const columns = metadata.row_groups.flatMap((group) => group.columns);
       const bytes = sumBy(columns, ({ meta_data }) => Number(meta_data!.total_uncompressed_size));
       const textBytes = Math.max(bytes, 4 * rows * names.length);
-      const widths = lists.map(({ length }) => length);
-      return { names, widths, metadata: extent, chunks: listChunks(table), textBytes };
+      return { names, owners, metadata: extent, chunks: listChunks(table), textBytes };
     },
-    read: (chunk, isUsed) => readChunk({ ...table, lists }, chunk, isUsed),
+    read: (chunk, isUsed) => readChunk({ ...table, names, owners }, chunk, isUsed),
   };
 }
