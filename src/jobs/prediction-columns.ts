@@ -1,7 +1,13 @@
 // Predictions of any kind as named columns, which predictions.ts arranges in lines.
 import { roundToDigits } from '../base/decimal.ts';
-import type { CellFormat, Cells } from '../base/files/format-rows.ts';
+import { escapes, type CellFormat, type Cells, type Escape } from '../base/files/format-rows.ts';
 import { formatDay, isDay } from '../base/format-day.ts';
+import {
+  formatExact,
+  formatExactJson,
+  type ExactColumn,
+  type ExactType,
+} from '../data/cells/exact-values.ts';
 import type {
   ExtraColumn,
   NumberPredictions,
@@ -9,7 +15,7 @@ import type {
   TargetPredictions,
   TopicPredictions,
 } from '../models/core/predictions.ts';
-import type { Values, ValueType } from './writers/encoder.ts';
+import type { Values } from './writers/encoder.ts';
 import type { TypedRows } from './writers/table-writer.ts';
 
 /** Copies the cells of the rows [first, last). Several columns may share a source. */
@@ -17,8 +23,10 @@ export type Source = (first: number, last: number) => Cells;
 export type Column = CellFormat & {
   readonly name: string;
   readonly read: Source;
+  /** Set if the cells are escaped already. */
+  readonly escape?: 'none';
   /** The type and the values for binary formats, if they are not those of the cells. */
-  readonly typed?: { readonly type: ValueType; read(first: number, last: number): Values };
+  readonly typed?: { readonly type: ExactType; read(first: number, last: number): Values };
 };
 export type OnePrediction = Exclude<Predictions, TargetPredictions>;
 
@@ -44,6 +52,16 @@ export const toColumn = ({ name, of }: ExtraColumn): Column => ({
   },
 });
 
+/** A column of the input. In CSV, null is an empty cell, and an empty string is "". */
+export function toKeptColumn({ name, type, values }: ExactColumn, escape: Escape): Column {
+  const format = (value: unknown) => {
+    if (escape === 'json') return formatExactJson(value, type);
+    return value === null ? '' : escapes[escape](formatExact(value, type)) || '""';
+  };
+  const typed = { type, read: (first: number, last: number) => values.slice(first, last) };
+  return { ...toColumn({ name, of: (row) => format(values[row]) }), escape: 'none', typed };
+}
+
 function listMatrixColumns(
   values: Cells,
   names: readonly string[],
@@ -56,7 +74,7 @@ function listMatrixColumns(
 const toDateColumn = (days: Float32Array | Float64Array): Column => ({
   ...toColumn({ name: 'prediction', of: (row) => formatDay(days[row]!) }),
   typed: {
-    type: { kind: 'date' },
+    type: { kind: 'date', unit: 'day' },
     read: (first, last) =>
       Array.from(days.subarray(first, last), (day) => (isDay(day) ? Math.floor(day) : null)),
   },
@@ -170,13 +188,13 @@ export function readCell({ read, index, labels, digits }: Column, row: number): 
 }
 
 /** In a typed array, numbers without a precision are indices, such as a topic. */
-function findCellType({ read, labels, digits }: Column): ValueType {
+function findCellType({ read, labels, digits }: Column): ExactType {
   if (labels !== undefined) return { kind: 'string' };
   const cells = read(0, 0);
   if (!ArrayBuffer.isView(cells))
-    return typeof read(0, 1)[0] === 'string' ? { kind: 'string' } : { kind: 'float64' };
-  if (digits === undefined) return { kind: 'int32' };
-  return cells instanceof Float32Array ? { kind: 'float32' } : { kind: 'float64' };
+    return typeof read(0, 1)[0] === 'string' ? { kind: 'string' } : { kind: 'float', bits: 64 };
+  if (digits === undefined) return { kind: 'integer', bits: 32, isSigned: true };
+  return { kind: 'float', bits: 8 * cells.BYTES_PER_ELEMENT };
 }
 
 /** Picks a column's values from the cells of its source. */

@@ -16,6 +16,7 @@ import {
   type FormatTask,
 } from '../base/files/format-rows.ts';
 import type { TableFormat } from '../base/files/output-formats.ts';
+import type { ExactColumn } from '../data/cells/exact-values.ts';
 import { probabilityHeader } from '../models/metrics/positive-class.ts';
 import type { Predictions, TargetPredictions } from '../models/core/predictions.ts';
 import {
@@ -23,6 +24,7 @@ import {
   listColumns,
   tabulate,
   toColumn,
+  toKeptColumn,
   toTypedRows,
   type Column,
   type OnePrediction,
@@ -48,8 +50,13 @@ export type RowNames = {
   readonly always?: true;
 };
 
+/** What precedes the predictions in a table: the names of the rows, or the input columns of --keep. */
+export type LeadingColumns =
+  | RowNames
+  | { readonly kept: readonly ExactColumn[]; readonly always?: never };
+
 /** A line, or a part of one: fixed texts and cells. */
-type Template = readonly (string | (Column & { readonly escape: Escape }))[];
+type Template = readonly (string | (Omit<Column, 'escape'> & { readonly escape: Escape }))[];
 type Layout = { readonly header?: string; readonly line: Template };
 
 const shareDigits = 4;
@@ -61,7 +68,7 @@ const join = (parts: readonly Template[], separator: string): Template =>
 
 const joinCells = (columns: readonly Column[], separator: string, escape: Escape) =>
   join(
-    columns.map((column) => [{ ...column, escape }]),
+    columns.map((column) => [{ escape, ...column }]),
     separator,
   );
 
@@ -72,14 +79,27 @@ const layOutTable = (columns: readonly Column[], separator: string, escape: Esca
 
 const pad = (column: Column): Column => ({ ...column, isPadded: true });
 
-/** The id columns, with `_id` appended if a name is already taken. */
-const listIds = (names: RowNames | undefined, taken: readonly string[]): readonly Column[] =>
-  (names?.columns ?? []).map((name, i) =>
+/** The leading columns. A name that is already taken gets a suffix: `_id`, or `_input` for a kept column. */
+function listIds(
+  names: LeadingColumns | undefined,
+  taken: readonly string[],
+  escape: Escape,
+): readonly Column[] {
+  if (names === undefined) return [];
+  if ('kept' in names) {
+    const folded = new Set(taken.map((name) => name.toLowerCase()));
+    const rename = (name: string) => (folded.has(name.toLowerCase()) ? `${name}_input` : name);
+    return names.kept.map((column) =>
+      toKeptColumn({ ...column, name: rename(column.name) }, escape),
+    );
+  }
+  return names.columns.map((name, i) =>
     toColumn({
       name: taken.includes(name) ? `${name}_id` : name,
-      of: (row) => names!.readCells(row)[i]!,
+      of: (row) => names.readCells(row)[i]!,
     }),
   );
+}
 
 function listPlainColumns(predictions: OnePrediction): readonly Column[] {
   if (predictions.kind === 'topics') {
@@ -120,7 +140,8 @@ function layOutLines(
 /** The probability of the class of interest is repeated as the last column, unless it is last already. */
 function listTableColumns(
   predictions: Predictions,
-  names: RowNames | undefined,
+  names: LeadingColumns | undefined,
+  escape: Escape,
 ): readonly Column[] {
   const columns = [...listColumns(predictions, true)];
   if (predictions.kind === 'classes' && predictions.probabilities !== undefined) {
@@ -135,13 +156,14 @@ function listTableColumns(
   const ids = listIds(
     names,
     columns.map(({ name }) => name),
+    escape,
   );
   return [...ids, ...columns];
 }
 
 type Member = readonly [name: string, value: Template];
 
-const toMember = (column: Column): Member => [column.name, [{ ...column, escape: 'json' }]];
+const toMember = (column: Column): Member => [column.name, [{ escape: 'json', ...column }]];
 const toArray = (columns: readonly Column[]): Template => [
   '[',
   ...joinCells(columns, ',', 'json'),
@@ -175,9 +197,9 @@ function listTargetMembers({ targets }: TargetPredictions): readonly Member[] {
   ];
 }
 
-function layOutJson(predictions: Predictions, names: RowNames | undefined): Layout {
+function layOutJson(predictions: Predictions, names: LeadingColumns | undefined): Layout {
   const addIds = (members: readonly Member[], reserved: readonly string[]) => {
-    const ids = listIds(names, [...members.map(([name]) => name), ...reserved]);
+    const ids = listIds(names, [...members.map(([name]) => name), ...reserved], 'json');
     return { line: toObject([...ids.map(toMember), ...members]) };
   };
   if (predictions.kind === 'targets')
@@ -193,19 +215,19 @@ function layOutJson(predictions: Predictions, names: RowNames | undefined): Layo
 function layOut(
   predictions: Predictions,
   { as, raw, probabilities }: PredictionFormat,
-  names: RowNames | undefined,
+  names: LeadingColumns | undefined,
 ): Layout {
-  if (as === 'csv')
-    return layOutTable(listTableColumns(predictions, names), ',', raw ? 'rawCsv' : 'csv');
+  const escape = raw ? 'rawCsv' : 'csv';
+  if (as === 'csv') return layOutTable(listTableColumns(predictions, names, escape), ',', escape);
   if (as === 'jsonl') return layOutJson(predictions, names);
-  return layOutLines(predictions, probabilities, names?.always ? listIds(names, []) : []);
+  return layOutLines(predictions, probabilities, names?.always ? listIds(names, [], 'tabs') : []);
 }
 
 /** Tasks whose texts, in order, are the output. They hold copies of their cells. */
 export function* listFormatTasks(
   predictions: Predictions,
   format: PredictionFormat & { readonly rowsPerTask?: number },
-  names?: RowNames,
+  names?: LeadingColumns,
 ): Generator<FormatTask> {
   const { header, line } = layOut(predictions, format, names);
   // A single empty cell is quoted, because most readers skip an empty line.
@@ -241,18 +263,21 @@ export function* listFormatTasks(
 export function* formatPredictions(
   predictions: Predictions,
   format: PredictionFormat,
-  names?: RowNames,
+  names?: LeadingColumns,
 ): Generator<string> {
   for (const task of listFormatTasks(predictions, { ...format, rowsPerTask: 1 }, names)) {
     yield Buffer.from(formatRows(task)).toString().slice(0, -1);
   }
 }
 
-type PredictionBatch = { readonly predictions: Predictions; readonly names: RowNames | undefined };
+type PredictionBatch = {
+  readonly predictions: Predictions;
+  readonly names: LeadingColumns | undefined;
+};
 
 export const layOutPredictions = (format: PredictionFormat): RowLayout<PredictionBatch> => ({
   toText: ({ predictions, names }, isFirst) =>
     listFormatTasks(predictions, { ...format, follows: !isFirst }, names),
   toColumns: ({ predictions, names }) =>
-    toTypedRows(listTableColumns(predictions, names), countPredictions(predictions)),
+    toTypedRows(listTableColumns(predictions, names, 'none'), countPredictions(predictions)),
 });

@@ -10,6 +10,7 @@ export const escapes = {
   csv: (text: string) => csvCell(text, false),
   rawCsv: (text: string) => csvCell(text, true),
   json: (text: string) => JSON.stringify(text),
+  none: (text: string) => text,
   tabs: printable,
   /** A line may contain anything but line breaks. */
   line: (text: string) => (/[\r\n]/.test(text) ? printable(text) : text),

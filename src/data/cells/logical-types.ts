@@ -67,7 +67,7 @@ export function convertBinary(bytes: Uint8Array): string | number {
   return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
 }
 
-const convertUuid = (bytes: Uint8Array) =>
+export const convertUuid = (bytes: Uint8Array): string =>
   Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0'))
     .join('')
     .replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');

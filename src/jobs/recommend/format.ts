@@ -77,9 +77,9 @@ export function* formatJson(
 const listFields = (isSimilar: boolean): TypedRows['fields'] => [
   { name: isSimilar ? 'like' : 'user', type: { kind: 'string' } },
   ...(isSimilar ? [] : [{ name: 'known', type: { kind: 'boolean' } } as const]),
-  { name: 'place', type: { kind: 'int32' } },
+  { name: 'place', type: { kind: 'integer', bits: 32, isSigned: true } },
   { name: 'item', type: { kind: 'string' } },
-  { name: 'score', type: { kind: 'float64' } },
+  { name: 'score', type: { kind: 'float', bits: 64 } },
 ];
 
 function* formatCsv(

@@ -1,12 +1,6 @@
 // What the encoders of binary table formats take and return.
 
-export type ValueType = {
-  readonly kind: 'string' | 'boolean' | 'date' | 'int32' | 'float32' | 'float64';
-};
-
-export type OutputField = { readonly name: string; readonly type: ValueType };
-
-/** The values of a column. Dates are days since 1970. */
+/** The values of a column. See data/cells/exact-values.ts. */
 export type Values = Float32Array | Float64Array | Int32Array | readonly unknown[];
 
 /** Encodes one file. Each call returns the file's next bytes. */

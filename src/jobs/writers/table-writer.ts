@@ -10,8 +10,9 @@ import {
   type TableFormat,
 } from '../../base/files/output-formats.ts';
 import { limits } from '../../base/limits.ts';
+import type { ExactField } from '../../data/cells/exact-values.ts';
 import { openFormatQueue } from '../format-queue.ts';
-import type { OutputField, TableEncoder, Values } from './encoder.ts';
+import type { TableEncoder, Values } from './encoder.ts';
 
 /** Takes the next bytes of a file, and may keep them. */
 export type ByteSink = (bytes: Uint8Array) => Promise<void>;
@@ -26,7 +27,7 @@ export type FileFormat = {
 export type TypedRows = {
   readonly rows: number;
   /** The same in every batch of a job. */
-  readonly fields: readonly OutputField[];
+  readonly fields: readonly ExactField[];
   /** The values of each field in the rows [first, last). */
   read(first: number, last: number): readonly Values[];
 };
@@ -70,7 +71,7 @@ const loadEncoder = async (format: BinaryFormat) =>
     : (await import('./arrow.ts')).createArrowEncoder;
 
 /** Readers reject duplicate column names, and SQL engines ignore their case: a class may be named Label. */
-function renameDuplicates(fields: readonly OutputField[]): readonly OutputField[] {
+function renameDuplicates(fields: readonly ExactField[]): readonly ExactField[] {
   const taken = new Set<string>();
   return fields.map((field) => {
     let { name } = field;

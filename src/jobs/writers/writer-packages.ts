@@ -2,8 +2,17 @@
 export { ByteWriter } from 'hyparquet-writer/src/bytewriter.js';
 export { ParquetWriter } from 'hyparquet-writer/src/parquet-writer.js';
 export {
+  binary,
+  batchType,
   bool,
-  columnFromArray,
+  Column,
+  decimal,
+  duration,
+  fixedSizeBinary,
+  list,
+  struct,
+  time,
+  timestamp,
   dateDay,
   field,
   float32,
