@@ -17,6 +17,7 @@ import { basename, join } from 'node:path';
 import { minify } from 'terser';
 import { catalogueData } from './catalogue.mjs';
 import { hoistDynamicImports } from './imports-at-once.mjs';
+import { recordPackages, writeNotices } from './notices.mjs';
 import { compress, pack, packedWasm } from './packed.mjs';
 import { packedPageText } from './page-text.mjs';
 import { buildParts } from './parts.mjs';
@@ -335,52 +336,6 @@ async function bundleAnywhere(outdir) {
   }
 }
 
-/** Licences of the packages that are bundled travel with the package. */
-function writeNotices() {
-  const packages = [
-    'piscina',
-    'comlink',
-    '@msgpack/msgpack',
-    'xz-decompress',
-    'hyparquet',
-    'hyparquet-compressors',
-    'pngjs',
-    '@jsquash/jpeg',
-    '@jsquash/webp',
-    '@noble/hashes',
-    'fflate',
-    'buffer',
-    'base64-js',
-    'ieee754',
-    'aws4fetch',
-  ];
-  // Many packages have the same licence: its text is written once.
-  const seen = new Map();
-  const dedupe = (licence, name) => {
-    const first = seen.get(licence.trim());
-    if (first === undefined) seen.set(licence.trim(), name);
-    return first === undefined ? licence : `The same text as that of ${first}.\n`;
-  };
-  const text = packages.map((name) => {
-    const folder = join(root, 'node_modules', name);
-    const file = readdirSync(folder).find((entry) => /^licen[cs]e/i.test(entry));
-    const { version, license, main } = JSON.parse(
-      readFileSync(join(folder, 'package.json'), 'utf8'),
-    );
-    // Without a licence file, the code itself names its author.
-    const [comment = ''] = file
-      ? []
-      : /\/\*![^]*?\*\//.exec(readFileSync(join(folder, main), 'utf8'));
-    const licence = file ? readFileSync(join(folder, file), 'utf8') : comment;
-    // Sources that a module was compiled from have their own licences.
-    const codec = join(folder, 'codec/LICENSE.codec.md');
-    if (existsSync(codec))
-      return `${name} ${version} (${license})\n\n${dedupe(licence, name)}\n\n${readFileSync(codec, 'utf8')}`;
-    return `${name} ${version} (${license})\n\n${dedupe(licence, name)}`;
-  });
-  writeFileSync(join(root, 'build/dist/THIRD-PARTY.txt'), text.join('\n\n----\n\n'));
-}
-
 /** Writes the examples as JavaScript. */
 async function writeExamples() {
   const outdir = join(root, 'build/examples');
@@ -402,7 +357,7 @@ export const bundleCliOnly = () => bundle(join(root, 'build/dist'), []);
 
 export async function bundleProgram() {
   packRareKernels();
-  await bundle(join(root, 'build/dist'), library, [shortNames]);
+  await bundle(join(root, 'build/dist'), library, [shortNames, recordPackages]);
   await bundleAnywhere(join(root, 'build/dist'));
   await Promise.all([bundleTab(join(root, 'build/dist')), writeTablePage()]);
   // Node can also `require` ES modules, but TypeScript needs a file of the caller's kind.
@@ -410,7 +365,7 @@ export async function bundleProgram() {
     const text = `module.exports = require('./${name}.js');\n`;
     writeFileSync(join(root, `build/dist/${name}.cjs`), text);
   }
-  writeNotices();
+  writeNotices(join(root, 'build/dist/THIRD-PARTY.txt'));
   await writeExamples();
 }
 

@@ -6,6 +6,7 @@ import { deflateRawSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { minifySync } from 'oxc-minify';
 import { catalogueWithoutHelp } from './catalogue.mjs';
+import { recordPackages } from './notices.mjs';
 import { importSource } from './import-source.mjs';
 import { hoistDynamicImports } from './imports-at-once.mjs';
 import { pageText } from './page-text.mjs';
@@ -222,7 +223,7 @@ function browserOptions(omitted) {
     },
     legalComments: 'none',
     logLevel: 'warning',
-    plugins: [pageText, catalogueWithoutHelp, createBrowserPlugin(omitted)],
+    plugins: [pageText, catalogueWithoutHelp, createBrowserPlugin(omitted), recordPackages],
   };
 }
 
