@@ -79,6 +79,7 @@ export type ReadContext = Pick<
   | 'whole'
   | 'spillPolicy'
   | 'ids'
+  | 'observer'
   | 'compared'
   | 'extend'
   | 'dropsFooter'
@@ -218,10 +219,11 @@ export async function readRatings(
 }
 
 function createCorpusOptions(context: ReadContext): CorpusOptions {
-  const { partitions, whole, several, labels, input } = context;
+  const { partitions, whole, several, labels, input, observer } = context;
   return {
     ...createReadOptions(context),
     ...input.corpus,
+    observer,
     partitions,
     whole,
     label: input.label === 'last' ? undefined : input.label,

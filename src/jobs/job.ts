@@ -1,5 +1,6 @@
 // Jobs, their events and their results, as plain data. The monitor sends one Job to a host process over IPC. It
 // receives JobEvents, then one JobDone or one fault.
+import type { KeepOptions } from '../data/copy/copier.ts';
 import type { TableFormat } from '../base/files/output-formats.ts';
 import type { chooseMove } from './rebalance/policy.ts';
 import type { SizeEstimate } from '../data/load/spill-policy.ts';
@@ -159,6 +160,8 @@ export type PredictJob = ScoringJob & {
   readonly probabilities: boolean;
   /** Output format; plain lines by default. */
   readonly as?: TableFormat | undefined;
+  /** Columns of the input to write before the predictions, in place of the row IDs. Needs `as`. */
+  readonly keep?: KeepOptions | undefined;
   /** If set, returns a preview of this many rows instead of writing a line for every row. */
   readonly previewRows?: number | undefined;
   /** For csv: do not escape cells that a spreadsheet would evaluate as formulas. */

@@ -34,6 +34,7 @@ import { openTableWriter, withTableWriter } from './writers/table-writer.ts';
 import { filterHooks } from './job-host.ts';
 import type { ReadRows, Share } from './parts/predict-parts.ts';
 import { withOutput } from './output.ts';
+import { countPredictions } from './prediction-columns.ts';
 import { layOutPredictions, type RowNames } from './predictions.ts';
 import { selectTableOptions } from './training-data.ts';
 import { predictsByRows } from './saved-model.ts';
@@ -370,26 +371,33 @@ async function* iteratePredictions(job: PredictJob, applied: AppliedModel, share
   }
 }
 
-const readRows: ReadRows = (job, { applied, hooks }, use) => {
+const readRows: ReadRows = async (job, { applied, hooks }, use) => {
+  const copier = job.keep && (await import('../data/copy/copier.ts')).createColumnCopier(job.keep);
   const { session, trained, host } = applied;
   const { as = 'lines', raw = false, probabilities } = job;
   const readOptions = {
     hooks,
-    ids: isDetailed(job),
+    ids: isDetailed(job) && !copier,
+    observer: copier?.observer,
     values: 'ignored' as const,
     everyLine: true,
     ...selectTableOptions({ ...applied.model, groupBy }, trained.facts),
   };
-  return withRows(job, applied, readOptions, ({ data }) => {
+  return withRows(job, applied, readOptions, async ({ data }) => {
+    const readKept = await copier?.open(job.data[0]!, countRecords(data));
     if (!isFolderPath(job.out)) warnAboutSpreadsheets(job, data, session);
     return use(data, async (own, share, sink) => {
       const format = { as, gzip: parseOutputName(job.out).gzip, threads: host.threads } as const;
       const layout = layOutPredictions({ as, raw, probabilities });
       await withTableWriter(await openTableWriter(layout, format, sink), async (write) => {
-        for await (const batch of iteratePredictions(job, own, share)) await write(batch);
+        const offset = share.data.kind === 'corpus' ? share.data.first : share.first;
+        for await (const { predictions, names, first } of iteratePredictions(job, own, share)) {
+          const kept = await readKept?.(offset + first, countPredictions(predictions));
+          await write({ predictions, names: kept ? { kept } : names });
+        }
       });
     });
-  });
+  }).finally(copier?.close);
 };
 
 export function predictJob(job: PredictJob, hooks: JobHooks): Promise<JobDone> {

@@ -51,9 +51,7 @@ export type RowNames = {
 };
 
 /** What precedes the predictions in a table: the names of the rows, or the input columns of --keep. */
-export type LeadingColumns =
-  | RowNames
-  | { readonly kept: readonly ExactColumn[]; readonly always?: never };
+type LeadingColumns = RowNames | { readonly kept: readonly ExactColumn[]; readonly always?: never };
 
 /** A line, or a part of one: fixed texts and cells. */
 type Template = readonly (string | (Omit<Column, 'escape'> & { readonly escape: Escape }))[];

@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import * as assert from 'uvu/assert';
 
-/** Installs a package of conda-forge into the folder `prefix`. False if micromamba is not on PATH. */
-export function installFromCondaForge(name: string, prefix: string): boolean {
+/** Installs packages of conda-forge into the folder `prefix`. False if micromamba is not on PATH. */
+export function installFromCondaForge(names: string | readonly string[], prefix: string): boolean {
   const words = [
     'create',
     '-q',
@@ -13,7 +13,7 @@ export function installFromCondaForge(name: string, prefix: string): boolean {
     '--override-channels',
     '-c',
     'conda-forge',
-    name,
+    ...[names].flat(),
   ];
   const { error, status, stderr } = spawnSync('micromamba', words, { encoding: 'utf8' });
   if (error !== undefined) return false;

@@ -74,6 +74,8 @@ export const interfaces: readonly GroupInterface[] = [
       'src/data/table/codes.ts',
     ],
   },
+  // Copying columns of the input to a job's output.
+  { users: ['jobs'], entries: ['src/data/copy/copier.ts'] },
   // The model interface, the registry, storage, metrics and explanations. No solver is in it.
   {
     users: ['jobs', 'tools', 'apps'],

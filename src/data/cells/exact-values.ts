@@ -4,10 +4,11 @@
 //     integer, float                a number; a 64-bit integer is a bigint
 //     decimal                       a bigint, unscaled
 //     date                          a number: days since 1970
-//     time, duration, timestamp     a bigint, in the unit of its type
+//     time, duration, timestamp     a bigint, in the unit of its type; a time of day in seconds or milliseconds is a number
 //     string, json                  a string
 //     binary, uuid                  bytes
 //     list, struct                  an array, an object
+import { SystemError } from '../../base/errors.ts';
 import { DAY_MS } from '../../base/format-day.ts';
 import { convertUuid, type LogicalType, type TimeUnit } from './logical-types.ts';
 
@@ -101,7 +102,8 @@ function createPresentCast(from: ExactType, to: ExactType): Cast {
   if (isTicks(from) && isTicks(to)) {
     const factor = 10n ** BigInt(countUnitDigits(to.unit) - countUnitDigits(from.unit));
     return (value) => {
-      const ticks = (value as bigint) * factor;
+      const ticks = BigInt(value as bigint | number) * factor;
+      if (to.kind === 'time' && countUnitDigits(to.unit) <= 3) return Number(ticks);
       if (BigInt.asIntN(64, ticks) === ticks) return ticks;
       throw new RangeError(`${formatExact(value, from)} does not fit ${formatType(to)}`);
     };
@@ -123,13 +125,18 @@ function createCast(from: ExactType, to: ExactType): Cast {
   return (value) => (value === null ? null : cast(value));
 }
 
-/** Converts values to a type that holds them, as from `unifyTypes`. @throws RangeError */
-export const castValues = (
-  values: readonly unknown[],
-  from: ExactType,
-  to: ExactType,
-): readonly unknown[] =>
-  formatType(from) === formatType(to) ? values : values.map(createCast(from, to));
+/** Converts a column to a type that holds its values, as from `unifyTypes`. @throws ERR_DATA if a time overflows */
+export function castValues({ name, type, values }: ExactColumn, to: ExactType): readonly unknown[] {
+  try {
+    return formatType(type) === formatType(to) ? values : values.map(createCast(type, to));
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    throw new SystemError(
+      'ERR_DATA',
+      `column "${name}": ${error.message}; store it in microseconds in all files`,
+    );
+  }
+}
 
 function formatDecimal(unscaled: bigint, scale: number): string {
   if (scale <= 0) return String(unscaled * 10n ** BigInt(-scale));
@@ -176,7 +183,7 @@ export function formatExact(value: unknown, type: ExactType): string {
       return formatDate(value as number);
     case 'time':
     case 'duration':
-      return formatClock(value as bigint, type.unit);
+      return formatClock(BigInt(value as bigint | number), type.unit);
     case 'timestamp':
       return formatTimestamp(value as bigint, type.unit, type.isInstant ? 'Z' : '');
     case 'uuid':

@@ -174,11 +174,11 @@ export function createFileResolver(world: World, { remote, folder }: FileResolve
       }
       return run(task);
     },
-    /** Fetches a file, or its first `bytesMax` bytes, and returns its local path. */
-    async fetchFile(path: string, bytesMax = Infinity) {
+    /** Fetches a file, or its bytes [first, bytesMax), and returns its local path. */
+    async fetchFile(path: string, bytesMax = Infinity, first = 0) {
       const localPath = resolvePath(path);
       const from = sparse.get(localPath);
-      await from?.fetchRange(0, Math.min(from.bytes, bytesMax));
+      await from?.fetchRange(first, Math.min(from.bytes, bytesMax));
       return localPath;
     },
     /** Removes the mirrored files, and all other temporary files of this host. */

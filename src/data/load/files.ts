@@ -251,6 +251,7 @@ export async function parseFiles(
     results.push(fileResults);
     at += list.length;
   }
+  session.observer?.onParsed(session, { plans, lists, results });
   const all = results.flat();
   return {
     pieces,

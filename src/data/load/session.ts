@@ -34,7 +34,9 @@ import {
   type TaskResult,
   type KernelStep,
   type ParseResult,
+  type ParseTask,
 } from '../tasks.ts';
+import type { Probe } from '../probe/shapes.ts';
 import { abortedError } from '../parse/stream.ts';
 
 const PROGRESS_MS = 100;
@@ -48,6 +50,21 @@ export type LoadHost = {
   readonly pool: LoaderPool;
   /** The hosts that load these files together. Default: only this host. */
   readonly world?: World | undefined;
+};
+
+/** Watches a load, in order to read its files again afterwards. */
+export type LoadObserver = {
+  /** Called after each pass over the files, with the tasks and the results of each file. */
+  onParsed(
+    session: Session,
+    pass: {
+      readonly plans: readonly { readonly probe: Probe }[];
+      readonly lists: readonly (readonly ParseTask[])[];
+      readonly results: readonly (readonly ParseResult[])[];
+    },
+  ): void;
+  /** Takes over the removal of the load's temporary files. */
+  deferCleanup(cleanup: () => Promise<void>): void;
 };
 
 export type LoadOptions = OpenOptions & {
@@ -80,6 +97,7 @@ export type LoadOptions = OpenOptions & {
   readonly profiles?: Map<string, unknown> | undefined;
   /** Directory for temporary files, such as unpacked text and spilled documents (see `Session.spillTo`). */
   readonly spill?: { readonly directory: string } | undefined;
+  readonly observer?: LoadObserver | undefined;
   /** Files given by URL. */
   readonly remote?: RemoteFiles | undefined;
   /** Called at most ten times a second. */
@@ -101,6 +119,7 @@ export type Session = LoadHost & {
   readonly given: ReadonlyMap<string, SharedArrayBuffer>;
   readonly tables: ReadonlyMap<string, ColumnTable>;
   readonly profiles: LoadOptions['profiles'];
+  readonly observer: LoadOptions['observer'];
   readonly namesWrappers: boolean;
   readonly keepsPositions: boolean;
   readonly legacyTypes: boolean;
@@ -309,6 +328,7 @@ export async function withSession<R>(
       spill,
       opening: { encoding, sheet },
       profiles: options.profiles,
+      observer: options.observer,
       partitionRule: options.partitionRule,
       keepsPositions: options.keepsPositions === true,
       legacyTypes: options.legacyTypes === true,
@@ -333,7 +353,8 @@ export async function withSession<R>(
     await closeFile();
     throw error;
   } finally {
-    await files.close();
+    if (options.observer) options.observer.deferCleanup(files.close);
+    else await files.close();
   }
 }
 

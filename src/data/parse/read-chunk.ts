@@ -11,7 +11,7 @@ import type { ChunkSource } from '../tasks.ts';
 const LINE_FEED = 10;
 
 /** The end of a chunk's last line is searched in steps of this size. */
-const REST_BYTES = 32 * 1024;
+export const REST_BYTES = 32 * 1024;
 
 /** Start of the line that contains the byte before `end`. */
 function findLastLineStart(bytes: Buffer, begin: number, end: number): number {
@@ -24,7 +24,7 @@ function findLastLineStart(bytes: Buffer, begin: number, end: number): number {
  * in it. `tooLong`: the line after that range exceeds the length limit.
  */
 export function readChunk(
-  thread: LoaderThread,
+  thread: Pick<LoaderThread, 'scratch' | 'text'> & { readonly bytes: Buffer },
   file: ByteReader,
   source: ChunkSource,
   chunk: number,

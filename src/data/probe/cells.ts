@@ -73,12 +73,15 @@ const quotedCellPatterns: Readonly<Record<string, RegExp>> = {
   '\t': /[ \ufeff]*"((?:[^"]|"")*)" */y,
 };
 
+export const selectQuotedCellPattern = (delimiter: string): RegExp =>
+  quotedCellPatterns[delimiter] ?? /[ \t\ufeff]*"((?:[^"]|"")*)"[ \t]*/y;
+
 /** The cells of a line, without quotes and the blanks around them. */
 export function splitCells(line: string, delimiter: string): string[] {
   if (delimiter === ' ') line = line.trim().replace(/[ \t]+/g, ' ');
   if (!line.includes('"')) return line.split(delimiter).map((cell) => cell.trim());
   const cells: string[] = [];
-  const quotedCell = quotedCellPatterns[delimiter] ?? /[ \t\ufeff]*"((?:[^"]|"")*)"[ \t]*/y;
+  const quotedCell = selectQuotedCellPattern(delimiter);
   for (let at = 0; at <= line.length;) {
     quotedCell.lastIndex = at;
     const quoted = quotedCell.exec(line);

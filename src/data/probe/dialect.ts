@@ -37,7 +37,7 @@ export type Dialect = {
 };
 
 /** Matches the start of a comment, but not spreadsheet errors such as #N/A and #DIV/0!. */
-const COMMENT = /^\s*(#(?!N\/A|NV\b|\p{Lu}+[\d/]*[!?])|%|\/\/|\+(?=--[-+]*\+\s*$))/u;
+export const COMMENT = /^\s*(#(?!N\/A|NV\b|\p{Lu}+[\d/]*[!?])|%|\/\/|\+(?=--[-+]*\+\s*$))/u;
 
 const split = (lines: readonly HeadLine[], delimiter: string): SplitLine[] =>
   lines.map((line) => ({ line, cells: splitCells(line.text, delimiter) }));

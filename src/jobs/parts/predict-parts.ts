@@ -140,6 +140,20 @@ async function predictBatches(
   return total;
 }
 
+/** Adds the types of the kept columns to the job, so that all parts get the same schema. `paths`: this host's files. */
+async function surveyInput(
+  { job, applied, hooks }: Context,
+  paths: readonly string[],
+): Promise<PredictJob> {
+  if (job.keep === undefined) return job;
+  const [{ names }, { world }] = [job.keep, applied.session];
+  const { surveyKeptFields } = await import('../../data/copy/copier.ts');
+  return {
+    ...job,
+    keep: { names, fields: await surveyKeptFields(paths, names, { world, remote: hooks.remote }) },
+  };
+}
+
 /** Returns the number of rows of all hosts. All hosts must call this. */
 export async function predictParts(
   job: PredictJob & { readonly out: string },
@@ -157,14 +171,18 @@ export async function predictParts(
         }),
   );
   const batches = planBatches(files, world.threads);
-  const counts = await withPartFolder(job, { world, hooks }, (folder) => {
+  const counts = await withPartFolder(job, { world, hooks }, async (folder) => {
     const context = { job, applied, hooks, read, folder };
     if (batches.length < 2) return predictShare(context);
     const batchHooks = filterBatchEvents(hooks);
     for (const text of warnings) batchHooks.onEvent({ kind: 'warning', text });
     const own = [...batches.entries()].filter(([, { rank }]) => rank === world.rank);
+    const surveyed = await surveyInput(
+      context,
+      own.flatMap(([, { paths }]) => paths),
+    );
     return applyAlone(applied, (alone) =>
-      predictBatches({ ...context, applied: alone, hooks: batchHooks }, own, files),
+      predictBatches({ ...context, job: surveyed, applied: alone, hooks: batchHooks }, own, files),
     );
   });
   return sumBy(counts);

@@ -49,11 +49,10 @@ function packNumbers(values: Values, type: ExactType): Buffers {
   // A decimal has several 64-bit words.
   const words = Math.ceil(bitWidth / 64);
   const packed = new Type(values.length * words);
-  const isBig = typeof packed[0] === 'bigint';
   for (let i = 0; i < values.length; i++) {
     let value = values[i] as bigint | null;
     if (value === null) continue;
-    packed[i * words] = isBig ? value : Number(value);
+    packed[i * words] = value;
     for (let word = 1; word < words; word++) packed[i * words + word] = value >>= 64n;
   }
   return { values: packed };

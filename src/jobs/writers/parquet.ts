@@ -44,7 +44,7 @@ function describeLeaf(type: ExactType): Element {
       return { type: 'INT32', converted_type: 'DATE' };
     case 'time':
       return {
-        type: 'INT64',
+        type: type.unit === 'ms' ? 'INT32' : 'INT64',
         logical_type: { type: 'TIME', unit: timeUnits[type.unit], isAdjustedToUTC: false },
       };
     case 'timestamp':
@@ -83,12 +83,13 @@ function listElements({ name, type }: ExactField): SchemaElement[] {
   ];
 }
 
-/** Parquet has no timestamps in seconds, no 64-bit times coarser than microseconds, and no negative scales. */
+/** Parquet has no times in seconds, and no negative scales. */
 function toStoredType(type: ExactType): ExactType {
-  if (type.kind === 'time' && type.unit !== 'ns') return { ...type, unit: 'us' };
   if (type.kind === 'decimal' && type.scale < 0)
     return { ...type, precision: type.precision - type.scale, scale: 0 };
-  return type.kind === 'timestamp' && type.unit === 's' ? { ...type, unit: 'ms' } : type;
+  return (type.kind === 'timestamp' || type.kind === 'time') && type.unit === 's'
+    ? { ...type, unit: 'ms' }
+    : type;
 }
 
 function toColumnSource(
@@ -96,7 +97,7 @@ function toColumnSource(
   stored: ExactType,
   values: Values,
 ): ColumnSource {
-  const data = castValues(values as unknown[], type, stored) as unknown[];
+  const data = castValues({ name, type, values: values as unknown[] }, stored) as unknown[];
   // Floats hardly compress, and a dictionary would merge 0 and −0.
   const floats = type.kind === 'float' && ({ encoding: 'PLAIN', codec: 'UNCOMPRESSED' } as const);
   return { name, data, offsetIndex: false, ...floats };

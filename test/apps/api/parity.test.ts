@@ -152,6 +152,7 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
   'a program formats and writes the predictions itself': [
     'predict out',
     'predict as',
+    'predict keep',
     'predict raw',
     'recommend out',
     'recommend as',

@@ -1,5 +1,5 @@
 // perpetuum predict and perpetuum evaluate: apply a saved model to rows.
-import { tableFormats } from '../../../base/files/output-formats.ts';
+import { parseOutputName, tableFormats } from '../../../base/files/output-formats.ts';
 import { dataDependent, choice } from '../../../models/core/options.ts';
 import { formatFlagList } from '../../../models/core/unused.ts';
 import {
@@ -66,6 +66,17 @@ function createPageRequest(
   );
 }
 
+/** @throws ERR_CONFIG for an empty name */
+function parseKeep(lists: readonly string[]) {
+  const names = [...new Set(lists.flatMap((list) => list.split(',')).map((name) => name.trim()))];
+  if (names.includes(''))
+    throw usageError(
+      `--keep must list column names, got "${lists.join(',')}"`,
+      'write --keep id,date',
+    );
+  return names.length === 0 ? undefined : { names };
+}
+
 export const predict = defineCommand({
   name: 'predict',
   summary: 'predicts new rows with a saved model',
@@ -75,7 +86,7 @@ export const predict = defineCommand({
       'ten rows; otherwise prints one prediction per line. --as writes a table with row IDs.',
     '--page writes a standalone prediction page: an HTML file that works offline.',
   ],
-  everyday: ['out', 'as', 'probabilities', 'page', 'json'],
+  everyday: ['out', 'as', 'keep', 'probabilities', 'page', 'json'],
   examples: [
     'predict churn new.csv --as csv --out predictions.csv',
     'predict churn --page churn.html',
@@ -93,6 +104,7 @@ export const predict = defineCommand({
       choice('write a table of row IDs, predictions and probabilities', tableFormats),
       'one prediction per line',
     ),
+    keep: texts('COLUMNS', 'input columns to copy to the output, comma-separated'),
     raw: rawOption,
     inverse: flag('pca, nmf, sparse-coding, autoencoders: reconstruct rows from the codes in FILE'),
     page: text('FILE', 'write a standalone prediction page; takes no data FILE'),
@@ -112,9 +124,11 @@ export const predict = defineCommand({
     if (pageOption !== undefined)
       throw usageError(`${pageOption} needs --page FILE`, 'add --page, or remove this option');
     const rows = parseModelInput(parsed);
-    const as = chooseOutputFormat(parsed.options);
+    const keep = parseKeep(parsed.options.keep);
+    const as =
+      chooseOutputFormat(parsed.options) ?? (keep && (parseOutputName(out).format ?? 'csv'));
     checkRaw(raw, as);
-    const outputOptions = { out, probabilities, as, raw, inverse };
+    const outputOptions = { out, probabilities, as, raw, inverse, ...(keep && { keep }) };
     const ignored = inverse
       ? listNoEffectWarnings(parsed.given, ['probabilities'], 'with --inverse')
       : [];

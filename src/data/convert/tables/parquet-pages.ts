@@ -41,6 +41,8 @@ export type ColumnChunk = {
   readonly leaf: SchemaNode;
   readonly rows: number;
   readonly decoder: PageDecoder;
+  /** Replaces the decoding of values as cells. */
+  readonly createDecoder?: typeof createLeafDecoder;
 };
 
 type PageHeader = ReturnType<typeof parquetHeader>;
@@ -203,8 +205,8 @@ function openDataPage(chunk: ChunkState, page: StoredPage, { first, last }: Rang
 
 /** The data pages of a column chunk. Rows from `end` on are not decoded. @throws RangeError for a damaged page */
 export function* readPages(stored: ColumnChunk, end: number): Generator<Page, void> {
-  const { file, metadata, leaf, decoder, rows } = stored;
-  const chunk: ChunkState = { ...stored, decodePlain: createLeafDecoder(leaf, decoder.allocate) };
+  const { file, metadata, leaf, decoder, rows, createDecoder = createLeafDecoder } = stored;
+  const chunk: ChunkState = { ...stored, decodePlain: createDecoder(leaf, decoder.allocate) };
   const extent = locateChunk(metadata);
   let [at, row, left] = [extent.first, 0, leaf.repetition > 0 ? Number(metadata.num_values) : rows];
   while (left > 0) {

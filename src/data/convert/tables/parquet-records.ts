@@ -1,5 +1,6 @@
 // Assembles JavaScript values from the leaves of a Parquet node. That is needed where the values name the columns
 // (maps, JSON, variants), and for lists whose cell is the JSON text of their items.
+import type { SimpleColumn } from '../../columns/transform.ts';
 import { joinRows, type LeafBatch, type LeafRows } from './parquet-cursor.ts';
 import { classifyLeaf, createEntryReader } from './parquet-leaves.ts';
 import { decodeVariantColumn } from './parquet-packages.ts';
@@ -17,12 +18,19 @@ import {
 /** Reads the next value of a node. */
 type ValueReader = () => unknown;
 
-const openLeaf = (leaf: SchemaNode, { entries, first, last }: LeafRows) => ({
+const createCellReader = (column: SimpleColumn, leaf: SchemaNode) =>
+  createEntryReader(column, classifyLeaf(leaf));
+
+const openLeaf = (
+  leaf: SchemaNode,
+  { entries, first, last }: LeafRows,
+  createReader: typeof createCellReader,
+) => ({
   at: first,
   last,
   definitions: entries.definitions(),
   repetitions: entries.repetitions(),
-  read: createEntryReader(entries.values(), classifyLeaf(leaf)),
+  read: createReader(entries.values(), leaf),
 });
 
 type FindLeaf = (node: SchemaNode) => ReturnType<typeof openLeaf>;
@@ -69,8 +77,14 @@ function createNodeReader(
 }
 
 /** The value of `node` in each row. @throws RangeError if its leaves disagree */
-export function assembleValues(node: SchemaNode, batch: LeafBatch): unknown[] {
-  const open = listLeaves(node).map((leaf) => openLeaf(leaf, joinRows(batch.readLeaf(leaf))));
+export function assembleValues(
+  node: SchemaNode,
+  batch: LeafBatch,
+  createReader = createCellReader,
+): unknown[] {
+  const open = listLeaves(node).map((leaf) =>
+    openLeaf(leaf, joinRows(batch.readLeaf(leaf)), createReader),
+  );
   const read = createNodeReader(node, ({ column }) => open[column - node.column]!);
   const values = Array.from({ length: batch.rows }, read);
   if (open.some(({ at, last }) => at !== last)) throw new RangeError(UNMATCHED_PAGES);

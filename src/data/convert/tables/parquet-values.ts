@@ -13,7 +13,7 @@ type PlainDecoder = (bytes: Uint8Array, count: number) => SimpleColumn;
 
 export const CUT_PAGE = 'a page ends before its values';
 const BOOLEANS = ['false', 'true'];
-const JULIAN_DAY_OF_1970 = 2_440_588;
+export const JULIAN_DAY_OF_1970 = 2_440_588;
 
 function requireBytes(bytes: Uint8Array, size: number): void {
   if (size > bytes.length) throw new RangeError(CUT_PAGE);

@@ -24,7 +24,7 @@ import { findUnsupported } from './parquet-encodings.ts';
 import { listFields, type Field } from './parquet-fields.ts';
 import { nameColumns, type ColumnNames } from './parquet-names.ts';
 import { parquetMetadata, parquetSchema } from './parquet-packages.ts';
-import { locateChunk } from './parquet-pages.ts';
+import { locateChunk, type ColumnChunk } from './parquet-pages.ts';
 import { assignLevels, listLeaves, nameNode, type SchemaNode } from './parquet-schema.ts';
 import { assertShallow, findMetadataValue, getLeafType, resolveTypes } from './parquet-types.ts';
 import { chooseFlatteningRules } from './rows.ts';
@@ -57,7 +57,7 @@ function readMetadata(file: ByteReader) {
   return { metadata: parsed.metadata, extent: { first, last: file.size } };
 }
 
-function listChunks({ metadata, leaves, groups }: Table): RowChunk[] {
+export function listChunks({ metadata, leaves, groups }: Omit<Table, 'fields'>): RowChunk[] {
   // Rows of a list are found only by decompressing all earlier pages.
   const hasLists = leaves.some(({ repetition }) => repetition > 0);
   return groups.flatMap(({ first, last }, i) => {
@@ -76,10 +76,10 @@ function listChunks({ metadata, leaves, groups }: Table): RowChunk[] {
 }
 
 /** Reads some rows of one row group, in batches that suit `width` columns and the entries of `fields`. */
-function* readBatches(
-  table: Table,
+export function* readBatches(
+  table: Omit<Table, 'fields'> & Pick<ColumnChunk, 'createDecoder'>,
   chunk: Range,
-  fields: readonly Field[],
+  fields: readonly Pick<Field, 'node'>[],
   width = 1,
 ): Generator<LeafBatch, void> {
   const index = table.groups.findIndex(({ last }) => last > chunk.first);
@@ -97,7 +97,7 @@ function* readBatches(
     if (error !== undefined) throw error;
     return [
       leaf,
-      createLeafCursor({ file: table.file, metadata: stored.meta_data!, leaf, rows, decoder }, end),
+      createLeafCursor({ ...table, metadata: stored.meta_data!, leaf, rows, decoder }, end),
     ];
   };
   try {
@@ -145,8 +145,8 @@ function* readChunk(
   }
 }
 
-export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
-  const { path, file, legacyTypes } = source;
+/** Reads the footer. */
+export function openRowGroups({ path, file, legacyTypes }: ColumnFile) {
   const { metadata: stored, extent } = readMetadata(file);
   assertShallow(path, stored);
   const metadata = resolveTypes(stored, legacyTypes);
@@ -159,6 +159,12 @@ export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
   }));
   if (rows !== Number(metadata.num_rows) || groups.some(({ first, last }) => last < first))
     throw new RangeError('its row groups do not add up');
+  return { file, metadata, extent, nodes, leaves, groups, rows };
+}
+
+export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
+  const { path, file, legacyTypes } = source;
+  const { metadata, extent, nodes, leaves, groups, rows } = openRowGroups(source);
   const isIndex = matchIndexColumns(
     legacyTypes ? undefined : findMetadataValue(metadata, 'pandas'),
   );

@@ -1,0 +1,141 @@
+// Copies columns of the input for `predict --keep`. It observes a load, and then reads the columns from the load's
+// files while the predictions are written, so they take no memory in between.
+import { SystemError } from '../../base/errors.ts';
+import { sumBy } from '../../base/lists.ts';
+import { castValues, type ExactColumn } from '../cells/exact-values.ts';
+import type { LoadObserver, Session } from '../load/session.ts';
+import type { ExactRows } from './exact-table.ts';
+import {
+  agreeOnFields,
+  describeKept,
+  locateColumn,
+  missingColumnError,
+  type KeptField,
+} from './kept-types.ts';
+import { notTableError, openSource, type ParsedFile, type Source } from './sources.ts';
+
+export { surveyKeptFields } from './kept-types.ts';
+
+/** The kept columns of `count` rows. The rows of a call follow those of the previous one. */
+export type ReadKept = (first: number, count: number) => Promise<readonly ExactColumn[]>;
+
+/** `fields`: from `surveyKeptFields`, if the load has only some of the job's files. */
+export type KeepOptions = {
+  readonly names: readonly string[];
+  readonly fields?: readonly KeptField[];
+};
+
+function unmatchedRowsError(path: string, rows: number, predictions: number): SystemError {
+  const rule = `${path}: --keep needs one prediction per row; found ${predictions} for ${rows} rows`;
+  return new SystemError(
+    'ERR_DATA',
+    `${rule}\nremove lines that are not rows of the table, or remove --keep`,
+  );
+}
+
+/** The columns to read from a file, and a function that makes the kept columns of them. */
+function planColumns(source: Source, fields: readonly KeptField[]) {
+  const places = fields.map(({ name }) => locateColumn(source, name));
+  const wanted = [
+    ...new Set(places.flatMap((place) => (place && 'column' in place ? [place.column] : []))),
+  ];
+  const select = ({ rows, columns }: ExactRows) =>
+    places.map((place, i) => {
+      if (place === undefined || 'value' in place)
+        return new Array<unknown>(rows).fill(place?.value ?? null);
+      let values = columns[wanted.indexOf(place.column)]!;
+      for (const member of place.members)
+        values = values.map((value) => (value as Record<string, unknown> | null)?.[member] ?? null);
+      return castValues({ ...fields[i]!, type: place.type, values }, fields[i]!.type);
+    });
+  return { wanted, select };
+}
+
+/** The rows from `first` on. Earlier chunks are not read. */
+async function* readBatches(
+  sources: readonly Source[],
+  fields: readonly KeptField[],
+  first: number,
+): AsyncGenerator<ExactRows['columns'], undefined> {
+  let end = 0;
+  for (const source of sources) {
+    const { wanted, select } = planColumns(source, fields);
+    for (const chunk of source.chunks) {
+      const start = end;
+      if ((end += chunk.rows) <= first) continue;
+      let [row, held]: [number, ExactRows['columns']] = [start, fields.map(() => [])];
+      // A chunk's last batch is held back until its number of rows has been checked.
+      for await (const batch of await chunk.read(wanted)) {
+        if (row < end) yield held;
+        const skipped = Math.max(first - row, 0);
+        held = select(batch).map((values) => values.slice(skipped));
+        row += batch.rows;
+      }
+      if (row !== end) throw unmatchedRowsError(source.path, row - start, chunk.rows);
+      yield held;
+    }
+  }
+}
+
+function openCursor(sources: readonly Source[], fields: readonly KeptField[]) {
+  let batches: ReturnType<typeof readBatches> | undefined;
+  let rest: ExactRows['columns'] = fields.map(() => []);
+  const read: ReadKept = async (first, count) => {
+    batches ??= readBatches(sources, fields, first);
+    const parts = [rest];
+    for (let rows = rest[0]!.length; rows < count; rows += parts.at(-1)![0]!.length)
+      parts.push((await batches.next()).value!);
+    const joined = fields.map((_, i) => ([] as unknown[]).concat(...parts.map((part) => part[i]!)));
+    rest = joined.map((values) => values.splice(count));
+    return fields.map(({ name, type }, i) => ({ name, type, values: joined[i]! }));
+  };
+  return { read, close: () => batches?.return(undefined) };
+}
+
+/** Pass `observer` to one load. Then all its hosts call `open`, and in any case `close`. */
+export function createColumnCopier({ names, fields: surveyed }: KeepOptions) {
+  let parsed: { readonly session: Session; readonly files: readonly ParsedFile[] } | undefined;
+  const cleanups: (() => unknown)[] = [];
+  const observer: LoadObserver = {
+    onParsed(session, { plans, lists, results }) {
+      const files = plans.map(({ probe }, i) => ({
+        probe,
+        tasks: lists[i]!.map((task, j) => ({ task, rows: results[i]![j]!.rows })).filter(
+          ({ rows }) => rows > 0,
+        ),
+      }));
+      parsed = { session, files: files.filter(({ tasks }) => tasks.length > 0) };
+    },
+    deferCleanup: (cleanup) => void cleanups.push(cleanup),
+  };
+  /** `rows`: the size of the loaded data. @throws ERR_CONFIG, ERR_DATA if the columns cannot be copied */
+  const open = async (path: string, rows: number): Promise<ReadKept> => {
+    if (parsed === undefined) throw notTableError(path);
+    const { session, files } = parsed;
+    const sources: Source[] = [];
+    const fields = await agreeOnFields(session.world, names, async () => {
+      for (const file of files) sources.push(await openSource(session, file));
+      return [
+        ...(surveyed ? [surveyed] : []),
+        ...sources.map((source) => describeKept(source, names)),
+      ];
+    });
+    const total = sumBy(
+      sources.flatMap(({ chunks }) => chunks),
+      (chunk) => chunk.rows,
+    );
+    if (total !== rows) throw unmatchedRowsError(path, total, rows);
+    for (const { name, isFound, conflict } of fields) {
+      if (!isFound) throw missingColumnError(sources[0]!, name);
+      const text = `${path}: "${name}" is ${conflict} in different files; --keep writes it as a string`;
+      if (conflict !== undefined) session.notify({ text, doubt: true });
+    }
+    const { read, close } = openCursor(sources, fields);
+    cleanups.unshift(close);
+    return read;
+  };
+  const close = async (): Promise<void> => {
+    for (const cleanup of cleanups) await cleanup();
+  };
+  return { observer, open, close };
+}

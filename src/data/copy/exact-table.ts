@@ -1,0 +1,50 @@
+// A file whose columns are read as exact values (cells/exact-values.ts), and how columns are found in it by name.
+import type { ExactField, ExactType } from '../cells/exact-values.ts';
+import type { RowChunk } from '../columns/source.ts';
+import { foldName } from '../table/rewritten-names.ts';
+
+/** Some rows, with the values of each requested column. */
+export type ExactRows = {
+  readonly rows: number;
+  readonly columns: readonly (readonly unknown[])[];
+};
+
+export type ExactTable = {
+  readonly fields: readonly ExactField[];
+  /** Set if the metadata says that there are no rows. The types of such a file are often arbitrary. */
+  readonly isEmpty?: boolean;
+  listChunks(): readonly RowChunk[];
+  read(chunk: RowChunk, columns: readonly number[]): Iterable<ExactRows>;
+};
+
+/** `members`: the path below the column, through its structs. */
+type FoundField = {
+  readonly column: number;
+  readonly members: readonly string[];
+  readonly type: ExactType;
+};
+
+/** Finds a column or a member such as `user.id`: by its name, by its name in any case, or by its position from 0. */
+export function findField(fields: readonly ExactField[], wanted: string): FoundField | undefined {
+  const flatten = (field: FoundField & ExactField): (FoundField & ExactField)[] =>
+    (field.type.kind === 'struct' ? field.type.fields : []).flatMap(({ name, type }) => {
+      const member = {
+        ...field,
+        name: `${field.name}.${name}`,
+        members: [...field.members, name],
+        type,
+      };
+      return [member, ...flatten(member)];
+    });
+  const columns = fields.map((field, column) => ({ ...field, column, members: [] }));
+  const all = [...columns, ...columns.flatMap(flatten)];
+  const fold = (name: string) => foldName(name.normalize());
+  return (
+    all.find(({ name }) => name === wanted) ??
+    all.find(({ name }) => fold(name) === fold(wanted)) ??
+    (/^\d+$/.test(wanted) ? columns[Number(wanted)] : undefined)
+  );
+}
+
+export const toStringFields = (names: Iterable<string>): readonly ExactField[] =>
+  Array.from(names, (name) => ({ name, type: { kind: 'string' } }));

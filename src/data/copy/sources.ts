@@ -1,0 +1,105 @@
+// The files of a finished load as sources of exact values. They are read again in the chunks of the load's parse tasks,
+// whose row counts say where any row is.
+import { SystemError } from '../../base/errors.ts';
+import { sumBy, upTo } from '../../base/lists.ts';
+import type { ExactField } from '../cells/exact-values.ts';
+import { readColumnCell } from '../columns/cells.ts';
+import { withColumnReader } from '../columns/read.ts';
+import { formatPlainCell } from '../convert/tables/cells.ts';
+import type { Session } from '../load/session.ts';
+import type { Probe } from '../probe/shapes.ts';
+import type { ParseTask } from '../tasks.ts';
+import { toStringFields, type ExactRows } from './exact-table.ts';
+import { readTextRows } from './text.ts';
+import { fetchSchema, readSchema, readTypedRows } from './typed-files.ts';
+
+export type ParsedFile = {
+  readonly probe: Probe;
+  readonly tasks: readonly { readonly task: ParseTask; readonly rows: number }[];
+};
+
+type Batches = AsyncIterable<ExactRows> | Iterable<ExactRows>;
+
+export type Source = {
+  readonly path: string;
+  readonly fields: readonly ExactField[];
+  /** `rows`: as the load counted them. */
+  readonly chunks: readonly {
+    readonly rows: number;
+    read(columns: readonly number[]): Promise<Batches>;
+  }[];
+};
+
+/** Reads a chunk of a NumPy array as strings. */
+const readArrayRows = ({ source: { path: place, typed } }: ParseTask, wanted: readonly number[]) =>
+  withColumnReader({ path: typed!.name, place }, typed!, async (reader) => {
+    const batches: ExactRows[] = [];
+    for await (const { rows, columns } of reader.read(typed!.chunk, (column) =>
+      wanted.includes(column),
+    )) {
+      const read = (column: number) =>
+        upTo(rows).map(
+          (row) => formatPlainCell(readColumnCell(columns[column]!, row), '.') || null,
+        );
+      batches.push({ rows, columns: wanted.map(read) });
+    }
+    return batches;
+  });
+
+/** The original of a Parquet or Arrow file that the load converted to text. */
+async function openOriginal(
+  { files }: Session,
+  { probe: { path }, tasks }: ParsedFile,
+): Promise<Source | undefined> {
+  const schema = await fetchSchema(path, files.remote);
+  const read = async (columns: readonly number[]) => {
+    const remote = files.remote?.get(path);
+    await remote?.fetchRange(0, remote.bytes);
+    return readTypedRows({ path, place: files.originalPath(path) }, columns);
+  };
+  return (
+    schema && {
+      path,
+      fields: schema.fields,
+      chunks: [{ rows: sumBy(tasks, ({ rows }) => rows), read }],
+    }
+  );
+}
+
+export const notTableError = (path: string): SystemError =>
+  new SystemError(
+    'ERR_CONFIG',
+    `--keep copies columns of a table, and ${path} is not read as one\nremove --keep`,
+  );
+
+/** `file` has at least one task. @throws ERR_CONFIG if it is not a table */
+export async function openSource(session: Session, file: ParsedFile): Promise<Source> {
+  const { files, texts } = session;
+  const { path, shape, typed } = file.probe;
+  const listChunks = (
+    read: (task: ParseTask, columns: readonly number[]) => Batches | Promise<Batches>,
+  ) =>
+    file.tasks.map(({ task, rows }) => ({
+      rows,
+      read: (columns: readonly number[]) => files.runFetched(task, async () => read(task, columns)),
+    }));
+  if (typed !== undefined && typed.format !== 'npy') {
+    const { first, last } = typed.metadata!;
+    const source = { path, place: await files.fetchFile(path, last, first), format: typed.format };
+    const chunks = listChunks((task, columns) =>
+      readTypedRows(source, columns, task.source.typed!.chunk),
+    );
+    return { path, fields: (await readSchema(source))!.fields, chunks };
+  }
+  const original = texts.of(path).table && (await openOriginal(session, file));
+  if (original) return original;
+  if (shape?.kind !== 'csv' && shape?.kind !== 'ratings') throw notTableError(path);
+  const names = shape.kind === 'csv' ? (shape.stored ?? shape).headings : shape.names;
+  return {
+    path,
+    fields: toStringFields(names.length > 0 ? names : upTo(shape.fields).map(String)),
+    chunks: listChunks(
+      typed ? readArrayRows : (task, columns) => [readTextRows(task, shape, columns)],
+    ),
+  };
+}
