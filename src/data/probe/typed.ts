@@ -149,27 +149,13 @@ function describeBatches({ batches }: NonNullable<TypedProbeTask['table']>) {
 
 /** Null for a file that must be converted to text: one that is not a table, has a special layout (layout.ts), or is too wide. */
 export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
-  const {
-    path,
-    text,
-    typedFormat: format,
-    sources,
-    keepsWrappers,
-    legacyTypes,
-    purpose,
-    table: given,
-  } = task;
+  const { path, text, typedFormat: format, sources, table: given } = task;
+  const { keepsWrappers, legacyTypes, purpose } = task;
+  const reading = { format, keepsWrappers, legacyTypes, purpose };
   const place = text ?? task.sparse ?? task.place ?? path;
   return withColumnReader(
     { path, place },
-    {
-      format,
-      keepsWrappers,
-      legacyTypes,
-      purpose,
-      knownColumns: task.knownColumns,
-      names: given?.names,
-    },
+    { ...reading, knownColumns: task.knownColumns, names: given?.names },
     async (reader) => {
       const mayConvert = given === undefined && sources === undefined;
       if (mayConvert && (reader.width > limits.typedColumnsMax || !reader.isTable(task.arrays)))
@@ -177,11 +163,8 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
       const table = {
         ...reader.describe(),
         ...(given && describeBatches(given)),
-        format,
+        ...reading,
         sources,
-        keepsWrappers,
-        legacyTypes,
-        purpose,
       };
       const header = formatHeader(reader, table);
       const sample = await sampleLines(reader, table, header);
