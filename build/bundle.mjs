@@ -70,6 +70,7 @@ const threadEntry = join(root, 'actors/thread.ts');
 /** Modules that few runs need. They stay separate files in the library, too. */
 const lazyModules = [
   'src/data/convert/convert.ts',
+  'src/data/convert/tables/arrow.ts',
   'src/data/convert/tables/parquet.ts',
   'src/data/images/decode.ts',
   'src/data/loader-pool.ts',
@@ -134,6 +135,7 @@ const parquetDeltaPlugin = {
  */
 const shared = [
   'src/data/images/codecs.ts',
+  'src/data/convert/tables/arrow-packages.ts',
   'src/data/convert/tables/parquet-packages.ts',
   'src/jobs/writers/writer-packages.ts',
 ].map((path) => ({ in: join(root, path), out: basename(path, '.ts') }));

@@ -9,7 +9,13 @@ const compressed = {
   zstd: ['\x28\xb5\x2f\xfd', ...[...'PQRSTUVWXYZ[\\]^_'].map((first) => `${first}\x2a\x4d\x18`)],
 };
 
-const magicBytes = { ...compressed, zip: ['PK\x03\x04', 'PK\x05\x06'], parquet: ['PAR1\x15'] };
+const magicBytes = {
+  ...compressed,
+  zip: ['PK\x03\x04', 'PK\x05\x06'],
+  parquet: ['PAR1\x15'],
+  // A file, and the first message of a stream.
+  arrow: ['ARROW1\0\0', '\xff\xff\xff\xff'],
+};
 export type PackedFormat = keyof typeof magicBytes;
 
 export const isCompressed = (format: string): format is keyof typeof compressed =>

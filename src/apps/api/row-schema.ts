@@ -1,4 +1,5 @@
 // Input validation for services: a JSON Schema of a model's rows, and a check for cells unlike the training data.
+import { findCellConverter } from '../../data/cells/typed-values.ts';
 import {
   readCell,
   isNumberArray,
@@ -153,7 +154,7 @@ export function unusualCells(model: object, row: object): readonly string[] {
   const numbers = createRowEncoder(schema, features)(row as Row);
   const unusual = schema.features.filter((feature) => {
     if ('words' in feature || feature.part !== undefined || feature.aside === true) return false;
-    const cell = readCell(row as Row, feature.name, 'row');
+    const cell = readCell(row as Row, feature.name, 'row', { convert: findCellConverter(schema) });
     if ('categories' in feature) return isUnknownCategory(feature.categories, cell);
     if (isUnreadable(feature, schema, cell)) return true;
     return seen && isOutOfRange(seen, feature.to, numbers[feature.to]!);

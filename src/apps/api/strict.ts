@@ -1,4 +1,5 @@
 // Strict checks of a service's rows: each must look like a row of the training data.
+import { findCellConverter } from '../../data/cells/typed-values.ts';
 import { readCell, matchColumnNames, type Row } from '../../models/anywhere/cells.ts';
 import {
   expandVector,
@@ -15,7 +16,7 @@ import type { Cell } from '../../data/convert/tables/cells.ts';
 import type { FeatureColumn, NumberColumn, Schema } from '../../engine/dataset/schema.ts';
 import { booleanWords } from '../../base/booleans.ts';
 import { limits } from '../../base/limits.ts';
-import { isList, isRecord, toCell } from '../../data/cells/values.ts';
+import { isList, isRecord, type toCell } from '../../data/cells/values.ts';
 
 /** Options that validate rows before a prediction. */
 export type RowChecks = {
@@ -28,11 +29,11 @@ type RowCheck = (row: Row, path: string) => void;
 /** Column names of a row. Nested objects are flattened as in JSON files, and so are the vectors of the `known` columns. */
 function listRowColumns(
   row: object,
-  known: ReadonlySet<string>,
+  { known, convert }: { readonly known: ReadonlySet<string>; readonly convert: typeof toCell },
   parents: readonly string[] = [],
 ): readonly string[] {
   return Object.entries(toRecord(row)).flatMap(([key, value]) => {
-    const [cell, path] = [toCell(value), [...parents, key]];
+    const [cell, path] = [convert(value), [...parents, key]];
     const name = path.join('.');
     // A model may have columns that are named after wrappers of Extended JSON: `size.$numberInt`.
     if (isRecord(value) && !isRecord(cell) && !known.has(name)) {
@@ -42,7 +43,7 @@ function listRowColumns(
     const vector = known.has(`${name}.0`) ? (isList(cell) ? cell : expandVector(cell)) : undefined;
     if (vector !== undefined) return Array.from(vector, (_, i) => `${name}.${i}`);
     return path.length < limits.nestingMax && isRecord(cell)
-      ? listRowColumns(cell, known, path)
+      ? listRowColumns(cell, { known, convert }, path)
       : [name];
   });
 }
@@ -102,6 +103,7 @@ export function createRowCheck(
 function createStrictCheck(schema: Schema): RowCheck {
   const { features, leftOut, label } = schema;
   const rules = features.map((feature) => createCellRule(feature, schema));
+  const convert = findCellConverter(schema);
   const others = [...leftOut, ...(label ? [label] : [])].map(({ name }) => name);
   return (row, path) => {
     const names = matchColumnNames(row, schema);
@@ -109,7 +111,7 @@ function createStrictCheck(schema: Schema): RowCheck {
     // A nested object may be null. Its columns then count as missing.
     const isNullParent = (name: string) =>
       lookUpColumn(row, name) === null && names.some((column) => column.startsWith(`${name}.`));
-    const unknown = listRowColumns(row, known).find(
+    const unknown = listRowColumns(row, { known, convert }).find(
       (name) => !known.has(name) && !isNullParent(name),
     );
     if (unknown !== undefined) {
@@ -121,7 +123,7 @@ function createStrictCheck(schema: Schema): RowCheck {
     }
     const vectors: VectorCache = new Map();
     for (const [i, name] of names.entries()) {
-      const cell = readCell(row, name, path, { vectors });
+      const cell = readCell(row, name, path, { vectors, convert });
       if (cell === null || cell === undefined || cell === '') continue;
       const text = String(cell);
       const rule = rules[i]?.(text.normalize('NFC').trim(), cell);

@@ -4,6 +4,7 @@ import type { LogicalType } from './logical-types.ts';
 /** Ids of Arrow's `Type`. */
 export const typeIds = {
   dictionary: -1,
+  null: 1,
   int: 2,
   float: 3,
   binary: 4,
@@ -14,17 +15,19 @@ export const typeIds = {
   time: 9,
   timestamp: 10,
   interval: 11,
-  list: 12,
   struct: 13,
+  union: 14,
   fixedSizeBinary: 15,
   fixedSizeList: 16,
   map: 17,
   duration: 18,
   largeBinary: 19,
   largeUtf8: 20,
-  largeList: 21,
+  runEndEncoded: 22,
   binaryView: 23,
   utf8View: 24,
+  listView: 25,
+  largeListView: 26,
 } as const;
 
 export type ArrowType = {
@@ -47,6 +50,10 @@ export type ArrowField = {
   readonly type: ArrowType;
   readonly metadata?: ReadonlyMap<string, string> | null | undefined;
 };
+
+/** True for lists and maps. */
+export const hasItems = ({ typeId, children }: ArrowType): boolean =>
+  children?.length === 1 && typeId !== typeIds.struct && typeId !== typeIds.union;
 
 const timeUnits = ['s', 'ms', 'us', 'ns'] as const;
 
@@ -88,3 +95,9 @@ export function describeArrowField(field: Omit<ArrowField, 'name'>): LogicalType
       return { kind: 'other' };
   }
 }
+
+/** The types of a field's leaves, depth first. */
+export const listLeafTypes = (field: ArrowField): LogicalType[] =>
+  (field.type.dictionary ?? field.type).children?.flatMap(listLeafTypes) ?? [
+    describeArrowField(field),
+  ];

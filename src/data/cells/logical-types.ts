@@ -1,11 +1,11 @@
 // The one mapping from logical types to cells. Parquet (parquet-types.ts), Arrow (arrow-types.ts) and the values of
-// database drivers (values.ts) only say which type a value has. Uses no Node APIs, because web pages run it.
+// database drivers (typed-values.ts) only say which type a value has. Uses no Node APIs, because web pages run it.
 //
 //     decimal                     the nearest number; an integer that float64 would round keeps its digits
 //     date, timestamp             a Date, to the millisecond
 //     time, duration, interval    a text such as 36:10:00.500, which is parsed as hours
 //     uuid                        its canonical text
-//     binary                      its text if it is UTF-8; else a single byte is a number, and more are base64
+//     binary                      its text if it is UTF-8; else 1 byte is a number, 16 are a UUID, and others base64
 //     json                        the parsed value
 import { DAY_MS } from '../../base/format-day.ts';
 import { formatTimeCell } from '../convert/tables/cells.ts';
@@ -64,6 +64,8 @@ export function convertBinary(bytes: Uint8Array): string | number {
   const text = utf8.decode(bytes);
   // Control characters other than white space, or the replacement of an invalid byte.
   if (!/[^\s -\ufffc]/.test(text)) return text;
+  // Polars and MySQL have no type for UUIDs.
+  if (bytes.length === 16) return convertUuid(bytes);
   return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
 }
 

@@ -2,7 +2,7 @@
 // Bookshelf, TypeORM). `lookUpColumn` reads only the field that it is asked for, so other fields may hold anything.
 import type { Fields } from './extended-json.ts';
 import { expandSparkVector, isSparkVector, splitVectorText } from './lists.ts';
-import { callMethod, isCell, isRecord, toCell } from './values.ts';
+import { callMethod, isCell, isRecord, toCell, TypedValue } from './values.ts';
 
 /** True for an object literal of any realm, and for an object without a prototype. */
 export function isPlain(row: object): boolean {
@@ -37,18 +37,25 @@ export function expandVector(value: unknown): unknown[] | undefined {
 /** The vectors of a row that have been expanded, so that each of their columns need not do it again. */
 export type VectorCache = Map<unknown, unknown[] | undefined>;
 
+export type LookupContext = {
+  readonly vectors?: VectorCache | undefined;
+  readonly convert?: typeof toCell;
+};
+
 /**
- * The value of a column, converted by `toCell`. A dotted name leads into nested objects and vectors. Returns undefined if the row
+ * The value of a column, converted by `convert`. A dotted name leads into nested objects and vectors. Returns undefined if the row
  * lacks the column, and null if the enclosing object is null.
  */
-export function lookUpColumn(row: object, name: string, vectors?: VectorCache): unknown {
+export function lookUpColumn(row: object, name: string, context: LookupContext = {}): unknown {
+  const { vectors, convert = toCell } = context;
   const field = readField(row as Fields, name);
-  if (field !== undefined) return toCell(field);
+  if (field !== undefined) return convert(field);
   for (let dot = name.indexOf('.'); dot > 0; dot = name.indexOf('.', dot + 1)) {
     const parent = readField(row as Fields, name.slice(0, dot));
     if (parent === null) return null;
     if (parent === undefined) continue;
-    const [content, member] = [toCell(parent), name.slice(dot + 1)];
+    const [content, member] = [convert(parent), name.slice(dot + 1)];
+    if (content === null && parent instanceof TypedValue) return null;
     let vector: unknown[] | undefined;
     if (/^\d+$/.test(member)) {
       vector = vectors?.get(parent) ?? expandVector(content);
@@ -57,7 +64,7 @@ export function lookUpColumn(row: object, name: string, vectors?: VectorCache): 
     }
     // Older models have columns that are named after wrappers, such as `size.$numberInt`.
     const container = vector ?? (isCell(content) ? parent : content);
-    const value = isCell(container) ? undefined : lookUpColumn(container, member, vectors);
+    const value = isCell(container) ? undefined : lookUpColumn(container, member, context);
     if (value !== undefined) return value;
   }
   return undefined;

@@ -22,6 +22,17 @@ export type DriverValue = { toJSON(): unknown } | { toBigInt(): bigint } | Uint8
 /** The items of a list are not converted yet. */
 export type List = ArrayLike<unknown> & Iterable<unknown>;
 
+/** A value of a source with a schema. `toCell` reads `stored`, and features read `logical`: see typed-values.ts. */
+export class TypedValue {
+  readonly stored: unknown;
+  readonly logical: unknown;
+
+  constructor(stored: unknown, logical: unknown) {
+    this.stored = stored;
+    this.logical = logical;
+  }
+}
+
 const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
 
 /** For results of `toCell`. False for lists, records, functions and symbols. */
@@ -70,6 +81,7 @@ function convertInstance(instance: Fields): unknown {
 function convertObject(value: Fields): unknown {
   if (value instanceof Date) return convertDate(value);
   if (Array.isArray(value)) return value;
+  if (value instanceof TypedValue) return toCell(value.stored);
   const type = readTypeTag(value);
   if (ArrayBuffer.isView(value)) {
     if (type === 'Uint8Array' && value.byteLength === 1) return value[0];

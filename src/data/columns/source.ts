@@ -1,4 +1,4 @@
-// Tables whose cells have types: Parquet files, NumPy arrays and a program's batches. A probe cuts such a table into
+// Tables whose cells have types: Parquet and Arrow files, NumPy arrays and a program's batches. A probe cuts such a table into
 // chunks of rows, and each parse task reads one chunk as batches.
 import type { ByteReader } from '../../base/files/bytes.ts';
 import type { Range } from '../../base/ranges.ts';
@@ -13,13 +13,15 @@ export type RowChunk = Range & {
   readonly extent?: Range;
   /** True for rows that a probe reads: a column that the reader does not support is then missing, not an error. */
   readonly isSample?: boolean;
+  /** For Arrow: the number of the first row in `extent`, and the bytes of the dictionaries that it uses. */
+  readonly recordBatches?: { readonly first: number; readonly dictionaries: readonly Range[] };
   /** The program's batch that holds them, and the number of its first row. */
   readonly stored?: StoredBatch & { readonly first: number };
 };
 
 /** What a task needs to read a table: plain data. */
 export type TypedSource = {
-  readonly format: 'parquet' | 'npy' | 'batches';
+  readonly format: 'parquet' | 'arrow' | 'npy' | 'batches';
   /** The names by which the reader finds its columns, if it needs them. */
   readonly names?: readonly string[] | undefined;
   /** For each name, the index of its field in a Parquet file, or −1. Names alone may be ambiguous. */

@@ -24,17 +24,19 @@ async function convertBinary(
 
 /** Opens a file as typed columns. */
 export async function openColumnFile(
-  format: 'parquet' | 'npy',
+  format: 'parquet' | 'arrow' | 'npy',
   source: ColumnFile,
 ): Promise<ColumnReader> {
   if (format === 'npy')
     return (await import('./tables/arrays.ts')).openNpy(source.path, source.file);
+  if (format === 'arrow') return (await import('./tables/arrow.ts')).openArrow(source);
   return (await import('./tables/parquet.ts')).openParquet(source);
 }
 
-/** Writes a Parquet file as CSV, for the reader of documents, and for special layouts. */
-async function convertParquet(task: OpenTask, file: ByteReader): Promise<ConversionResult> {
-  const reader = await openColumnFile('parquet', { ...task, file });
+/** Writes a Parquet or Arrow file as CSV, for the reader of documents, and for special layouts. */
+async function convertColumns(task: OpenTask, file: ByteReader): Promise<ConversionResult> {
+  const format = task.wrapping === 'arrow' ? 'arrow' : 'parquet';
+  const reader = await openColumnFile(format, { ...task, file });
   const readCell = task.purpose === 'samples' ? readZonedCell : readColumnCell;
   await withOutput(task, async (output) => {
     output.row(reader.headings!);
@@ -45,7 +47,12 @@ async function convertParquet(task: OpenTask, file: ByteReader): Promise<Convers
       }
     }
   });
-  return { content: 'table', names: true, was: 'Parquet', notes: [] };
+  return {
+    content: 'table',
+    names: true,
+    was: format === 'arrow' ? 'Arrow' : 'Parquet',
+    notes: [],
+  };
 }
 
 export async function runConversion(task: OpenTask): Promise<ConversionResult> {
@@ -56,8 +63,9 @@ export async function runConversion(task: OpenTask): Promise<ConversionResult> {
   switch (wrapping) {
     case 'zip':
       return convertBinary(task, (await import('./compression/archive.ts')).convertArchive);
+    case 'arrow':
     case 'parquet':
-      return convertBinary(task, convertParquet);
+      return convertBinary(task, convertColumns);
     case 'npy':
       return convertBinary(task, (await import('./tables/arrays.ts')).convertNpy);
     case 'json':

@@ -156,9 +156,9 @@ const listColumns = (probe: Probe | undefined) =>
   probe?.typed?.names ?? (probe?.shape?.kind === 'csv' ? probe.shape.names : undefined);
 
 /** Source formats of the files that are read as typed columns. */
-const typedFormats = { parquet: 'Parquet', npy: 'npy' } as const;
+const typedFormats = { parquet: 'Parquet', arrow: 'Arrow', npy: 'npy' } as const;
 
-/** Probes a Parquet or NumPy file as typed columns, with the fields `sources`; null if it must be converted. */
+/** Probes a Parquet, Arrow or NumPy file as typed columns, with the fields `sources`; null if it must be converted. */
 export async function probeTypedFile(
   session: Session,
   path: string,
@@ -172,7 +172,11 @@ export async function probeTypedFile(
     'sources' | 'knownColumns'
   >,
 ): Promise<Probe | null> {
-  if ((format !== 'parquet' && format !== 'npy') || request.purpose === 'corpus') return null;
+  if (
+    (format !== 'parquet' && format !== 'arrow' && format !== 'npy') ||
+    request.purpose === 'corpus'
+  )
+    return null;
   const place = { path, place: session.files.resolvePath(path), text: session.given.get(path) };
   const probe = await session.ask({
     ...request,
@@ -240,7 +244,9 @@ export async function detectFormat(
       known,
     });
     const mayHaveLists =
-      purpose === 'samples' && result.kind !== 'probe' && /^(json|parquet)$/.test(result.wrapping);
+      purpose === 'samples' &&
+      result.kind !== 'probe' &&
+      /^(json|parquet|arrow)$/.test(result.wrapping);
     const knownColumns = mayHaveLists
       ? (request.names ?? (session.keepsPositions ? [] : await firstColumns))
       : undefined;

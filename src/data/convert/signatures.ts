@@ -47,7 +47,7 @@ const signatures: readonly Signature[] = [
       remedy: 'write a table as CSV: sqlite3 -header -csv FILE "select * from TABLE" > data.csv',
     },
   ],
-  ['ARROW1\0\0', { description: 'an Arrow file (Feather)', remedy: pandasHint('read_feather') }],
+  ['FEA1\0', { description: 'a Feather file of version 1', remedy: pandasHint('read_feather') }],
   [
     'Obj\x01',
     { description: 'an Avro file', remedy: 'write its records as JSON lines: avro-tools tojson' },

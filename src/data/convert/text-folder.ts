@@ -18,7 +18,7 @@ import { formatTruncatedList } from '../../base/lists.ts';
 
 /** Files that are not texts, but data or a program. */
 const nonTextExtensions =
-  /\.(csv|tsv|jsonl?|xlsx?|parquet|arff|libsvm|svm|npy|npz|idx|gz|zip|py|ipynb|xml)$/i;
+  /\.(csv|tsv|jsonl?|xlsx?|parquet|arrows?|feather|arff|libsvm|svm|npy|npz|idx|gz|zip|py|ipynb|xml)$/i;
 const HEAD_BYTES = 4096;
 
 function classifyFile({ path }: NamedFile): 'text' | 'image' | 'other' {

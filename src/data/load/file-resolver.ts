@@ -78,8 +78,12 @@ export function planReadAhead(tasks: readonly LoaderTask[]): readonly number[] {
 
 /** Fetches the bytes that a task reads into the sparse file. */
 async function fetchTaskBytes(task: LoaderTask, from: RemoteFile, until: number): Promise<void> {
-  const metadata = task.kind === 'parse' ? task.source.typed?.metadata : undefined;
-  if (metadata) await from.fetchRange(metadata.first, Math.min(metadata.last, from.bytes));
+  const typed = task.kind === 'parse' ? task.source.typed : undefined;
+  for (const range of [
+    typed?.metadata ?? [],
+    typed?.chunk.recordBatches?.dictionaries ?? [],
+  ].flat())
+    await from.fetchRange(range.first, Math.min(range.last, from.bytes));
   const { first, last, lines } = computeTaskRange(task, from.bytes);
   await from.fetchRange(first, last, Math.max(last, Math.min(until, from.bytes)));
   if (!lines || last === first) return;

@@ -2,7 +2,7 @@
 import { configError } from '../../base/errors.ts';
 import type { Cell } from '../../data/convert/tables/cells.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
-import { lookUpColumn, type VectorCache } from '../../data/cells/records.ts';
+import { lookUpColumn, type LookupContext } from '../../data/cells/records.ts';
 import {
   formatListCell,
   invalidCellError,
@@ -27,22 +27,18 @@ export const takesLists = ({ kind, part }: FeatureColumn): boolean =>
   part !== undefined || !['number', 'date', 'truth'].includes(kind);
 
 /** `feature`: the model's feature that the cell is for. */
-type CellContext = { readonly vectors?: VectorCache | undefined; readonly feature?: FeatureColumn };
+type CellContext = LookupContext & { readonly feature?: FeatureColumn };
 
 /**
  * A cell of a row; undefined if the row lacks the column. `rowName`: name of the row in messages.
  * @throws ERR_CONFIG for a value that is not a valid cell
  */
-export function readCell(
-  row: Row,
-  name: string,
-  rowName: string,
-  { vectors, feature }: CellContext = {},
-): Cell {
-  const cell = lookUpColumn(row, name, vectors);
+export function readCell(row: Row, name: string, rowName: string, context: CellContext = {}): Cell {
+  const { feature, convert = toCell } = context;
+  const cell = lookUpColumn(row, name, context);
   if (isCell(cell)) return cell;
   if (isList(cell) && (!feature || takesLists(feature)))
-    return formatListCell(Array.from(cell, toCell));
+    return formatListCell(Array.from(cell, convert));
   throw invalidCellError(`${rowName}.${name}`, cell);
 }
 

@@ -1,5 +1,6 @@
 // Encodes a row as a feature vector, using the schema saved with the model. A cell means the same as in
 // a file: src/data/table/plan.ts gives the kernels the same rules.
+import { findCellConverter } from '../../data/cells/typed-values.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
 import { createCellParser, type CellParser } from '../../data/cells/parser.ts';
@@ -111,6 +112,7 @@ export function createRowEncoder(schema: Schema, columns: number): (row: Row) =>
   const writers = features.map((feature) => createCellWriter(feature, schema));
   const sourceNames = features.map(sourceColumnName);
   const since = features.map(({ part }) => (part?.of === 'days' ? part.since : undefined));
+  const convert = findCellConverter(schema);
   const hasVectors = sourceNames.some((name) => name.endsWith('.0'));
   const dateForms = new Map(
     features.flatMap((feature) => (feature.kind === 'date' ? [[feature.name, feature.form]] : [])),
@@ -123,18 +125,19 @@ export function createRowEncoder(schema: Schema, columns: number): (row: Row) =>
     const vectors = hasVectors ? new Map() : undefined;
     for (let i = 0; i < writers.length; i++) {
       const name = names[i]!;
-      let cell = readCell(row, name, 'row', { vectors, feature: features[i]! });
+      let cell = readCell(row, name, 'row', { vectors, convert, feature: features[i]! });
       if (cell === undefined) {
         // Fall back to a key that differs only in case and spaces, as the file readers do.
         const matches = Object.keys(row).filter((other) => foldName(other) === foldName(name));
-        if (matches.length === 1) cell = readCell(row, matches[0]!, 'row');
+        if (matches.length === 1) cell = readCell(row, matches[0]!, 'row', { convert });
         else if (!(features[i]!.aside ?? features[i]!.ragged)) {
           const rule = `the row must have "${name}" (use null for a missing value)`;
           throw configError(rule, Object.keys(row).slice(0, 20).join());
         }
       }
       const other = since[i];
-      const start = other === undefined ? other : resolve(readCell(row, other, 'row'), other);
+      const start =
+        other === undefined ? other : resolve(readCell(row, other, 'row', { convert }), other);
       writers[i]!(resolve(cell, sourceNames[i]!), x, start);
     }
     return x;

@@ -22,7 +22,6 @@ import {
   isList,
   isRecord,
   isVectorItem,
-  toCell,
   type List,
 } from '../../../data/cells/values.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
@@ -38,6 +37,7 @@ export type Field = {
   readonly name: string;
   readonly isRead: boolean;
   readonly keepsWrappers: boolean;
+  readonly convert: (value: unknown) => unknown;
   /** Undefined until it has held a cell. */
   column: ColumnBuilder | undefined;
   members: Members | undefined;
@@ -117,6 +117,7 @@ export class BatchBuilder {
         name,
         isRead: this.#selection.isRead(name),
         keepsWrappers: this.#rules.keepsWrappers(name),
+        convert: this.#rules.findConverter(name),
         column: undefined,
         members: undefined,
         isVector: this.#rules.scalars?.includes(name) ? false : this.#rules.isVector(name),
@@ -137,7 +138,7 @@ export class BatchBuilder {
   /** Sets a field of the current row. @throws ERR_CONFIG */
   putValue(field: Field, value: unknown): void {
     if (field.keepsWrappers && isWrapper(value)) return this.#putCompound(field, value);
-    let cell = toCell(value);
+    let cell = field.convert(value);
     if (typeof cell === 'string' && field.isVector !== false) cell = expandText(field, cell);
     if (isCell(cell)) (field.column ?? this.#openColumn(field)).put(this.rows, cell);
     else this.#putCompound(field, cell);
@@ -165,7 +166,7 @@ export class BatchBuilder {
 
   /** As in JSON files, a list of numbers has a column per item, and any other list is one cell. */
   #putList(field: Field, list: List): void {
-    const items = ArrayBuffer.isView(list) ? list : Array.from(list, toCell);
+    const items = ArrayBuffer.isView(list) ? list : Array.from(list, field.convert);
     const hasItems =
       this.#rules.isVector(field.name) ?? (!Array.isArray(items) || items.every(isVectorItem));
     if (!hasItems || items.length === 0) {
@@ -225,7 +226,7 @@ export class BatchBuilder {
     let hasAll = true;
     const vectors: VectorCache = new Map();
     for (const name of needed) {
-      const value = lookUpColumn(row, name, vectors);
+      const value = lookUpColumn(row, name, { vectors, convert: this.#rules.findConverter(name) });
       if (value === undefined) hasAll = false;
       else this.putValue(this.findField(name), value);
     }

@@ -11,6 +11,8 @@ import { sourceColumnName, type Schema } from '../../../engine/dataset/schema.ts
 import { takesLists } from '../../../models/anywhere/cells.ts';
 import type { DateRule } from './column-builder.ts';
 import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
+import { findCellConverter, toFeatureCell } from '../../../data/cells/typed-values.ts';
+import { toCell } from '../../../data/cells/values.ts';
 import { toVectorName } from '../../../data/cells/lists.ts';
 
 export type FieldSelection = {
@@ -72,6 +74,7 @@ export function selectFields(
 
 /** How the values of a field become cells. A trained model decides; in training, the values do. */
 export type FieldRules = {
+  readonly findConverter: (name: string) => typeof toCell;
   readonly findDateRule: (name: string) => DateRule;
   /** True if lists of integers may turn out to be tags. */
   readonly detectsTags?: boolean;
@@ -84,7 +87,9 @@ export type FieldRules = {
   readonly keepsWrappers: (name: string) => boolean;
 };
 
-function createModelRules({ features, label, targets = [], named }: Schema): FieldRules {
+function createModelRules(schema: Schema): FieldRules {
+  const { features, label, targets = [], named } = schema;
+  const labels = [label ?? [], targets].flat().map(({ name }) => name);
   const dates = [...features.filter(({ kind }) => kind === 'date'), label?.form?.date && label];
   const dateRules = new Map(
     dates.flatMap((column) => {
@@ -95,12 +100,12 @@ function createModelRules({ features, label, targets = [], named }: Schema): Fie
   const names = new Set(features.map((feature) => foldName(sourceColumnName(feature))));
   const vectors = new Set(features.flatMap(({ name }) => /^(.+)\.\d+$/.exec(name)?.[1] ?? []));
   const scalars = new Set(features.flatMap((feature) => (takesLists(feature) ? [] : feature.name)));
-  const wrapped = [
-    ...features.map(sourceColumnName),
-    ...[label ?? [], targets].flat().map(({ name }) => name),
-  ].filter((name) => hasWrapperColumn([name]));
+  const wrapped = [...features.map(sourceColumnName), ...labels].filter((name) =>
+    hasWrapperColumn([name]),
+  );
   const wrappers = new Set(wrapped.flatMap(listParentNames));
   return {
+    findConverter: (name) => (labels.includes(name) ? toCell : findCellConverter(schema)),
     keepsWrappers: (name) => wrappers.has(name),
     refusesLists: (name) => scalars.has(name),
     findDateRule: (name) => dateRules.get(foldName(name)) ?? (named ? 'categories' : 'instants'),
@@ -118,6 +123,7 @@ export function createFieldRules(
     namesWrappers === true ||
     hasWrapperColumn([...targets, ...Object.values(table).flat().map(String)]);
   return {
+    findConverter: (name) => (targets.includes(name) ? toCell : toFeatureCell),
     scalars: [...targets, ...listScalarColumns({ table })],
     keepsWrappers: () => keepsWrappers,
     findDateRule: (name) => (categorical.includes(name) ? 'categories' : 'detect'),

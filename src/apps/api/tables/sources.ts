@@ -5,7 +5,8 @@
 //   Arrow table, object of arrays ───────────────────▶ chunks (chunk.ts)
 import { configError, type SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { callMethod, isList } from '../../../data/cells/values.ts';
+import { convertJson } from '../../../data/cells/logical-types.ts';
+import { callMethod, isList, TypedValue } from '../../../data/cells/values.ts';
 import { createAbortError, createPacer, forEachInTurn, type Pending } from '../slices.ts';
 import { isArrowBatch, isArrowVector, listArrowChunks, openVector } from './arrow.ts';
 import { createRowReader, openArray, type ChunkColumn, type ColumnChunk } from './chunk.ts';
@@ -39,9 +40,23 @@ export const isStream = (X: unknown): boolean =>
   !isArrowBatch(X) &&
   (Symbol.asyncIterator in X || Symbol.iterator in X || isPgCursor(X));
 
+/** The iterator of a DuckDB result yields chunks without the names of their columns, and JSON as plain strings. */
+async function* readDuckDbResult(result: Fields) {
+  const types = callMethod(result, 'columnTypes') as readonly Fields[] | undefined;
+  const names = (callMethod(result, 'deduplicatedColumnNames') ?? []) as readonly string[];
+  const documents = names.filter((_, i) => types?.[i]?.['alias'] === 'JSON');
+  for await (const rows of callMethod(result, 'yieldRowObjects') as AsyncIterable<
+    Record<string, unknown>[]
+  >) {
+    for (const name of documents)
+      for (const row of rows)
+        row[name] &&= new TypedValue(row[name], convertJson(row[name] as string));
+    yield rows;
+  }
+}
+
 function openIterator(X: object): AnyIterator {
-  // The iterator of a DuckDB result yields chunks without the names of their columns.
-  const source: object = callMethod(X as Fields, 'yieldRowObjects') ?? X;
+  const source = 'yieldRowObjects' in X ? readDuckDbResult(X) : X;
   if (Symbol.asyncIterator in source) {
     return (source as AsyncIterable<unknown>)[Symbol.asyncIterator]();
   }

@@ -82,7 +82,7 @@ function describeOption(option: CommandOption, showRange: boolean): Definition {
 }
 
 const dataText =
-  'FILE is one or more files, optionally compressed: tables (CSV, Excel, Parquet, JSON), ' +
+  'FILE is one or more files, optionally compressed: tables (CSV, Excel, Parquet, Arrow, JSON), ' +
   'libsvm, Matrix Market, ratings, idx (images, then labels), or an image folder with one ' +
   'subfolder per class. Text is a folder of files, one document per line, a table column, ' +
   'or word counts (libsvm, lda-c, UCI bag of words, Matrix Market). The format is detected; ' +

@@ -6,14 +6,11 @@
 //   list of numbers, vector     a.0, a.1, …     the longest list; one column if the numbers are tags
 //   other list                  a               the schema
 //   map, JSON, variant          a.key, …        the values
-import { SystemError } from '../../../base/errors.ts';
-import { upTo } from '../../../base/lists.ts';
 import type { Fields } from '../../cells/extended-json.ts';
 import { TagDetector } from '../../cells/integer-tags.ts';
 import { isSparkVector, requireSparkVector, TAG_SEPARATOR } from '../../cells/lists.ts';
-import { buildColumn, type SimpleColumn } from '../../columns/transform.ts';
-import type { Cell } from './cells.ts';
-import { COLUMNS_MAX } from './columns.ts';
+import type { SimpleColumn } from '../../columns/transform.ts';
+import { flattenRecords, nameRecordColumns, nameVectorColumns } from './nested-columns.ts';
 import { joinRows, joinValues, type LeafBatch, type LeafRows } from './parquet-cursor.ts';
 import { classifyLeaf } from './parquet-leaves.ts';
 import {
@@ -35,7 +32,7 @@ import {
   type SchemaNode,
 } from './parquet-schema.ts';
 import { isInstantType } from './parquet-values.ts';
-import { flattenValue, matchListCells, mergeColumns, type FlatteningRules } from './rows.ts';
+import type { FlatteningRules } from './rows.ts';
 
 export type Field = {
   readonly node: SchemaNode;
@@ -52,35 +49,15 @@ type Context = { readonly path: string; readonly rules: FlatteningRules; readonl
 function createRecordField(ctx: Context, node: SchemaNode, isListCell?: () => boolean): Field {
   const [name, leaves] = [nameNode(node), listLeaves(node)];
   const isInstant = leaves.some(({ element }) => isInstantType(element));
-  // The merger reorders the last column of the records, so a placeholder stands for the later fields.
-  const placeholder = node.column + leaves.length < ctx.leaves ? `\0${name}` : undefined;
+  const field = { ...ctx, name, isLast: node.column + leaves.length === ctx.leaves };
   return {
     node,
-    async listNames(scan) {
-      const { columns } = await mergeColumns(ctx.path, ctx.rules, async (rules, add) => {
-        for (const batch of scan()) {
-          for (const value of assembleValues(node, batch)) {
-            add((put) => {
-              flattenValue(name, value, put, rules);
-              if (placeholder !== undefined) put(placeholder, '');
-            });
-          }
-        }
-      });
-      return columns.names.filter((column) => column !== placeholder);
-    },
-    read(batch, names, used) {
-      const rules = { ...ctx.rules, isListCell: isListCell ?? matchListCells(names) };
-      const cells = new Map(used.map((i) => [names[i], new Array<Cell>(batch.rows).fill(null)]));
-      for (const [row, value] of assembleValues(node, batch).entries()) {
-        const put = (column: string, cell: Cell) => {
-          const list = cells.get(column);
-          if (list !== undefined) list[row] = cell;
-        };
-        flattenValue(name, value, put, rules);
-      }
-      return [...cells.values()].map((list) => buildColumn(list, isInstant));
-    },
+    listNames: (scan) =>
+      nameRecordColumns(field, function* () {
+        for (const batch of scan()) yield* assembleValues(node, batch);
+      }),
+    read: (batch, names, used) =>
+      flattenRecords(field, assembleValues(node, batch), { names, used, isInstant, isListCell }),
   };
 }
 
@@ -104,11 +81,7 @@ function createVectorField(ctx: Context, node: SchemaNode, vectors: Vectors): Fi
           mayBeTags &&= detectTags(detector, part, lengths);
         }
       }
-      if (width === 0 || detector.hasTags) return [name];
-      if (width <= COLUMNS_MAX) return upTo(width).map((i) => `${name}.${i}`);
-      const rule = `a list can have at most ${COLUMNS_MAX} numbers, one per column`;
-      const actual = `"${name}" has ${width}; shorten it, or write the file without it`;
-      throw new SystemError('ERR_DATA', `${ctx.path}: ${rule}; ${actual}`);
+      return nameVectorColumns({ ...ctx, name }, width, detector);
     },
     read(batch, names, used) {
       const tags = names.length === 1 && names[0] === name && vectors.read(batch);

@@ -6,5 +6,10 @@ export { decompressPage, readDataPage } from 'hyparquet/src/datapage.js';
 export { readPlain } from 'hyparquet/src/plain.js';
 export { decodeVariantColumn } from 'hyparquet/src/variant.js';
 export { decompressLz4, decompressLz4Raw } from 'hyparquet-compressors';
-export { decodeMessage } from '@uwdata/flechette/src/decode/message.js';
+// Arrow's metadata, which Parquet files embed, too.
+export { decodeBlocks } from '@uwdata/flechette/src/decode/block.js';
+export { decodeDictionaryBatch } from '@uwdata/flechette/src/decode/dictionary-batch.js';
+export { decodeRecordBatch } from '@uwdata/flechette/src/decode/record-batch.js';
+export { decodeSchema } from '@uwdata/flechette/src/decode/schema.js';
+export { readInt16, readInt64, readObject, readUint8 } from '@uwdata/flechette/src/util/read.js';
 export { default as pagesModule } from '../../../../build/wasm/pages.release.wasm';

@@ -2,17 +2,18 @@
 // See LogicalTypes.md of apache/parquet-format.
 import type { FileMetaData, SchemaElement, SchemaTree } from 'hyparquet';
 import { attempt } from '../../../base/attempt.ts';
-import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { describeArrowField, type ArrowField } from '../../cells/arrow-types.ts';
+import { listLeafTypes } from '../../cells/arrow-types.ts';
 import {
   createValueConverter,
   decodeInteger,
   type LogicalType,
   type ValueConverter,
 } from '../../cells/logical-types.ts';
+import { decodeSchemaMessage } from './arrow-messages.ts';
+import { nestingError } from './nested-columns.ts';
 import { findDurationUnits } from './pandas-metadata.ts';
-import { decodeMessage, parquetSchema } from './parquet-packages.ts';
+import { parquetSchema } from './parquet-packages.ts';
 
 type Leaf = SchemaElement & { readonly leafType?: LogicalType };
 
@@ -69,11 +70,8 @@ export const findMetadataValue = (
 
 /** The types of the leaves in the schema that writers of Arrow tables embed; none if it is absent or unreadable. */
 function listArrowTypes(metadata: FileMetaData): readonly LogicalType[] {
-  const list = (field: ArrowField): LogicalType[] =>
-    field.type.children?.flatMap(list) ?? [describeArrowField(field)];
   const bytes = Buffer.from(findMetadataValue(metadata, 'ARROW:schema') ?? '', 'base64');
-  const decode = () => decodeMessage(bytes, 0)?.content as { fields: ArrowField[] } | undefined;
-  return attempt(() => decode()?.fields.flatMap(list)) ?? [];
+  return attempt(() => decodeSchemaMessage(bytes).fields.flatMap(listLeafTypes)) ?? [];
 }
 
 /** Parquet has no durations, INT96 has no wall-clock times, and older writers annotate neither UUIDs nor JSON. */
@@ -165,9 +163,6 @@ export function assertShallow(path: string, { schema }: FileMetaData): void {
     if (open.length > 0) open.push(open.pop()! - 1);
     open.push(num_children ?? 0);
     names.push(name);
-    if (open.length - 1 <= limits.nestingMax) continue;
-    const rule = `a column can be nested at most ${limits.nestingMax} levels deep`;
-    const actual = `"${names[1]}" is nested deeper; flatten it`;
-    throw new SystemError('ERR_DATA', `${path}: ${rule}; ${actual}`);
+    if (open.length - 1 > limits.nestingMax) throw nestingError(path, names[1]!);
   }
 }
