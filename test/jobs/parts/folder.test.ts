@@ -60,7 +60,7 @@ test('bucket: after a kill, a rerun on fewer hosts reads each part once and give
       assert.not(listOutput().has('_SUCCESS'));
       server.requests.length = 0;
       await runOnHosts(folder, line, 2);
-      assert.is(server.requests.at(-1)!.path, '/lake/out/_SUCCESS');
+      assert.is(server.requests.at(-1)?.path, '/lake/out/_SUCCESS');
       const reads = server.requests
         .filter(({ range }) => range !== 'bytes=0-0')
         .map(({ path }) => path.slice(1))
