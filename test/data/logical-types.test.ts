@@ -92,7 +92,7 @@ const nameFiles = (...names: string[]): Sources =>
   Object.fromEntries(names.map((name) => [name, name]));
 const usual = {
   objects: () => typedRows,
-  ...nameFiles('pyarrow.parquet', 'duckdb.parquet', 'lz4.feather'),
+  ...nameFiles('pyarrow.parquet', 'lz4.feather'),
 };
 
 test('logical types: objects, Parquet and Arrow files give equal predictions', () =>
@@ -120,7 +120,13 @@ longTest('logical types: all writers and drivers give equal predictions', async 
       ...row,
       json: JSON.parse(row.json) as unknown,
     }));
-  const files = nameFiles('plain.parquet', 'polars.parquet', 'polars.arrow', 'zstd.arrows');
+  const files = nameFiles(
+    'duckdb.parquet',
+    'plain.parquet',
+    'polars.parquet',
+    'polars.arrow',
+    'zstd.arrows',
+  );
   await checkMatrix({ ...usual, ...files, arrow: readArrowTable, duckDb, duckDbRows }).finally(() =>
     connection.closeSync(),
   );

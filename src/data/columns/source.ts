@@ -2,7 +2,6 @@
 // chunks of rows, and each parse task reads one chunk as batches.
 import type { ByteReader } from '../../base/files/bytes.ts';
 import type { Range } from '../../base/ranges.ts';
-import type { LogicalType } from '../cells/logical-types.ts';
 import type { ColumnSource } from '../convert/match-parts.ts';
 import type { Column } from './batch.ts';
 import type { StoredBatch } from './store.ts';
@@ -24,7 +23,7 @@ export type TypedSource = {
   readonly format: 'parquet' | 'arrow' | 'npy' | 'batches';
   /** The names by which the reader finds its columns, if it needs them. */
   readonly names?: readonly string[] | undefined;
-  /** For each name, the index of its field in a Parquet file, or −1. Names alone may be ambiguous. */
+  /** For each name, the index of its field in a Parquet or Arrow file, or −1. Names alone may be ambiguous. */
   readonly owners?: readonly number[] | undefined;
   /** What the table is read as, which decides how lists are flattened. Default: 'samples'. */
   readonly purpose?: string | undefined;
@@ -79,8 +78,6 @@ export type FloatMatrix = {
 export type ColumnReader = {
   /** Column names for the header; undefined if the table has none. */
   readonly headings: readonly string[] | undefined;
-  /** The types that the file declares for its top-level columns, by name. */
-  readonly types?: ReadonlyMap<string, LogicalType>;
   readonly width: number;
   readonly matrix?: FloatMatrix | undefined;
   /** False for an array that is read as images or labels. */

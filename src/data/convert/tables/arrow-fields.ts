@@ -9,7 +9,7 @@ import {
 import { createArrowReader, findArrowSlicer, type ArrowArray } from '../../cells/arrow-values.ts';
 import { TagDetector } from '../../cells/integer-tags.ts';
 import { isSparkVector } from '../../cells/lists.ts';
-import { isInstant, type LogicalType } from '../../cells/logical-types.ts';
+import { isInstant } from '../../cells/logical-types.ts';
 import type { Range } from '../../../base/ranges.ts';
 import {
   buildColumn,
@@ -37,8 +37,6 @@ type Node = NestedField & {
 };
 
 export type Field = {
-  readonly name: string;
-  readonly type: LogicalType;
   /** Names its columns. `scan` makes a pass over the file. */
   listNames(scan: () => Iterable<RecordBatch>): readonly string[] | Promise<readonly string[]>;
   /** Reads the columns at the indices `used` among its `names`. */
@@ -80,11 +78,9 @@ function readScalars(array: ArrowArray, range: Range): SimpleColumn {
 }
 
 /** Reads any field, a row at a time. */
-function createRecordField(node: Node): Field {
-  const { name, field, select } = node;
+function createRecordField(node: Node, isListCell?: () => boolean): Field {
+  const { field, select } = node;
   return {
-    name,
-    type: describeArrowField(field),
     listNames: (scan) =>
       nameRecordColumns(node, function* () {
         for (const batch of scan()) {
@@ -97,6 +93,7 @@ function createRecordField(node: Node): Field {
       flattenRecords(node, readValues(select(rows.batch), rows), {
         names,
         used,
+        isListCell,
         isInstant: hasInstants(field),
       }),
   };
@@ -129,7 +126,6 @@ function splitVectors(
 function createVectorField(node: Node): Field {
   const [{ name, rules, select }, records] = [node, createRecordField(node)];
   return {
-    ...records,
     listNames(scan) {
       if (rules.isListCell?.(name, [])) return [name];
       const detector = new TagDetector();
@@ -176,7 +172,11 @@ export function listFields(node: Node): Field[] {
   if (hasItems(field.type) && field.type.typeId !== typeIds.map) {
     const { kind } = describeArrowField(members[0]!);
     if (/^(integer|float|decimal)$/.test(kind)) return [createVectorField(node)];
-    return [kind === 'json' ? records : { ...records, listNames: () => [name] }];
+    return [
+      kind === 'json'
+        ? records
+        : { ...createRecordField(node, () => false), listNames: () => [name] },
+    ];
   }
   const keys = Object.fromEntries(members.map((member) => [member.name, true]));
   const mayBeVector =

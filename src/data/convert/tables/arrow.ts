@@ -2,7 +2,7 @@
 //
 //   messages (arrow-messages.ts)  →  arrays of a batch (arrow-arrays.ts)  →  columns of a field (arrow-fields.ts)
 import { limits } from '../../../base/limits.ts';
-import { upTo } from '../../../base/lists.ts';
+import { groupBy, upTo } from '../../../base/lists.ts';
 import type { ArrowField } from '../../cells/arrow-types.ts';
 import type { Column } from '../../columns/batch.ts';
 import {
@@ -81,7 +81,7 @@ function checkSchema(path: string, { endianness, fields }: ArrowSchema): void {
 }
 
 export async function openArrow(source: ColumnFile): Promise<ColumnReader> {
-  const { path, file, widths } = source;
+  const { path, file, owners } = source;
   const layout = readLayout(file);
   const { schema, metadata } = layout;
   checkSchema(path, schema);
@@ -105,21 +105,21 @@ export async function openArrow(source: ColumnFile): Promise<ColumnReader> {
     for (const chunk of getChunks()) for (const { batch } of readBatches(table, chunk)) yield batch;
   };
   const lists: { readonly at: number; readonly names: readonly string[] }[] = [];
+  const byField = owners && groupBy(upTo(owners.length), (column) => owners[column]);
   let width = 0;
   for (const [i, field] of fields.entries()) {
-    const known = widths && source.names?.slice(width, width + widths[i]!);
+    const known = byField && (byField.get(i) ?? []).map((column) => source.names![column]!);
     lists.push({ at: width, names: known ?? (await field.listNames(scan)) });
     width += lists[i]!.names.length;
   }
   const names = lists.flatMap((list) => list.names);
   return {
     headings: names.map((name) => (isUnnamedIndex(name) ? '' : name)),
-    types: new Map(fields.map(({ name, type }) => [name, type])),
     width,
     isTable: () => true,
     describe: () => ({
       names,
-      widths: lists.map((list) => list.names.length),
+      owners: lists.flatMap((list, i) => list.names.map(() => i)),
       metadata,
       chunks: getChunks(),
       textBytes: Math.max(file.size, 4 * width * (getChunks().at(-1)?.last ?? 0)),

@@ -26,7 +26,7 @@ import { nameColumns, type ColumnNames } from './parquet-names.ts';
 import { parquetMetadata, parquetSchema } from './parquet-packages.ts';
 import { locateChunk, type ColumnChunk } from './parquet-pages.ts';
 import { assignLevels, listLeaves, nameNode, type SchemaNode } from './parquet-schema.ts';
-import { assertShallow, findMetadataValue, getLeafType, resolveTypes } from './parquet-types.ts';
+import { assertShallow, findMetadataValue, resolveTypes } from './parquet-types.ts';
 import { chooseFlatteningRules } from './rows.ts';
 
 type Table = {
@@ -185,12 +185,6 @@ export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
   });
   return {
     headings: names.map((name) => (isUnnamedIndex(name) ? '' : name)),
-    types: new Map(
-      [...nodes, ...fields.map(({ node }) => node)].map((node) => [
-        nameNode(node),
-        getLeafType(node.element),
-      ]),
-    ),
     width: names.length,
     isTable: () => true,
     describe() {
