@@ -100,8 +100,8 @@ test('files: one that changes behind the probe is an error on all hosts', async 
     ...world,
     async allGather(name: string, bytes: Uint8Array) {
       const all = await world.allGather(name, bytes);
-      // Round 2: the contents of the chunks. Host 1 parses some of host 0's again.
-      if (name.endsWith('.2')) writeFileSync(path, '1 1:1 2:2\n'.repeat(60));
+      // Round 6: the contents of the chunks. Host 1 parses some of host 0's again.
+      if (name.endsWith('.6')) writeFileSync(path, '1 1:1 2:2\n'.repeat(60));
       return all;
     },
   }));

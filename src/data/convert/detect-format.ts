@@ -208,6 +208,25 @@ export async function inspectBatches(
   return { probe: probe!, known: 0 };
 }
 
+function describeInspection(
+  { files, texts }: Session,
+  probe: Probe,
+  known: number,
+): FileInspection {
+  const { was, table } = texts.of(probe.path);
+  const place = files.resolvePath(probe.path);
+  const isTexts = labelledTexts.some((format) => was.has(format));
+  const packing = compressions.find((name) => [...was].join() === name);
+  return {
+    probe: { ...probe, ...(isTexts && { isTexts }) },
+    known,
+    table,
+    omitsMissing: was.has('JSON'),
+    ...(place !== files.originalPath(probe.path) && { place }),
+    ...(packing && { packing }),
+  };
+}
+
 /** Probes a file, unwrapping it as often as needed. It reads lists as the file with the `firstColumns` does. */
 export async function detectFormat(
   session: Session,
@@ -267,18 +286,7 @@ export async function detectFormat(
     }
     text.last = found;
     if (!hasNoRows(found)) warnOfUnusedFormat(session, found, request);
-    const isTexts = labelledTexts.some((was) => text.was.has(was));
-    const probe = { ...found, ...(isTexts && { isTexts }) };
-    const packing = compressions.find((name) => [...text.was].join() === name);
-    const isRewritten = localPath !== files.originalPath(path);
-    return {
-      probe,
-      known,
-      table: text.table,
-      omitsMissing: text.was.has('JSON'),
-      ...(isRewritten && { place: localPath }),
-      ...(packing && { packing }),
-    };
+    return describeInspection(session, found, known);
   }
   throw new SystemError(
     'ERR_DATA',

@@ -280,6 +280,14 @@ async function retryOnAnomalies<R>(
   }
 }
 
+/** Drops repeated notes: every attempt probes the files again. */
+function createNotifier({ onNote }: LoadOptions): Session['notify'] {
+  const reported = new Set<string>();
+  return (note) => {
+    if (reported.size < reported.add(note.text).size) onNote?.(note);
+  };
+}
+
 /**
  * Runs `load` in a new session. If one host fails, all fail. If the parsers meet text that they cannot read, the load
  * restarts, and files.ts has that file rewritten first.
@@ -299,10 +307,7 @@ export async function withSession<R>(
   } = options;
   const { given = new Map<string, SharedArrayBuffer>(), tables = new Map<string, ColumnTable>() } =
     options;
-  const reportedNotes = new Set<string>();
-  // Every attempt probes the files again, so drop repeated notes.
-  const notify = (note: LoadNote) =>
-    reportedNotes.size < reportedNotes.add(note.text).size && options.onNote?.(note);
+  const notify = createNotifier(options);
   const files = createFileResolver(world, {
     remote: options.remote,
     folder: options.spill?.directory,

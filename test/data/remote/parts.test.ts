@@ -52,9 +52,9 @@ const refuse = async (key: string) =>
 const formatCsv = (...cells: number[]) =>
   `a,y\n${cells.map((a, i) => `${a},${'uv'[i % 2]}\n`).join('')}`;
 
-function formatParquet(cells: number[], rowGroupSize = 100_000) {
+function formatParquet(cells: number[], { rowGroupSize = 100_000, width = 1 } = {}) {
   const columnData = [
-    { name: 'a', data: cells, type: 'DOUBLE' as const },
+    ...upTo(width).map((i) => ({ name: `a${i || ''}`, data: cells, type: 'DOUBLE' as const })),
     { name: 'y', data: cells.map((_, i) => 'uv'[i % 2]), type: 'STRING' as const },
   ];
   return new Uint8Array(parquetWriteBuffer({ columnData, rowGroupSize }));
@@ -134,7 +134,8 @@ async function measureShares(server: FileServer, key: string): Promise<number[]>
         return [name, { ...file, fetchRange }] as const;
       };
       const options = { remote: new Map([...remote].map(record)), spillPolicy };
-      return loadPlainSamples({ ...getTestHost(world.rank), world }, [address], options);
+      const host = { ...getTestHost(world.rank), world };
+      return loadPlainSamples(host, [address], options);
     }),
   );
   assertShares(values(shares), samples, cast, key);
@@ -158,7 +159,9 @@ const listParts = (extension: string, format: (cells: number[]) => Uint8Array): 
 const splittable: Readonly<Record<string, () => Files>> = {
   'gzip parts': () => listParts('csv.gz', (cells) => gzipSync(formatCsv(...cells))),
   'Parquet parts': () => listParts('parquet', formatParquet),
-  'row groups': () => ({ 't/all.parquet': formatParquet(listCells(160_000, 0), 5000) }),
+  'row groups': () => ({
+    't/all.parquet': formatParquet(listCells(8000, 0), { rowGroupSize: 250, width: 24 }),
+  }),
 };
 
 for (const [kind, createFiles] of Object.entries(splittable)) {
