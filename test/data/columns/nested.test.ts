@@ -158,7 +158,10 @@ test('a list may continue on later pages, as older writers allow', () => {
       [2, 3],
       [3, 4],
     ]) {
-      const cursor = createLeafCursor({ file, metadata, leaf, decoder, rows: 4 }, cuts.at(-1)!);
+      const cursor = createLeafCursor(
+        { file, metadata, leaf, decoder, rows: 4 },
+        Math.max(...cuts),
+      );
       const found = cuts.slice(1).flatMap((last, i) => {
         const columns = splitVectors(
           cursor({ first: cuts[i]!, last }),

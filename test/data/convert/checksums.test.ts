@@ -30,7 +30,10 @@ for (const wrapping of ['zstd', 'bzip2', 'xz', 'gzip'] as const) {
         (error: { code: string }) => assert.is(error.code, 'ERR_DATA'),
       );
     }
-    assert.match(await openFailure(file.with(-3, file.at(-3)! ^ 1), { wrapping }), /corrupt/);
+    assert.match(
+      await openFailure(file.with(-3, file.readUInt8(file.length - 3) ^ 1), { wrapping }),
+      /corrupt/,
+    );
     assert.match(await openFailure(file.subarray(0, -2), { wrapping }), /truncated/);
   });
 }

@@ -51,10 +51,13 @@ export class PageDecoder {
     const { view } = this.#module;
     const last = args.findLastIndex((arg) => typeof arg !== 'number');
     let end = COPIES_AT;
+    const copies = new Map<ArrayBufferView, number>();
     const numbers = args.map((arg, i) => {
       if (typeof arg === 'number') return arg;
       if (arg.buffer === this.#buffer) return arg.byteOffset;
+      if (copies.has(arg)) return copies.get(arg)!;
       const at = end;
+      copies.set(arg, at);
       end += padArray(arg.byteLength);
       const copy = view(at, arg.byteLength);
       if (i < last) copy.set(toBytes(arg));

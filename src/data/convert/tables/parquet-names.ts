@@ -23,7 +23,7 @@ async function listNamesByRows(source: ColumnFile, { nodes, fields, scan }: Tabl
   const { columns } = await mergeColumns(
     source.path,
     chooseFlatteningRules(source),
-    async (rules, add) => {
+    (rules, add) => {
       for (const batch of scan(fields)) {
         const values = nodes.map((node) => assembleValues(node, batch));
         for (let row = 0; row < batch.rows; row++)

@@ -78,7 +78,7 @@ export function flattenValue(
 export async function mergeColumns(
   path: string,
   rules: FlatteningRules,
-  scan: (rules: FlatteningRules, add: (record: RecordVisitor) => void) => Promise<void>,
+  scan: (rules: FlatteningRules, add: (record: RecordVisitor) => void) => Promise<void> | void,
 ): Promise<{ readonly columns: MergedColumns; readonly rules: FlatteningRules }> {
   const detectors = new Map<string, TagDetector>();
   const observe = (name: string, list: readonly unknown[]) => {
