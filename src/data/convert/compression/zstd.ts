@@ -60,7 +60,7 @@ export function* decodeZstdBlocks(
   const { skip, take, readInteger, isAtEnd } = createReader(input);
   while (!isAtEnd()) {
     const magic = readInteger(4);
-    if ((magic & ~15) === SKIPPABLE_MAGIC) {
+    if (magic >>> 4 === SKIPPABLE_MAGIC >>> 4) {
       skip(readInteger(4));
       continue;
     }
