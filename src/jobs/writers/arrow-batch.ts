@@ -26,7 +26,8 @@ function sumLengths(values: Values): Int32Array {
   return offsets;
 }
 
-function packStrings(texts: readonly (string | null)[]): Buffers {
+/** The UTF-8 of all texts, and where each begins. */
+export function packStrings(texts: readonly (string | null)[]) {
   const joined = texts.join('');
   const values = Buffer.from(joined);
   const isAscii = values.length === joined.length;
@@ -35,7 +36,7 @@ function packStrings(texts: readonly (string | null)[]): Buffers {
     : packBytes(texts.map((text) => Buffer.from(text ?? '')));
 }
 
-const packBytes = (values: readonly (Uint8Array | null)[]): Buffers => ({
+const packBytes = (values: readonly (Uint8Array | null)[]) => ({
   values: Buffer.concat(values.filter((bytes) => bytes !== null)),
   offsets: sumLengths(values),
 });

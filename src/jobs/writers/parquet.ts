@@ -1,4 +1,5 @@
 // Encodes a Parquet file with hyparquet-writer: a row group for each batch.
+import { gzipSync } from 'node:zlib';
 import type { ColumnSource, SchemaElement } from 'hyparquet-writer';
 import {
   castValues,
@@ -6,6 +7,7 @@ import {
   type ExactField,
   type ExactType,
 } from '../../data/cells/exact-values.ts';
+import { packStrings } from './arrow-batch.ts';
 import { encodeMessages, toArrowSchema } from './arrow-schema.ts';
 import type { TableEncoder, Values } from './encoder.ts';
 import { ByteWriter, ParquetWriter } from './writer-packages.ts';
@@ -92,15 +94,50 @@ function toStoredType(type: ExactType): ExactType {
     : type;
 }
 
+/** True if the first values differ so often that a dictionary is unlikely to pay. */
+function areMostlyDistinct(values: readonly unknown[]): boolean {
+  const sample = values.slice(0, 1024);
+  return 2 * new Set(sample).size > sample.length;
+}
+
+/** Views of one buffer. hyparquet-writer would allocate a buffer for each distinct text, which takes most of its time. */
+function encodeTexts(texts: readonly (string | null)[]): (Uint8Array | null)[] {
+  const {
+    values: { buffer, byteOffset },
+    offsets,
+  } = packStrings(texts);
+  return texts.map((text, i) =>
+    text === null
+      ? null
+      : new Uint8Array(buffer, byteOffset + offsets[i]!, offsets[i + 1]! - offsets[i]!),
+  );
+}
+
+/** The statistics stay in memory until the footer. As views, they would keep the buffers of their columns, too. */
+function detachStatistics({
+  columns,
+}: InstanceType<typeof ParquetWriter>['row_groups'][number]): void {
+  for (const { meta_data: { statistics = {} } = {} } of columns) {
+    for (const bound of ['min_value', 'max_value'] as const) {
+      const value: unknown = statistics[bound];
+      if (value instanceof Uint8Array) statistics[bound] = new Uint8Array(value);
+    }
+  }
+}
+
 function toColumnSource(
   { name, type }: ExactField,
   stored: ExactType,
   values: Values,
 ): ColumnSource {
   const data = castValues({ name, type, values: values as unknown[] }, stored) as unknown[];
-  // Floats hardly compress, and a dictionary would merge 0 and −0.
-  const floats = type.kind === 'float' && ({ encoding: 'PLAIN', codec: 'UNCOMPRESSED' } as const);
-  return { name, data, offsetIndex: false, ...floats };
+  const source = { name, data, offsetIndex: false };
+  // Scores hardly compress, and span the same range in every row group. A dictionary would merge 0 and −0.
+  if (type.kind === 'float')
+    return { ...source, encoding: 'PLAIN', codec: 'UNCOMPRESSED', statistics: false };
+  return type.kind === 'string' && areMostlyDistinct(data)
+    ? { ...source, data: encodeTexts(data as string[]) }
+    : source;
 }
 
 export function createParquetEncoder(fields: readonly ExactField[]): TableEncoder {
@@ -111,6 +148,9 @@ export function createParquetEncoder(fields: readonly ExactField[]): TableEncode
   const file = new ParquetWriter({
     writer,
     schema,
+    // Node's gzip is faster than Snappy in JavaScript.
+    codec: 'GZIP',
+    compressors: { GZIP: (page) => gzipSync(page, { level: 1 }) },
     kvMetadata: [{ key: 'ARROW:schema', value: arrowSchema }],
   });
   const takeBytes = () => {
@@ -124,6 +164,7 @@ export function createParquetEncoder(fields: readonly ExactField[]): TableEncode
         toColumnSource(field, stored[i]!.type, columns[i]!),
       );
       void file.write({ columnData, rowGroupSize: columns[0]!.length });
+      detachStatistics(file.row_groups.at(-1)!);
       return takeBytes();
     },
     finish() {
