@@ -23,7 +23,7 @@ async function openTable(
 ): Promise<ExactTable | undefined> {
   const kind = format ?? matchSignature(file.read(0, HEAD_BYTES));
   if (kind === 'parquet') return (await import('./parquet.ts')).openExactParquet({ path, file });
-  return undefined;
+  return kind === 'arrow' ? (await import('./arrow.ts')).openExactArrow({ path, file }) : undefined;
 }
 
 type FileSchema = Pick<ExactTable, 'fields' | 'isEmpty'>;

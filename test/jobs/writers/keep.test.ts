@@ -1,5 +1,5 @@
 // predict --keep: exact values from each kind of source, beside the predictions of their own rows.
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
@@ -9,6 +9,7 @@ import { formatType, type ExactColumn } from '../../../src/data/cells/exact-valu
 import { readSchema } from '../../../src/data/copy/typed-files.ts';
 import { createParquetEncoder } from '../../../src/jobs/writers/parquet.ts';
 import { perpetuum } from '../../helpers/command.ts';
+import { createBucketVariables, serveFiles, withVariables } from '../../helpers/file-server.ts';
 import { exactColumns, useIdentityModel } from '../../helpers/kept-columns.ts';
 import { readParts, runOnHosts } from '../../helpers/part-folders.ts';
 
@@ -107,7 +108,13 @@ test('keep: all parts get the same types, although the input widened a column an
     padding,
     integers('shop', [5], 16),
   ]);
-  await run('predict m grown --keep id,shop,x --as parquet --out scores/', 2);
+  const paths = upTo(2).map((i) => `grown/part-${i}.parquet`);
+  const server = await serveFiles(
+    Object.fromEntries(paths.map((path) => [`lake/${path}`, readFileSync(join(folder, path))])),
+  );
+  await withVariables(createBucketVariables(server.url), () =>
+    run('predict m s3://lake/grown/ --keep id,shop,x --as parquet --out scores/', 2),
+  ).finally(() => server.close());
   const types = [];
   for (const name of readdirSync(join(folder, 'scores')).filter((entry) => entry !== '_SUCCESS')) {
     const schema = await readSchema({ path: name, place: join(folder, 'scores', name) });

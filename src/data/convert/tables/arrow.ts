@@ -19,7 +19,7 @@ import { nestingError } from './nested-columns.ts';
 import { isUnnamedIndex, matchIndexColumns } from './pandas-metadata.ts';
 import { chooseFlatteningRules } from './rows.ts';
 
-function listChunks(messages: Iterable<Message>): RowChunk[] {
+export function listChunks(messages: Iterable<Message>): RowChunk[] {
   const chunks: RowChunk[] = [];
   let dictionaries: readonly Message[] = [];
   for (const message of messages) {
@@ -52,7 +52,7 @@ function listChunks(messages: Iterable<Message>): RowChunk[] {
 }
 
 /** The record batches of a chunk, each with its rows that belong to the chunk. */
-function* readBatches(source: ArrowFile, chunk: RowChunk) {
+export function* readBatches(source: ArrowFile, chunk: RowChunk) {
   const { first, dictionaries } = chunk.recordBatches!;
   const open = createBatchDecoder(
     source,
@@ -70,7 +70,7 @@ function* readBatches(source: ArrowFile, chunk: RowChunk) {
   }
 }
 
-function checkSchema(path: string, { endianness, fields }: ArrowSchema): void {
+export function checkSchema(path: string, { endianness, fields }: ArrowSchema): void {
   if (endianness !== 0)
     throw unsupportedFeatureError('a big-endian Arrow file', 'write its table as Parquet');
   const isDeep = ({ type }: ArrowField, level: number): boolean =>
