@@ -168,6 +168,9 @@ export function createParquetEncoder(fields: readonly ExactField[]): TableEncode
       return takeBytes();
     },
     finish() {
+      // DuckDB needs the older annotation. Set earlier, it would make hyparquet-writer serialize the texts again.
+      for (const element of file.schema)
+        if (element.logical_type?.type === 'JSON') element.converted_type = 'JSON';
       void file.finish();
       return takeBytes();
     },
