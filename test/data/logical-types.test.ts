@@ -62,15 +62,15 @@ const checkMatrix = (sources: Sources) =>
       const out = join(folder, trained);
       await trainOn(training, out);
       const model = await load(out, ElasticNet);
-      const used = new Set(model.columns!.map((name) => /^\w+/.exec(name)![0]));
+      const used = new Set(model.columns.map((name) => /^\w+/.exec(name)![0]));
       assert.equal(
         typedColumns.filter((name) => !used.has(name)),
         [],
         trained,
       );
       // Objects order their columns by first appearance, so the weights agree only within the solver's tolerance.
-      columns ??= model.columns!.toSorted();
-      assert.equal(model.columns!.toSorted(), columns, trained);
+      columns ??= model.columns.toSorted();
+      assert.equal(model.columns.toSorted(), columns, trained);
       const expected = await predictOn(training, out);
       for (const [name, source] of Object.entries(sources)) {
         if (!areEqual(await predictOn(source, out), expected)) wrong.push(`${trained} → ${name}`);

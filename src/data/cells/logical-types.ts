@@ -107,7 +107,11 @@ export function createValueConverter(type: LogicalType): ValueConverter | undefi
       return convertUuid as ValueConverter;
     case 'json':
       return convertJson as ValueConverter;
-    default:
+    case 'boolean':
+    case 'integer':
+    case 'float':
+    case 'string':
+    case 'other':
       return undefined;
   }
 }

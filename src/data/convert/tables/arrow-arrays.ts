@@ -55,7 +55,7 @@ function locateFields({ fields, version }: ArrowSchema, { data }: Message): Curs
     cursor.regions += buffers < 0 ? 2 : buffers;
     if (typeId === typeIds.union) cursor.regions += mode + Number(version < VERSION_5);
     if (typeId === typeIds.utf8View || typeId === typeIds.binaryView)
-      cursor.regions += data.variadic![cursor.variadic++]!;
+      cursor.regions += data.variadic[cursor.variadic++]!;
     for (const { type } of children ?? []) skip(type);
     return { ...cursor };
   };

@@ -34,10 +34,10 @@ export function listChunks(messages: Iterable<Message>): RowChunk[] {
     const end = row + data.length!;
     if (
       previous?.extent!.last === first &&
-      last - previous.extent!.first <= limits.chunkBytes &&
+      last - previous.extent.first <= limits.chunkBytes &&
       end - previous.first <= countBatchRows(1)
     ) {
-      chunks[chunks.length - 1] = { ...previous, last: end, extent: { ...previous.extent!, last } };
+      chunks[chunks.length - 1] = { ...previous, last: end, extent: { ...previous.extent, last } };
     } else {
       const ranges = dictionaries.map((part) => ({ first: part.first, last: part.last }));
       chunks.push({

@@ -24,7 +24,7 @@ export async function nameRecordColumns(
 ): Promise<string[]> {
   // The merger reorders the last column of the records, so a placeholder stands for the later fields.
   const placeholder = `\0${field.name}`;
-  const { columns } = await mergeColumns(field.path, field.rules, async (rules, add) => {
+  const { columns } = await mergeColumns(field.path, field.rules, (rules, add) => {
     for (const value of scan()) {
       add((put) => {
         flattenValue(field.name, value, put, rules);
