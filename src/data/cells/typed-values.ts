@@ -40,9 +40,9 @@ function convertDuckDbValue(name: string, value: DuckDbValue, isInList: boolean)
 function convertValue(value: unknown, isInList: boolean): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (value instanceof TypedValue) return toCell(value.logical);
-  // A Buffer of one byte is always a number, because MySQL returns BIT columns so.
+  // A buffer of one byte is always a number, because MySQL returns BIT columns so.
   if (ArrayBuffer.isView(value) && 'readUInt8' in value && value.byteLength !== 1)
-    return convertBinary(value as Buffer);
+    return convertBinary(value as ArrayBufferView as Uint8Array);
   const name = /^DuckDB(\w+)Value$/.exec(value.constructor?.name)?.[1];
   return name ? convertDuckDbValue(name, value as DuckDbValue, isInList) : toCell(value);
 }
