@@ -26,7 +26,7 @@ export function openFormatQueue(
   let pool: FormatPool | undefined;
   let submitted = 0;
   const finish = async () => {
-    for (const text of pending.splice(0)) await write(await text);
+    while (pending.length > 0) await write(await pending.shift()!);
   };
   return {
     async submit(task) {
@@ -39,6 +39,10 @@ export function openFormatQueue(
       if (pending.push(text) > tasksPerThread * poolThreads) await write(await pending.shift()!);
     },
     finish,
-    close: async () => pool?.close(),
+    async close() {
+      // piscina throws an uncaught error if a result arrives after the pool was destroyed.
+      await Promise.allSettled(pending);
+      await pool?.close();
+    },
   };
 }

@@ -45,7 +45,15 @@ export function formatType(type: ExactType): string {
       return `list<${formatType(type.item)}>`;
     case 'struct':
       return `struct<${type.fields.map((field) => `${field.name}: ${formatType(field.type)}`).join(', ')}>`;
-    default:
+    case 'binary':
+    case 'boolean':
+    case 'date':
+    case 'interval':
+    case 'json':
+    case 'null':
+    case 'other':
+    case 'string':
+    case 'uuid':
       return type.kind;
   }
 }
@@ -197,7 +205,13 @@ export function formatExact(value: unknown, type: ExactType): string {
         `${JSON.stringify(field.name)}:${formatExactJson((value as Struct)[field.name], field.type)}`;
       return `{${type.fields.map(format).join(',')}}`;
     }
-    default:
+    case 'boolean':
+    case 'integer':
+    case 'interval':
+    case 'json':
+    case 'null':
+    case 'other':
+    case 'string':
       return String(value);
   }
 }

@@ -37,10 +37,7 @@ function cacheItems(format: (item: number) => string): (item: number) => string 
 }
 
 /** A heading and a line for each item, best first. An empty line precedes all lists but the output's first. */
-export function* formatText(
-  { lists, getItemId }: ListBatch,
-  isFirstBatch: boolean,
-): Generator<string> {
+function* formatText({ lists, getItemId }: ListBatch, isFirstBatch: boolean): Generator<string> {
   const formatItem = cacheItems((item) => printable(getItemId(item)));
   for (const [i, { of, items }] of lists.entries()) {
     if (i > 0 || !isFirstBatch) yield '';
@@ -60,7 +57,7 @@ const formatScore = (score: number, offsetDigits = 0) =>
   Number.isFinite(score) ? Number(score.toPrecision(6 + offsetDigits)) : null;
 
 /** An object for each item: { event, user, known, place, item, score }, or with `like` in place of the user. */
-export function* formatJson(
+function* formatJson(
   { lists, getItemId, offsetDigits }: ListBatch,
   isEvent = true,
 ): Generator<string> {

@@ -82,7 +82,15 @@ function packValues(values: Values, type: ExactType): Buffers {
         (values as (Record<string, unknown> | null)[]).map((row) => row?.[name] ?? null);
       return { children: type.fields.map((field) => buildBatch(select(field.name), field.type)) };
     }
-    default:
+    case 'date':
+    case 'decimal':
+    case 'duration':
+    case 'float':
+    case 'integer':
+    case 'interval':
+    case 'other':
+    case 'time':
+    case 'timestamp':
       return packNumbers(values, type);
   }
 }

@@ -33,7 +33,11 @@ export function toArrowType(type: ExactType): DataType {
       return arrow.list(toArrowField({ name: 'element', type: type.item }));
     case 'struct':
       return arrow.struct(type.fields.map(toArrowField));
-    default:
+    case 'interval':
+    case 'json':
+    case 'null':
+    case 'other':
+    case 'string':
       return arrow.utf8();
   }
 }

@@ -32,7 +32,7 @@ function describeDecimal(precision: number, scale: number): Element {
   };
 }
 
-function describeLeaf(type: ExactType): Element {
+function describeLeaf(type: Exclude<ExactType, { kind: 'list' | 'struct' }>): Element {
   switch (type.kind) {
     case 'boolean':
       return { type: 'BOOLEAN' };
@@ -67,7 +67,10 @@ function describeLeaf(type: ExactType): Element {
       return { type: 'FIXED_LEN_BYTE_ARRAY', type_length: 16, logical_type: { type: 'UUID' } };
     case 'json':
       return { type: 'BYTE_ARRAY', logical_type: { type: 'JSON' } };
-    default:
+    case 'interval':
+    case 'null':
+    case 'other':
+    case 'string':
       return { type: 'BYTE_ARRAY', converted_type: 'UTF8' };
   }
 }
