@@ -192,6 +192,8 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
     'kubernetes',
     'image',
     'claim',
+    'env-secret',
+    'service-account',
     'plain-job',
     'dry-run',
   ].map((name) => `launch ${name}`),
