@@ -35,7 +35,7 @@ test('credentials are cached, and renewed with the rotated token before they exp
       writeFileSync(identity.tokenFile, `token${minutes}\n`);
       const keys = await assumeRole(
         identity,
-        async (_, form) => formatKeys(form.get('WebIdentityToken')!),
+        (_, form) => Promise.resolve(formatKeys(form.get('WebIdentityToken')!)),
         minutes * 60_000,
       );
       ids.push(keys.accessKeyId);
@@ -71,8 +71,8 @@ test('a rejected token is reported, a busy service is retried, and requests use 
       assert.equal(await Promise.all([read(), read()]), ['rows', 'rows']);
       connection.close();
     }).finally(() => server.close());
-    const { headers } = server.requests.at(-1)!;
-    assert.match(headers.authorization!, 'Credential=TEMPORARY/');
+    const { headers } = server.requests.at(-1);
+    assert.match(headers.authorization, 'Credential=TEMPORARY/');
     assert.equal([headers['x-amz-security-token'], server.requests.length], ['t+/=', 5]);
   }));
 
