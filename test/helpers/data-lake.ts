@@ -1,6 +1,7 @@
 // Parquet parts of click events, and a check of the scores in a bucket, for the data lake test and benchmark.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
 import { parquetRead } from 'hyparquet';
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { fetchFile, listFiles, withTempFolder } from '../../src/data/remote/folder.ts';
@@ -48,6 +49,7 @@ export async function hashScores(address: string, rows: number): Promise<string>
     const chunks: { columnName: string; rowStart: number; columnData: Iterable<unknown> }[] = [];
     await parquetRead({
       file: new Uint8Array(bytes).buffer,
+      compressors: { GZIP: (page) => gunzipSync(page) },
       onChunk: (chunk) => void chunks.push(chunk),
     });
     for (const { columnName: name, columnData: values } of chunks.sort(
