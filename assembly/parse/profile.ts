@@ -247,11 +247,11 @@ function countOccurrences(rows: i32, cell: usize, entryFacts: usize): void {
   }
 }
 
-/** Adds a plain number to the sketch and to the hash bitmap. */
+/** Adds a plain number to the sketch and to the hash bitmap. `textHash` tells apart numbers that round alike. */
 @inline
-function hashNumber(stats: usize, value: f64): void {
+function hashNumber(stats: usize, value: f64, textHash: u64 = 0): void {
   const hash = reinterpret<u64>(value) * 0x9e3779b97f4a7c15, bit = <u32>(hash >> 56), bits = stats + NUMBER_BITS + ((bit >> 5) << 2);
-  sketchValue(stats, hash);
+  sketchValue(stats, hash ^ textHash * 0x9e3779b97f4a7c15);
   if ((load<u32>(bits) >> bit & 1) == 0) store<u32>(bits, load<u32>(bits) | (<u32>1 << bit));
 }
 
@@ -290,20 +290,24 @@ function recordNumbers(stats: usize, rows: i32, column: usize, entryFacts: usize
   let last: f64 = NaN, sum: f64 = 0, least: f64 = Infinity, largest: f64 = -Infinity;
   for (let row = 0; row < rows; row++) {
     const cell = cells + (<usize>row << 3);
-    let value = load<f64>(cell), spelling = 0;
+    let value = load<f64>(cell), spelling = 0, textHash: u64 = 0;
     if (value != value) {
       const facts = entryFacts + <usize>load<u32>(cell) * ENTRY_FACTS;
       increment(facts + 8);
       value = load<f64>(facts);
       if (value != value) continue;
       spelling = load<i32>(facts, 12);
+      if (abs(value) > f64.MAX_SAFE_INTEGER) {
+        const entry = locateEntry(column, load<i32>(cell));
+        textHash = hashText(load<u32>(entry), load<u32>(entry, 4), 0);
+      }
     } else if (!hasNumbers) continue;
     else if (spellings != 0) spelling = load<u8>(spellings + row);
     if (numbers++ == 0) store<f64>(stats + FIRST, value);
     steps += i32(value == last + 1);
     rises += i32(value > last);
     last = value;
-    hashNumber(stats, value);
+    hashNumber(stats, value, textHash);
     codes += spelling & LEADING_ZERO;
     if ((spelling & GROUPED_DIGITS) != 0) {
       updateRange(stats + GROUPED, value, 1);

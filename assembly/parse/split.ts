@@ -9,7 +9,7 @@ import {
   COLUMN_BYTES, DATE_VALUES, NUMBER_VALUES, TEXT_CELL, classifySpelling, countEntries, loadCells, loadValueType, locateEntry,
 } from './columns';
 import { parseIsoDate } from './dates';
-import { isFiniteF32, parseShortNumber, parseSlowNumber } from './number';
+import { parseShortNumber, parseSlowNumber } from './number';
 
 /** Bits of a field's needs (src/data/parse/needs.ts): it is read; it may have numbers; dates; it must be text. */
 const USED: i32 = 1, NUMBERS: i32 = 2, DATES: i32 = 4, SPELLED: i32 = 8;
@@ -45,7 +45,8 @@ function storeCell(column: usize, field: i32, row: i32, slots: usize, state: usi
       const isShort = value == value;
       if (!isShort) {
         value = parseSlowNumber(at, end, state);
-        if (!isFiniteF32(<f32>value)) value = NaN;
+        // Only the text tells long IDs apart.
+        if (abs(value) > f64.MAX_SAFE_INTEGER) value = NaN;
       }
       if (value == value) {
         store<u8>(<usize>load<u32>(column, 16) + row, classifySpelling(at, end, isShort));

@@ -70,4 +70,17 @@ test('many categories: a chunk may have more than 32,768 values, and a column ke
   });
 });
 
+test('many categories: IDs that round to the same float64 are not listed', async () => {
+  const rows = Array.from(
+    { length: 100_000 },
+    (_, row) => `${2n ** 56n + BigInt(row)},${row % 7},${row % 2}`,
+  );
+  const file = put(host, ['event_id,x,y', ...rows].join('\n'), 'events.csv');
+  const profiles = new Map();
+  assert.equal(await countCategories(file, { coded: true, manyCategories: true, profiles }), {
+    x: 0,
+  });
+  assert.is(profiles.size, 1);
+});
+
 test.run();

@@ -36,10 +36,48 @@ const formatCell = (cell: Cell) => formatPlainCell(cell, '.');
 const listCells = (column: Column) => upTo(countRows(column)).map((i) => readColumnCell(column, i));
 const isAbsent = (cell: Cell) => cell === null || cell === undefined;
 
+/** Writes the digits of each row, without a string or a lookup: such columns are mostly IDs. */
+function formatIntegers({ values, valid }: Extract<Column, { type: 'int64' }>): StringColumn {
+  const { length } = values;
+  const words = new Uint32Array(values.buffer, values.byteOffset, 2 * length);
+  const [codes, offsets, bytes] = [
+    new Int32Array(length),
+    new Int32Array(length + 1),
+    new Uint8Array(20 * length),
+  ];
+  const isSigned = values instanceof BigInt64Array;
+  let at = (offsets[length] = bytes.length);
+  for (let row = length - 1; row >= 0; row--) {
+    let low = words[2 * row]!;
+    let high = words[2 * row + 1]!;
+    const isNegative = isSigned && high >= 2 ** 31;
+    if (isNegative) {
+      high = ~high;
+      low = 2 ** 32 - low;
+    }
+    // Long division by a million stays exact in float64.
+    do {
+      const rest = (high % 1e6) * 2 ** 32 + low;
+      high = Math.floor(high / 1e6);
+      low = Math.floor(rest / 1e6);
+      let group = (rest - low * 1e6) | 0;
+      for (let width = high + low > 0 ? 6 : 1; width > 0 || group > 0; width--) {
+        bytes[--at] = 48 + (group % 10);
+        group = (group / 10) | 0;
+      }
+    } while (high + low > 0);
+    if (isNegative) bytes[--at] = 45;
+    offsets[row] = at;
+    codes[row] = valid?.[row] === 0 ? -1 : row;
+  }
+  return { type: 'strings', codes, dictionary: { bytes, offsets } };
+}
+
 /** The column with each cell as its text. */
 export function formatColumn(column: Column): StringColumn {
   if (column.type === 'numbers') return encodeKeys(column.values, formatCell);
   if (column.type === 'dates') return encodeKeys(column.values, (ms) => formatCell(new Date(ms)));
+  if (column.type === 'int64') return formatIntegers(column);
   if (column.type === 'strings' && column.numbers === undefined) return column;
   if (column.type !== 'booleans') return encodeKeys(listCells(column), formatCell);
   return { type: 'strings', codes: new Int32Array(column.values), dictionary: ['false', 'true'] };

@@ -4,6 +4,8 @@ import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import type { Column, ColumnBatch } from '../../../src/data/columns/batch.ts';
 import { createBatchStore } from '../../../src/data/columns/store.ts';
+import { readColumnCell } from '../../../src/data/columns/cells.ts';
+import { formatColumn } from '../../../src/data/columns/transform.ts';
 import { loadColumns } from '../../../src/data/load-samples.ts';
 import type { SamplesOptions } from '../../../src/data/load/sample-options.ts';
 import { loadPlainSamples, plainSamples, put } from '../../helpers/loading.ts';
@@ -109,4 +111,17 @@ test('batches: the language of the texts decides their stop words', async () => 
 });
 
 test.after(closeHosts);
+test('64-bit integers keep all their digits as text', () => {
+  const edges = upTo(65)
+    .flatMap((n) => [2n ** BigInt(n), 10n ** BigInt(n % 20)])
+    .flatMap((x) => [x, x - 1n, -x, 1n - x]);
+  for (const values of [new BigInt64Array(edges), new BigUint64Array(edges)]) {
+    const column = formatColumn({ type: 'int64', values });
+    assert.equal(
+      edges.map((_, row) => readColumnCell(column, row)),
+      Array.from(values, String),
+    );
+  }
+});
+
 test.run();
