@@ -72,7 +72,7 @@ test('a rejected token is reported, a busy service is retried, and requests use 
       connection.close();
     }).finally(() => server.close());
     const { headers } = server.requests.at(-1);
-    assert.match(headers.authorization, 'Credential=TEMPORARY/');
+    assert.match(String(headers.authorization), 'Credential=TEMPORARY/');
     assert.equal([headers['x-amz-security-token'], server.requests.length], ['t+/=', 5]);
   }));
 
