@@ -106,8 +106,8 @@ export function scanFirstRows({
   };
 }
 
-/** Null when the head is too short to hold the first line. */
-export function probeCsv(head: FileHead, task: ProbeTask) {
+/** Null when the head is too short to hold the first line. `mayConvert`: look for special layouts. */
+export function probeCsv(head: FileHead, task: ProbeTask, mayConvert = true) {
   const [line] = readHeadLines(head, 1);
   if (line === undefined) return retryOrFailEmpty(head);
   const lines = readTableLines(head);
@@ -144,7 +144,9 @@ export function probeCsv(head: FileHead, task: ProbeTask) {
   };
   // In-memory rows from a program are always one sample each, so they need no layout.
   const layer =
-    task.purpose === 'samples' && task.text === undefined ? detectLayout(dialect, task) : undefined;
+    mayConvert && task.purpose === 'samples' && task.text === undefined
+      ? detectLayout(dialect, task)
+      : undefined;
   const endsAt = everyLine ? undefined : footer?.endsAt;
   return {
     ...begin,

@@ -188,11 +188,15 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
           }
         );
       }
-      const { shape, dataLine, endsAt, layout } = probeCsv(toFileHead(sample, path), {
-        ...task,
-        ...form,
-      })!;
-      if (layout !== undefined && mayConvert) return null;
+      const { shape, dataLine, endsAt, layout } = probeCsv(
+        toFileHead(sample, path),
+        {
+          ...task,
+          ...form,
+        },
+        mayConvert,
+      )!;
+      if (layout !== undefined) return null;
       const first = dataLine - 1 - header.length;
       const last = endsAt === undefined ? sample.rows : findRowAt(sample, header.length, endsAt);
       const confirmed = !sample.isWhole &&
