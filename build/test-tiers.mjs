@@ -43,7 +43,7 @@ const essential = [
   'jobs-launcher-process',
 ];
 
-/** Broad, slow files that `--rest` leaves to a plain `npm run test:full`, so that .ci/run ends within 30 minutes on two slow cores. */
+/** Broad, slow files that `--rest` leaves to a plain `npm run test:full`, so that .ci/run ends within 45 minutes on two slow cores. */
 const sweeps = [
   'data-documents',
   'jobs-addresses',
