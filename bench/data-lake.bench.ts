@@ -96,7 +96,7 @@ async function measureRoundTrip(parts: number, bytes: number): Promise<void> {
     ['', 'hosts', 'MB read by each', 'peak MB of each', 's', 'CPU s'],
     [training, four, two, one].map(({ cells }) => cells),
   );
-  console.log('Four hosts write every row once, with the same bits as one host.');
+  console.log('Four hosts write every row once, bit-identical to one host.');
   console.log(`Two hosts predict ${digits(one.seconds / two.seconds)} times as fast as one.\n`);
 }
 

@@ -1,4 +1,4 @@
-// Sums over the rows of all hosts have the same bits in any order and on any number of hosts.
+// Sums over the rows of all hosts are bit-identical in any order and on any number of hosts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../src/base/lists.ts';
@@ -37,7 +37,7 @@ for (const [name, terms] of Object.entries(cases)) {
   });
 }
 
-test('group sums: terms of all magnitudes give the same bits in any order', async () => {
+test('group sums: terms of all magnitudes give bit-identical sums in any order', async () => {
   const terms = upTo(5000).map(() => (prng.below(200) - 100) * 3 ** -prng.below(80));
   const [expected] = await sumOnHosts(1, terms);
   for (const sums of await sumOnHosts(3, terms.toReversed())) assert.equal(sums, expected);

@@ -8,7 +8,7 @@ import { limits } from '../../../src/base/limits.ts';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { PageDecoder } from '../../../src/data/convert/tables/parquet-decoder.ts';
-import { isRunOf } from '../../../src/data/convert/tables/parquet-values.ts';
+import { startsWithRleRun } from '../../../src/data/convert/tables/parquet-values.ts';
 
 const decoder = new PageDecoder();
 const prng = createPrng(1);
@@ -46,7 +46,7 @@ test('only a long enough repetition of 1 means that a page has no nulls', () => 
     [20, 0],
     [21, 1],
   ];
-  const found = runs.map((bytes) => isRunOf(1, Uint8Array.from(bytes), 10));
+  const found = runs.map((bytes) => startsWithRleRun(1, Uint8Array.from(bytes), 10));
   assert.equal(found, [true, false, false, false]);
 });
 

@@ -17,7 +17,7 @@ import {
 } from './parquet-packages.ts';
 import { nameNode, type SchemaNode } from './parquet-schema.ts';
 import { getLeafType } from './parquet-types.ts';
-import { CUT_PAGE, isRunOf, toDataView } from './parquet-values.ts';
+import { CUT_PAGE, startsWithRleRun, toDataView } from './parquet-values.ts';
 
 export const UNMATCHED_PAGES = 'the pages do not match their row group';
 
@@ -186,7 +186,7 @@ function openDataPage(chunk: ChunkState, page: StoredPage, { first, last }: Rang
   const wanted = isCoded || encoding === 'PLAIN' ? Math.min(end ?? count, count) : count;
   const decodeValues = () => {
     const { definitions, values } = parts();
-    const mayHaveNulls = definition > 0 && !isRunOf(definition, definitions, wanted);
+    const mayHaveNulls = definition > 0 && !startsWithRleRun(definition, definitions, wanted);
     const { count: present, places } = mayHaveNulls
       ? decoder.locateValues(definitions, wanted, definition)
       : { count: wanted };

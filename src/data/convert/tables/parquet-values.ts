@@ -23,7 +23,7 @@ export const toDataView = ({ buffer, byteOffset, length }: Uint8Array): DataView
   new DataView(buffer, byteOffset, length);
 
 /** True if levels begin with `count` repetitions of `level`, as those of a page without nulls do. */
-export function isRunOf(level: number, bytes: Uint8Array, count: number): boolean {
+export function startsWithRleRun(level: number, bytes: Uint8Array, count: number): boolean {
   let [header, at] = [0, 0];
   for (let byte = 128; byte >= 128; at++) {
     byte = bytes[at] ?? 0;
