@@ -1,20 +1,24 @@
 // Training options that control evaluation: held-out rows and misclassification costs.
 import type { TrainJob } from '../../../jobs/job.ts';
 import type { Costs } from '../../../models/metrics/operating-point.ts';
-import { integer, number } from '../../../models/core/options.ts';
-import { text, texts, type Flags, type OptionValues } from './option.ts';
+import { integer, number, text } from '../../../models/core/options.ts';
+import { repeatable, type Flags, type OptionValues } from './option.ts';
 import { optionalGroup, matchPercent, usageError } from './values.ts';
 
 export const evaluationOptions = {
-  test: texts('FILE|N%', 'test set: a file, or a percentage of the data to hold out'),
-  group: text('COLUMN', 'group column, such as a patient ID: splits keep each group on one side'),
+  test: repeatable(
+    text('test set: a file, or a percentage of the data to hold out', { placeholder: 'FILE|N%' }),
+  ),
+  group: text('group column, such as a patient ID: splits keep each group on one side', {
+    placeholder: 'COLUMN',
+  }),
   crossValidate: integer('evaluate by K-fold cross-validation', {
     defaultText: '20% is held out',
     min: 2,
     max: 100,
     placeholder: 'K',
   }),
-  time: text('COLUMN', 'time column: the latest rows become the test set'),
+  time: text('time column: the latest rows become the test set', { placeholder: 'COLUMN' }),
   timeGap: integer('with --time: number of rows before each test period that are not trained on', {
     defaultText: '0',
     min: 0,
@@ -28,14 +32,12 @@ export const evaluationOptions = {
     },
   ),
   cost: text(
-    'fn=X,fp=X',
     'binary classification: costs of a false negative and a false positive, used to tune --threshold',
-    { defaultText: 'fn=1,fp=1' },
+    { placeholder: 'fn=X,fp=X', defaultText: 'fn=1,fp=1' },
   ),
   positive: text(
-    'LABEL',
     'positive class: the one that probabilities, precision, recall and explanations refer to',
-    { defaultText: 'the yes-like class, else the minority class' },
+    { placeholder: 'LABEL', defaultText: 'the yes-like class, else the minority class' },
   ),
 };
 

@@ -1,5 +1,5 @@
 // perpetuum explain: shows which columns drive the predictions of a saved model.
-import { integer } from '../../../models/core/options.ts';
+import { integer, text } from '../../../models/core/options.ts';
 import { defineCommand, listNoEffectWarnings, createJobRequest } from './command.ts';
 import {
   warnOfUnusedInput,
@@ -9,13 +9,14 @@ import {
   splitModelArgument,
   listExplicitInput,
 } from './input.ts';
-import { flag, text, pickExplicit } from './option.ts';
+import { switchFlag, pickExplicit } from './option.ts';
 import { deadline } from './train-options.ts';
 import { usageError } from './values.ts';
 
 const options = {
   row: integer('show the SHAP values of this row of FILE, numbered from 1', { min: 1 }),
-  class: text('LABEL', 'the class to explain', {
+  class: text('the class to explain', {
+    placeholder: 'LABEL',
     defaultText: 'the positive class, else the prediction for --row',
   }),
   show: integer('number of features to show, most important first; includes negligible ones', {
@@ -23,14 +24,16 @@ const options = {
     min: 1,
     max: 100_000,
   }),
-  rows: text('FILE', 'tree and linear models: write the SHAP values of every row as CSV'),
-  page: text('FILE', 'write an HTML report'),
+  rows: text('tree and linear models: write the SHAP values of every row as CSV', {
+    placeholder: 'FILE',
+  }),
+  page: text('write an HTML report', { placeholder: 'FILE' }),
   title: {
-    ...text('TEXT', 'title of the HTML report', { defaultText: 'the target' }),
+    ...text('title of the HTML report', { placeholder: 'TEXT', defaultText: 'the target' }),
     default: 'Feature importance',
   },
   deadline,
-  json: flag('one JSON line per feature'),
+  json: switchFlag('one JSON line per feature'),
 };
 
 export const explain = defineCommand({

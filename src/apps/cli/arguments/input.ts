@@ -5,35 +5,52 @@ import { defaultThreads, estimateOverheadBytes } from '../../../base/threads.ts'
 import { formats } from '../../../data/probe/shapes.ts';
 import { parseDelimiter, parseEncoding } from '../../../jobs/file-options.ts';
 import type { InputOptions } from '../../../jobs/job.ts';
-import { dataDependent, choice, integer, number } from '../../../models/core/options.ts';
+import { dataDependent, choice, integer, number, text } from '../../../models/core/options.ts';
 import { listNoEffectWarnings } from './command.ts';
-import { toggle, flag, toOptionList, text, texts, pickExplicit, resolveValues } from './option.ts';
+import {
+  toggle,
+  switchFlag,
+  toOptionList,
+  repeatable,
+  pickExplicit,
+  resolveValues,
+} from './option.ts';
 import type { Flags, OptionGroup } from './option.ts';
 import { optionalGroup, usageError } from './values.ts';
 
 export const fileOptions = {
   format: dataDependent(choice('input format', formats), 'detected'),
-  delimiter: text('CHAR', 'column delimiter: one character, or tab', {
+  delimiter: text('column delimiter: one character, or tab', {
+    placeholder: 'CHAR',
     defaultText: 'detected',
   }),
   header: toggle('the first line is a header', 'detected'),
-  encoding: text('NAME', 'text encoding, such as windows-1252, shift_jis or utf-16le', {
+  encoding: text('text encoding, such as windows-1252, shift_jis or utf-16le', {
+    placeholder: 'NAME',
     defaultText: 'detected',
   }),
-  sheet: text('NAME', 'worksheet to read, by name or number', { defaultText: 'the first' }),
+  sheet: text('worksheet to read, by name or number', {
+    placeholder: 'NAME',
+    defaultText: 'the first',
+  }),
 };
 
-const label = text('COLUMN', 'target column, by name or number; separate several with commas', {
+const label = text('target column, by name or number; separate several with commas', {
+  placeholder: 'COLUMN',
   defaultText: 'the last',
 });
 
 /** Options that override which columns of a table are used, and their detected types. */
 const columnOptions = {
-  drop: texts('A,B', 'columns to exclude'),
-  columns: texts('A,B', 'use only these columns as features'),
-  categorical: texts('A,B', 'columns to treat as categorical, even if numeric'),
-  numeric: texts('A,B', 'columns to treat as numeric, even if they look like identifiers'),
-  text: texts('A,B', 'free-text columns, encoded as bags of words'),
+  drop: repeatable(text('columns to exclude', { placeholder: 'A,B' })),
+  columns: repeatable(text('use only these columns as features', { placeholder: 'A,B' })),
+  categorical: repeatable(
+    text('columns to treat as categorical, even if numeric', { placeholder: 'A,B' }),
+  ),
+  numeric: repeatable(
+    text('columns to treat as numeric, even if they look like identifiers', { placeholder: 'A,B' }),
+  ),
+  text: repeatable(text('free-text columns, encoded as bags of words', { placeholder: 'A,B' })),
   tfIdf: toggle(
     'apply TF-IDF weighting to text columns',
     'no; mlr, logistic: if it validates better',
@@ -45,21 +62,26 @@ const columnOptions = {
     ),
     'mean',
   ),
-  missingValues: texts('A,B', 'values to treat as missing, such as 99,-999'),
+  missingValues: repeatable(
+    text('values to treat as missing, such as 99,-999', { placeholder: 'A,B' }),
+  ),
   decimal: dataDependent(choice('decimal separator', [',', '.']), 'detected'),
   dayFirst: toggle('read 04/03/2001 as 4 March', 'detected'),
-  timeZone: text('ZONE', 'zone of weekdays and hours: Europe/Berlin, +05:30, UTC or as-written', {
+  timeZone: text('zone of weekdays and hours: Europe/Berlin, +05:30, UTC or as-written', {
+    placeholder: 'ZONE',
     defaultText: "that of the column's offsets, else UTC",
   }),
   joinCase: toggle('merge labels that differ only in case, such as yes and Yes', 'no'),
 };
 
-const imageSize = text('WxH', 'resize all images to this size', {
+const imageSize = text('resize all images to this size', {
+  placeholder: 'WxH',
   defaultText: 'the original size, or 64 if sizes differ or are large',
 });
 
 const ratingColumn = (name: string, at: number) =>
-  text('COLUMN', `${name} column, by name or number`, {
+  text(`${name} column, by name or number`, {
+    placeholder: 'COLUMN',
     defaultText: `detected by name, else ${at}`,
   });
 
@@ -70,24 +92,30 @@ const ratingOptions = {
   rating: ratingColumn('rating', 2),
 };
 
-const phrases = flag('merge collocations, such as united-states; with --text: add word bigrams');
+const phrases = switchFlag(
+  'merge collocations, such as united-states; with --text: add word bigrams',
+);
 
 /** Options for reading documents, for models that train on them. */
 const corpusOptions = {
-  textColumn: text('COLUMN', 'text column of a table, by name or number', {
+  textColumn: text('text column of a table, by name or number', {
+    placeholder: 'COLUMN',
     defaultText: 'text',
   }),
-  dateColumn: text('COLUMN', 'date column of the documents: year, YYYY-MM or YYYY-MM-DD', {
+  dateColumn: text('date column of the documents: year, YYYY-MM or YYYY-MM-DD', {
+    placeholder: 'COLUMN',
     defaultText: 'date or year, if present',
   }),
-  nameColumn: text('COLUMN', 'title column of the documents', {
+  nameColumn: text('title column of the documents', {
+    placeholder: 'COLUMN',
     defaultText: 'name or title, if present',
   }),
   documents: dataDependent(
     choice('what counts as one document', ['files', 'lines']),
     'files of a folder, lines of a file',
   ),
-  stopWords: text('WHICH', 'stop words: a language such as german, none, or a file', {
+  stopWords: text('stop words: a language such as german, none, or a file', {
+    placeholder: 'WHICH',
     defaultText: 'the list for the detected language; none for word counts',
   }),
   phrases,
@@ -98,13 +126,10 @@ const corpusOptions = {
     max: 1,
   }),
   minLength: integer('minimum word length', { defaultText: '2', min: 1 }),
-  vocabulary: text(
-    'FILE',
-    'vocabulary file, one word per line; for word counts, it names the columns',
-    {
-      defaultText: 'built from the documents',
-    },
-  ),
+  vocabulary: text('vocabulary file, one word per line; for word counts, it names the columns', {
+    placeholder: 'FILE',
+    defaultText: 'built from the documents',
+  }),
 };
 
 export const inputGroups: readonly OptionGroup[] = [

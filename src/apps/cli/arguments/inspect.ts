@@ -1,7 +1,7 @@
 // perpetuum inspect: how a file is read.
 import { defineCommand, createJobRequest } from './command.ts';
 import { checkData, inputGroups, parseInputOptions, resolveResources } from './input.ts';
-import { flag } from './option.ts';
+import { switchFlag } from './option.ts';
 import { deadline, json, threads } from './train-options.ts';
 
 export const inspect = defineCommand({
@@ -25,7 +25,7 @@ export const inspect = defineCommand({
     'json',
   ],
   examples: ['inspect customers.csv', 'inspect customers.csv --label churned --categorical zip'],
-  options: { details: flag('also show how each column is encoded'), json, threads, deadline },
+  options: { details: switchFlag('also show how each column is encoded'), json, threads, deadline },
   groups: inputGroups,
   read: ({ words, given, context }) =>
     createJobRequest(given, {

@@ -1,9 +1,9 @@
 // perpetuum launch: its own options, then `--`, then the command for all hosts.
 import { limits } from '../../../base/limits.ts';
-import { integer } from '../../../models/core/options.ts';
+import { integer, text } from '../../../models/core/options.ts';
 import { secondsToMs } from './command.ts';
 import { checkDistributable, parseJoinOptions } from './joining.ts';
-import { flag, text, type OptionValues } from './option.ts';
+import { switchFlag, type OptionValues } from './option.ts';
 import type { Launch } from './request.ts';
 import { parseWatchOptions } from './train.ts';
 import { defineWrapperCommand } from './wrapper-command.ts';
@@ -14,26 +14,34 @@ const example = 'for example perpetuum launch --local 2 -- train mlr data.csv';
 
 const options = {
   local: integer('run this many hosts on this machine', { min: 1, max: limits.workersMax }),
-  host: text('a:2,b:2', 'hosts and their worker threads; without :N, one per core', {
+  host: {
+    ...text('hosts and their worker threads; without :N, one per core', { placeholder: 'a:2,b:2' }),
     short: 'H',
-  }),
-  hosts: text('FILE', 'host file, one host per line (see below)'),
+  },
+  hosts: text('host file, one host per line (see below)', { placeholder: 'FILE' }),
   kubernetes: integer('print a JobSet with this many pods, for kubectl apply -f -', {
     min: 1,
     max: limits.hostsMax,
   }),
-  image: text('NAME', 'with --kubernetes: container image', { defaultText: 'perpetuum' }),
-  claim: text('NAME', 'with --kubernetes: persistent volume claim to mount at /data', {
+  image: text('with --kubernetes: container image', {
+    placeholder: 'NAME',
+    defaultText: 'perpetuum',
+  }),
+  claim: text('with --kubernetes: persistent volume claim to mount at /data', {
+    placeholder: 'NAME',
     defaultText: 'data; none if all paths are URLs',
   }),
-  envSecret: text('NAME', 'with --kubernetes: Secret with environment variables, such as S3 keys'),
-  serviceAccount: text('NAME', 'with --kubernetes: service account of the pods'),
-  plainJob: flag('with --kubernetes: use an Indexed Job, for clusters without JobSet'),
+  envSecret: text('with --kubernetes: Secret with environment variables, such as S3 keys', {
+    placeholder: 'NAME',
+  }),
+  serviceAccount: text('with --kubernetes: service account of the pods', { placeholder: 'NAME' }),
+  plainJob: switchFlag('with --kubernetes: use an Indexed Job, for clusters without JobSet'),
   port: integer('port of rank 0', { defaultText: 'any free port', min: 1, max: 65535 }),
-  secret: text('FILE', "file with the hosts' shared secret: 16 bytes or more", {
+  secret: text("file with the hosts' shared secret: 16 bytes or more", {
+    placeholder: 'FILE',
     defaultText: 'generated for each run',
   }),
-  insecure: flag('unencrypted connections between hosts, for a private network'),
+  insecure: switchFlag('unencrypted connections between hosts, for a private network'),
   maxRestarts: integer('maximum number of restarts from the last checkpoint after a host is lost', {
     defaultText: `${limits.restartsDefault} with --checkpoint or --spares, else 0`,
     min: 0,
@@ -46,8 +54,8 @@ const options = {
   }),
   joinTimeout,
   ...watchOptions,
-  ssh: text('COMMAND', 'the ssh command, with its options', { defaultText: 'ssh' }),
-  dryRun: flag('print the launch plan without starting anything'),
+  ssh: text('the ssh command, with its options', { placeholder: 'COMMAND', defaultText: 'ssh' }),
+  dryRun: switchFlag('print the launch plan without starting anything'),
 };
 
 function parseHostSource(values: OptionValues<typeof options>): Launch['hosts'] {

@@ -1,6 +1,6 @@
 // Commands for a first look: the models, this machine, and a training on the package's own data.
+import { text } from '../../../models/core/options.ts';
 import { defineCommand, requireNoArguments, createStandaloneRequest } from './command.ts';
-import { text } from './option.ts';
 import { trainOptions } from './train-options.ts';
 
 export const models = defineCommand({
@@ -40,7 +40,7 @@ export const demo = defineCommand({
   usage: ['demo [options]'],
   about: ['Trains a topic model on two centuries of State of the Union addresses.'],
   options: {
-    out: text('DIR', 'folder to save the model in', { defaultText: './model' }),
+    out: text('folder to save the model in', { placeholder: 'DIR', defaultText: './model' }),
     threads,
     passes,
     seed,

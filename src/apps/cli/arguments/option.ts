@@ -1,6 +1,12 @@
 // Command options as data, keyed by camelCase name: `joinTimeout` is --join-timeout. The parser, the help and the
 // types of the values are all derived from these tables.
-import { kebabCase, type OptionSpec } from '../../../models/core/options.ts';
+import {
+  dataDependent,
+  flag,
+  kebabCase,
+  type Option,
+  type OptionSpec,
+} from '../../../models/core/options.ts';
 
 export type CommandOption = Omit<OptionSpec, 'type'> & {
   /** switch: no value and no --no- form; the others are as in OptionSpec. */
@@ -38,8 +44,8 @@ export type OptionValues<O extends Options> = {
 
 export const resolveValues = <O extends Options>(options: O, flags: Flags): OptionValues<O> =>
   Object.fromEntries(
-    Object.entries(options).map(([name, { repeatable, default: defaultValue }]) => {
-      return [name, flags[kebabCase(name)] ?? (repeatable ? [] : defaultValue)];
+    Object.entries(options).map(([name, option]) => {
+      return [name, flags[kebabCase(name)] ?? (option.repeatable ? [] : option.default)];
     }),
   ) as OptionValues<O>;
 
@@ -59,45 +65,25 @@ export const pickExplicit = <O extends Options>(options: O, flags: Flags): Expli
 export const toOptionList = (options: Options): readonly CommandOption[] =>
   Object.entries(options).map(([name, option]) => ({ name: kebabCase(name), ...option }));
 
-/** Other ways to write an option, and its default in words. */
-type OptionExtras = Partial<Pick<CommandOption, 'alone' | 'defaultText' | 'short'>>;
+/** An option without a value and without a `--no-` form. */
+export const switchFlag = (help: string) => ({ ...flag(help, false), type: 'switch' as const });
 
-/** An option without a value. */
-export const flag = (help: string, extras: OptionExtras = {}) => ({
-  type: 'switch' as const,
-  help,
-  default: false as boolean,
-  ...extras,
-});
+/** `--x` or `--no-x`; undefined if neither is given. */
+export const toggle = (help: string, defaultText: string) =>
+  dataDependent(flag(help, false), defaultText);
 
-/** `--x` or `--no-x`. */
-export const toggle = (help: string, defaultText: string) => ({
-  type: 'boolean' as const,
-  help,
-  default: undefined as boolean | undefined,
-  defaultText,
-});
-
-export const text = (placeholder: string, help: string, extras: OptionExtras = {}) => ({
-  type: 'text' as const,
-  placeholder,
-  help,
-  default: undefined as string | undefined,
-  ...extras,
-});
-
-/** An option that may be repeated. */
-export const texts = (placeholder: string, help: string) => ({
-  ...text(placeholder, help),
+/** Lets a text option be given several times. */
+export const repeatable = (option: Option<string | undefined>) => ({
+  ...option,
   repeatable: true as const,
 });
 
 export const commonOptions = toOptionList({
-  quiet: flag('hide progress; print only warnings, errors and the result'),
-  verbose: flag('show stack traces, and clocks in the progress line'),
-  noColor: flag('disable colors (or set NO_COLOR)'),
-  help: flag('show this help', { short: 'h' }),
-  version: flag('show the version'),
+  quiet: switchFlag('hide progress; print only warnings, errors and the result'),
+  verbose: switchFlag('show stack traces, and clocks in the progress line'),
+  noColor: switchFlag('disable colors (or set NO_COLOR)'),
+  help: { ...switchFlag('show this help'), short: 'h' },
+  version: switchFlag('show the version'),
 });
 
 /** Options that do not exist but that users try, and the advice to give instead. */

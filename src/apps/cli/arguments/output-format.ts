@@ -4,7 +4,7 @@ import {
   parseOutputName,
   type TableFormat,
 } from '../../../base/files/output-formats.ts';
-import { flag } from './option.ts';
+import { switchFlag } from './option.ts';
 import { usageError } from './values.ts';
 
 type OutputOptions = { readonly as: TableFormat | undefined; readonly out: string | undefined };
@@ -25,7 +25,7 @@ export function chooseOutputFormat({ as, out }: OutputOptions): TableFormat | un
   return as;
 }
 
-export const rawOption = flag(
+export const rawOption = switchFlag(
   "with --as csv: do not escape cells that a spreadsheet would run as formulas, such as '=1+1'",
 );
 

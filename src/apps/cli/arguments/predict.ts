@@ -1,6 +1,6 @@
 // perpetuum predict and perpetuum evaluate: apply a saved model to rows.
 import { parseOutputName, tableFormats } from '../../../base/files/output-formats.ts';
-import { dataDependent, choice } from '../../../models/core/options.ts';
+import { dataDependent, choice, text } from '../../../models/core/options.ts';
 import { formatFlagList } from '../../../models/core/unused.ts';
 import {
   defineCommand,
@@ -18,7 +18,7 @@ import {
   splitModelArgument,
   listExplicitInput,
 } from './input.ts';
-import { commonOptions, flag, text, texts } from './option.ts';
+import { commonOptions, switchFlag, repeatable } from './option.ts';
 import { checkRaw, chooseOutputFormat, listExtensionWarnings, rawOption } from './output-format.ts';
 import { top } from './recommend.ts';
 import { deadline, json, memory, threads } from './train-options.ts';
@@ -92,28 +92,29 @@ export const predict = defineCommand({
     'predict churn --page churn.html',
   ],
   options: {
-    out: text(
-      'FILE',
-      'output file, or FOLDER/ for parts; .parquet, .arrow and .gz set its format',
-      {
-        defaultText: 'stdout',
-      },
-    ),
-    probabilities: flag('output class probabilities instead of labels'),
+    out: text('output file, or FOLDER/ for parts; .parquet, .arrow and .gz set its format', {
+      placeholder: 'FILE',
+      defaultText: 'stdout',
+    }),
+    probabilities: switchFlag('output class probabilities instead of labels'),
     as: dataDependent(
       choice('write a table of row IDs, predictions and probabilities', tableFormats),
       'one prediction per line',
     ),
-    keep: texts('COLUMNS', 'input columns to copy to the output, comma-separated'),
+    keep: repeatable(
+      text('input columns to copy to the output, comma-separated', { placeholder: 'COLUMNS' }),
+    ),
     raw: rawOption,
-    inverse: flag('pca, nmf, sparse-coding, autoencoders: reconstruct rows from the codes in FILE'),
-    page: text('FILE', 'write a standalone prediction page; takes no data FILE'),
-    title: text('TEXT', 'with --page: page title'),
-    yes: flag('with --page: confirm that the page may contain training rows'),
+    inverse: switchFlag(
+      'pca, nmf, sparse-coding, autoencoders: reconstruct rows from the codes in FILE',
+    ),
+    page: text('write a standalone prediction page; takes no data FILE', { placeholder: 'FILE' }),
+    title: text('with --page: page title', { placeholder: 'TEXT' }),
+    yes: switchFlag('with --page: confirm that the page may contain training rows'),
     threads,
     memory,
     deadline,
-    json: flag('also report errors as JSON'),
+    json: switchFlag('also report errors as JSON'),
   },
   groups: inputGroups,
   read(parsed) {
@@ -150,11 +151,14 @@ export const evaluate = defineCommand({
   everyday: ['page', 'json'],
   examples: ['evaluate churn later.csv', 'evaluate churn later.csv --page churn.html'],
   options: {
-    page: text('FILE', 'write an HTML report with ROC, precision-recall and calibration curves'),
-    weights: text('COLUMN', 'sample weight column for the metrics'),
-    excludeKnown: texts(
-      'DATA',
-      'mf: the training ratings; adds ranking metrics on the other items',
+    page: text('write an HTML report with ROC, precision-recall and calibration curves', {
+      placeholder: 'FILE',
+    }),
+    weights: text('sample weight column for the metrics', { placeholder: 'COLUMN' }),
+    excludeKnown: repeatable(
+      text('mf: the training ratings; adds ranking metrics on the other items', {
+        placeholder: 'DATA',
+      }),
     ),
     top: { ...top, help: 'mf: k of the top-k ranking metrics, with --exclude-known' },
     json,

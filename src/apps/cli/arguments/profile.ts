@@ -1,11 +1,18 @@
 // perpetuum profile: times kernels in isolation, or profiles the training command after `--`.
+import { text } from '../../../models/core/options.ts';
 import {
   createStandaloneRequest,
   parseOutputFlags,
   type Command,
   type Request,
 } from './command.ts';
-import { flag, toOptionList, text, texts, resolveValues, type OptionValues } from './option.ts';
+import {
+  switchFlag,
+  toOptionList,
+  repeatable,
+  resolveValues,
+  type OptionValues,
+} from './option.ts';
 import type { JobRequest } from './request.ts';
 import {
   findFirstPositional,
@@ -16,18 +23,24 @@ import {
 } from './values.ts';
 
 const options = {
-  out: text('DIR', 'training: output folder for the flame graph and profile files', {
+  out: text('training: output folder for the flame graph and profile files', {
+    placeholder: 'DIR',
     defaultText: './profile',
   }),
-  list: flag('kernels: list them without timing'),
-  json: flag('print results as JSON Lines'),
-  watch: flag('kernel: rerun whenever the file is saved'),
-  against: text('FILE|COMMIT', 'kernel: compare its speed with this file or commit'),
-  failAbove: text(
-    'PERCENT',
-    'kernel: exit with code 1 if it is slower by more than this, such as 5%',
+  list: switchFlag('kernels: list them without timing'),
+  json: switchFlag('print results as JSON Lines'),
+  watch: switchFlag('kernel: rerun whenever the file is saved'),
+  against: text('kernel: compare its speed with this file or commit', {
+    placeholder: 'FILE|COMMIT',
+  }),
+  failAbove: text('kernel: exit with code 1 if it is slower by more than this, such as 5%', {
+    placeholder: 'PERCENT',
+  }),
+  set: repeatable(
+    text('kernel: set an argument, such as rows=1000 or x=f32[rows]', {
+      placeholder: 'ARGUMENT=VALUE',
+    }),
   ),
-  set: texts('ARGUMENT=VALUE', 'kernel: set an argument, such as rows=1000 or x=f32[rows]'),
 };
 
 type ProfileValues = OptionValues<typeof options>;

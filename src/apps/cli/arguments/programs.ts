@@ -1,6 +1,6 @@
 // perpetuum new and perpetuum kernel: commands for users who write programs.
 import { defineCommand, requireOneArgument, createWriteRequest } from './command.ts';
-import { flag } from './option.ts';
+import { switchFlag } from './option.ts';
 import { usageError } from './values.ts';
 
 export const newProgram = defineCommand({
@@ -14,8 +14,8 @@ export const newProgram = defineCommand({
   ],
   examples: ['new my-program'],
   options: {
-    kernel: flag('include an AssemblyScript kernel and its compiler'),
-    typescript: flag('use TypeScript, with type checking'),
+    kernel: switchFlag('include an AssemblyScript kernel and its compiler'),
+    typescript: switchFlag('use TypeScript, with type checking'),
   },
   read(parsed) {
     const folder = requireOneArgument(

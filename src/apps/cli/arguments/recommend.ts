@@ -1,10 +1,10 @@
 // perpetuum recommend: the top items for a user, or the items most similar to an item.
 import { parseOutputName, tableFormats } from '../../../base/files/output-formats.ts';
 import { limits } from '../../../base/limits.ts';
-import { choice, dataDependent, integer } from '../../../models/core/options.ts';
+import { choice, dataDependent, integer, text } from '../../../models/core/options.ts';
 import { defineCommand, listNoEffectWarnings, createJobRequest } from './command.ts';
 import { fileOptions, parseInputOptions, resolveResources, splitModelArgument } from './input.ts';
-import { flag, text, texts } from './option.ts';
+import { switchFlag, repeatable } from './option.ts';
 import { checkRaw, chooseOutputFormat, listExtensionWarnings, rawOption } from './output-format.ts';
 import { deadline, memory, threads } from './train-options.ts';
 import { usageError } from './values.ts';
@@ -53,30 +53,35 @@ export const recommend = defineCommand({
     'recommend model --user newcomer --ratings newcomer.csv',
   ],
   options: {
-    user: texts('ID', 'user to recommend items to; repeatable'),
-    users: text('FILE', 'file of users: one ID per line, or a table with a user column'),
-    allUsers: flag('all users in the training set'),
-    item: texts('ID', 'instead of --user: list items similar to this one; repeatable'),
-    ratings: texts('DATA', 'ratings by these users, who can be new; repeatable'),
+    user: repeatable(text('user to recommend items to; repeatable', { placeholder: 'ID' })),
+    users: text('file of users: one ID per line, or a table with a user column', {
+      placeholder: 'FILE',
+    }),
+    allUsers: switchFlag('all users in the training set'),
+    item: repeatable(
+      text('instead of --user: list items similar to this one; repeatable', { placeholder: 'ID' }),
+    ),
+    ratings: repeatable(
+      text('ratings by these users, who can be new; repeatable', { placeholder: 'DATA' }),
+    ),
     top,
-    excludeKnown: texts('DATA', 'exclude items that the user rated in this file; repeatable'),
+    excludeKnown: repeatable(
+      text('exclude items that the user rated in this file; repeatable', { placeholder: 'DATA' }),
+    ),
     minRatings: integer('exclude items with fewer ratings in the training set', {
       default: 1,
       min: 1,
     }),
     out: text(
-      'FILE',
       'output file, or FOLDER/ for parts; .csv, .jsonl, .parquet, .arrow and .gz set its format',
-      {
-        defaultText: 'stdout',
-      },
+      { placeholder: 'FILE', defaultText: 'stdout' },
     ),
     as: dataDependent(choice('write a table with one row per item', tableFormats), 'plain text'),
     raw: rawOption,
     threads,
     memory,
     deadline,
-    json: flag('one JSON line per item'),
+    json: switchFlag('one JSON line per item'),
     format,
     delimiter,
     header,

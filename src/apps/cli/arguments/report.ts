@@ -1,13 +1,14 @@
 // perpetuum report: measures the claims of the papers on this machine, and writes a page of figures.
 import { limits } from '../../../base/limits.ts';
 import { figureNames, type FigureName } from '../../../tools/report/figure.ts';
+import { text } from '../../../models/core/options.ts';
 import {
   defineCommand,
   secondsToMs,
   requireNoArguments,
   createStandaloneRequest,
 } from './command.ts';
-import { flag, text } from './option.ts';
+import { switchFlag } from './option.ts';
 import { deadline } from './train-options.ts';
 import { usageError } from './values.ts';
 
@@ -45,10 +46,10 @@ export const report = defineCommand({
       'paper. Use an idle machine: some figures measure wall time.',
   ],
   options: {
-    out: text('FILE', 'output HTML file', { defaultText: 'report.html' }),
-    quick: flag('fewer seeds and shorter runs: two minutes instead of up to ten'),
-    only: text('NAME,…', `only these figures: ${figureNames.join(', ')}`),
-    data: text('FILE', 'also write the plotted data, as .csv or .json'),
+    out: text('output HTML file', { placeholder: 'FILE', defaultText: 'report.html' }),
+    quick: switchFlag('fewer seeds and shorter runs: two minutes instead of up to ten'),
+    only: text(`only these figures: ${figureNames.join(', ')}`, { placeholder: 'NAME,…' }),
+    data: text('also write the plotted data, as .csv or .json', { placeholder: 'FILE' }),
     deadline: { ...deadline, defaultText: String(limits.reportMs / 1000) },
   },
   read(parsed) {

@@ -1,4 +1,5 @@
 // Commands that inspect trainings: status and why read this machine's list of runs; view, diff and rerun read logs.
+import { text } from '../../../models/core/options.ts';
 import {
   defineCommand,
   secondsToMs,
@@ -7,7 +8,7 @@ import {
   createStandaloneRequest,
   parseOutputFlags,
 } from './command.ts';
-import { flag, text } from './option.ts';
+import { switchFlag } from './option.ts';
 import type { OutputFlags } from './request.ts';
 import { deadline, json, log, out, port } from './train-options.ts';
 import { usageError } from './values.ts';
@@ -40,7 +41,7 @@ export const status = defineCommand({
       'than a second are omitted.',
   ],
   examples: ['status', 'status --json'],
-  options: { json: flag('print the runs as one JSON line') },
+  options: { json: switchFlag('print the runs as one JSON line') },
   read(parsed) {
     requireNoArguments(parsed);
     return createStandaloneRequest(
@@ -59,7 +60,7 @@ export const why = defineCommand({
       'progress, its bottleneck and which workers wait for which, either now or at its end.',
   ],
   examples: ['why', 'why 4711'],
-  options: { json: flag('print the run as one JSON line') },
+  options: { json: switchFlag('print the run as one JSON line') },
   read({ words, options, context }) {
     const [run] = words;
     if (words.length > 1) {
@@ -86,7 +87,10 @@ export const view = defineCommand({
     'view runs/a',
     'view runs/* --out compared.html',
   ],
-  options: { out: text('FILE', 'write the dashboard to an HTML file instead of serving it'), port },
+  options: {
+    out: text('write the dashboard to an HTML file instead of serving it', { placeholder: 'FILE' }),
+    port,
+  },
   read({ words: directories, options, given, context }) {
     if (directories.length === 0) {
       const next = 'RUN is a log folder written by perpetuum train --log';
@@ -109,7 +113,7 @@ export const diff = defineCommand({
       "then the results and each run's time to the objective that both reached.",
   ],
   examples: ['diff runs/a runs/b'],
-  options: { json: flag('print the differences as one JSON line') },
+  options: { json: switchFlag('print the differences as one JSON line') },
   read({ words: directories, options, context }) {
     if (directories.length !== 2) {
       const next = 'pass two log folders from perpetuum train --log; perpetuum view compares more';

@@ -18,17 +18,20 @@ import {
   dataDependent,
   integer,
   kebabCase,
+  text,
   type OptionSpec,
 } from '../../../models/core/options.ts';
 import { defaultTrials, searchMethods } from '../../../models/search/space.ts';
-import { pickExplicit, text, texts, type Flags } from './option.ts';
+import { pickExplicit, repeatable, type Flags } from './option.ts';
 import type { ModelInfo } from './request.ts';
 import { readArguments, usageError } from './values.ts';
 
 export const searchOptions = {
-  search: texts(
-    'NAME=VALUES',
-    'tune this option of the model over a list (depth=4,6,8) or a range (trees=50..400, lambda=1e-4..1:log); may be repeated',
+  search: repeatable(
+    text(
+      'tune this option of the model over a list (depth=4,6,8) or a range (trees=50..400, lambda=1e-4..1:log); may be repeated',
+      { placeholder: 'NAME=VALUES' },
+    ),
   ),
   searchMethod: dataDependent(
     choice('all combinations, random draws, or successive halving over the folds', searchMethods),
@@ -44,10 +47,12 @@ export const searchOptions = {
     min: 2,
     max: 100,
   }),
-  searchBy: text('METRIC', 'metric that compares the candidates, such as auc, log-loss or rmse', {
+  searchBy: text('metric that compares the candidates, such as auc, log-loss or rmse', {
+    placeholder: 'METRIC',
     defaultText: 'accuracy; for regression r2',
   }),
-  searchBudget: text('TIME', 'start no trial after this time, such as 60s or 10m', {
+  searchBudget: text('start no trial after this time, such as 60s or 10m', {
+    placeholder: 'TIME',
     defaultText: 'no limit',
   }),
 };

@@ -1,7 +1,7 @@
 // perpetuum simulate: its own options, then `--`, then the training command for the simulated hosts. perpetuum replay
 // repeats a recorded run in the same way.
 import { limits } from '../../../base/limits.ts';
-import { integer, number } from '../../../models/core/options.ts';
+import { integer, number, text } from '../../../models/core/options.ts';
 import { parseNetworkFaults, parsePushMs } from '../../../engine/simulator/options.ts';
 import {
   createPolicy,
@@ -9,7 +9,7 @@ import {
   type Policy,
 } from '../../../engine/parameter-server/freshness.ts';
 import { defineCommand, createJobRequest, requireOneArgument } from './command.ts';
-import { flag, text, pickExplicit } from './option.ts';
+import { switchFlag, pickExplicit } from './option.ts';
 import type { TrainingRequest } from './request.ts';
 import { defineWrapperCommand } from './wrapper-command.ts';
 import { deadline, json } from './train-options.ts';
@@ -41,11 +41,22 @@ function parsePolicies(list: string): readonly Policy[] {
 }
 
 const networkOptions = {
-  straggler: text('HOW', '3x: the last host is 3 times slower; or transient, frozen (below)'),
-  latency: text('TIME', 'one-way latency between hosts', { defaultText: '0ms' }),
-  jitter: text('TIME', 'maximum random delay added to the latency', { defaultText: '0ms' }),
-  bandwidth: text('RATE', 'send and receive bandwidth of each host', { defaultText: 'no limit' }),
-  loss: text('SHARE', 'fraction of TCP segments that are retransmitted', { defaultText: '0%' }),
+  straggler: text('3x: the last host is 3 times slower; or transient, frozen (below)', {
+    placeholder: 'HOW',
+  }),
+  latency: text('one-way latency between hosts', { placeholder: 'TIME', defaultText: '0ms' }),
+  jitter: text('maximum random delay added to the latency', {
+    placeholder: 'TIME',
+    defaultText: '0ms',
+  }),
+  bandwidth: text('send and receive bandwidth of each host', {
+    placeholder: 'RATE',
+    defaultText: 'no limit',
+  }),
+  loss: text('fraction of TCP segments that are retransmitted', {
+    placeholder: 'SHARE',
+    defaultText: '0%',
+  }),
 };
 
 /** @throws ERR_CONFIG for options that only real runs have */
@@ -93,15 +104,19 @@ export const simulate = defineWrapperCommand({
   options: {
     hosts: integer('simulated hosts', { default: 4, min: 2, max: limits.workersMax }),
     threads: integer('worker threads per host', { default: 1, min: 1, max: limits.workersMax }),
-    predict: flag('only predict the times; do not compare policies'),
+    predict: switchFlag('only predict the times; do not compare policies'),
     ...networkOptions,
-    push: text('TIME', "virtual duration of one partition's push", { defaultText: '5ms' }),
+    push: text("virtual duration of one partition's push", {
+      placeholder: 'TIME',
+      defaultText: '5ms',
+    }),
     simSeed: integer('seed for delays, packet loss and stragglers', {
       default: 1,
       min: 0,
       max: 2 ** 32 - 1,
     }),
-    only: text('LIST', 'policies to compare with bsp, such as essp:4,ssp:1,auto,async', {
+    only: text('policies to compare with bsp, such as essp:4,ssp:1,auto,async', {
+      placeholder: 'LIST',
       defaultText: 'bsp, ssp of 1, 2, 4 and 8, essp of 1 and 4, auto',
     }),
     objective: number('target objective of the global model', {
@@ -109,7 +124,7 @@ export const simulate = defineWrapperCommand({
       defaultText: '1.001 × the final bsp objective',
     }),
     deadline,
-    json: flag('one JSON line per policy, then a summary line'),
+    json: switchFlag('one JSON line per policy, then a summary line'),
   },
   wraps: ['train'],
   verb: 'simulates',

@@ -1,5 +1,5 @@
 // perpetuum topics: the topics of a saved model.
-import { choice, integer } from '../../../models/core/options.ts';
+import { choice, integer, text } from '../../../models/core/options.ts';
 import { defineCommand, listNoEffectWarnings, createJobRequest } from './command.ts';
 import {
   warnOfUnusedInput,
@@ -8,7 +8,7 @@ import {
   splitModelArgument,
   listExplicitInput,
 } from './input.ts';
-import { flag, text } from './option.ts';
+import { switchFlag } from './option.ts';
 import { deadline } from './train-options.ts';
 
 export const topics = defineCommand({
@@ -26,7 +26,7 @@ export const topics = defineCommand({
     'topics model speeches.csv --page topics.html',
   ],
   options: {
-    coherence: flag('compute topic coherence (NPMI); needs DATA'),
+    coherence: switchFlag('compute topic coherence (NPMI); needs DATA'),
     by: choice(
       'word ranking; weight: most frequent; lift: most distinctive; relevance: a mix of both',
       ['relevance', 'weight', 'lift'],
@@ -37,10 +37,10 @@ export const topics = defineCommand({
       min: 0,
       defaultText: 'all',
     }),
-    page: text('FILE', 'write an interactive HTML topic browser'),
-    title: { ...text('TEXT', 'page title'), default: 'Topics' },
+    page: text('write an interactive HTML topic browser', { placeholder: 'FILE' }),
+    title: { ...text('page title', { placeholder: 'TEXT' }), default: 'Topics' },
     deadline,
-    json: flag('one JSON line per topic: words, nearest topics, representative documents'),
+    json: switchFlag('one JSON line per topic: words, nearest topics, representative documents'),
   },
   groups: inputGroups,
   read({ words, options, given, context }) {

@@ -1,10 +1,10 @@
 // The options of a training, grouped by topic. Other commands share some of them.
 import { limits } from '../../../base/limits.ts';
-import { choice, integer, number } from '../../../models/core/options.ts';
+import { choice, integer, number, text } from '../../../models/core/options.ts';
 import { runTable } from '../../../models/core/run-options.ts';
 import { evaluationOptions } from './evaluation-options.ts';
 import { searchOptions } from './search-options.ts';
-import { toggle, flag, toOptionList, text, texts, type OptionGroup } from './option.ts';
+import { toggle, switchFlag, toOptionList, repeatable, type OptionGroup } from './option.ts';
 
 export const threads = integer('worker threads', {
   defaultText: 'one per core, fewer for short steps',
@@ -17,18 +17,22 @@ const seconds = { above: 0, max: 2_000_000, placeholder: 'SECONDS' };
 
 export const deadline = number('stop after this time, with exit code 124', seconds);
 
-export const json = flag('print results as JSON Lines');
+export const json = switchFlag('print results as JSON Lines');
 
 export const port = integer('dashboard port', { defaultText: 'any free port', min: 1, max: 65535 });
 
-export const memory = text('SIZE', 'memory limit, such as 8G; larger data is trained out of core', {
+export const memory = text('memory limit, such as 8G; larger data is trained out of core', {
+  placeholder: 'SIZE',
   defaultText: "most of the machine's memory",
 });
 
-const profile = text('[=DIR]', 'profile the run: print a summary, and write flame graphs to DIR', {
+const profile = {
+  ...text('profile the run: print a summary, and write flame graphs to DIR', {
+    placeholder: '[=DIR]',
+    defaultText: 'off; without DIR: ./profile',
+  }),
   alone: 'profile',
-  defaultText: 'off; without DIR: ./profile',
-});
+};
 
 /** Options for watching a run outside the terminal: dashboard and profile. */
 export const watchOptions = {
@@ -40,49 +44,61 @@ export const watchOptions = {
     }),
     alone: 0,
   },
-  tokenFile: text('FILE', 'with --dashboard: token file that keeps the URL stable across runs', {
+  tokenFile: text('with --dashboard: token file that keeps the URL stable across runs', {
+    placeholder: 'FILE',
     defaultText: 'a new URL for each run',
   }),
   profile,
 };
 
-export const log = text('DIR', 'new folder for the run log, for view, diff and rerun');
+export const log = text('new folder for the run log, for view, diff and rerun', {
+  placeholder: 'DIR',
+});
 
-export const out = text('DIR', 'folder to save the model in', { defaultText: 'not saved' });
+export const out = text('folder to save the model in', {
+  placeholder: 'DIR',
+  defaultText: 'not saved',
+});
 
 const savingOptions = {
   out,
-  outElse: text('DIR', 'fallback folder for the model if --out cannot be written'),
-  warmStart: text('MODELDIR', 'continue training from this saved model'),
-  checkpoint: text(
-    'DIR',
-    'checkpoint folder: after an interruption, the same command resumes from it',
-  ),
-  every: text('TIME', 'with --checkpoint: interval, such as 30s or 1h', { defaultText: '5m' }),
-  fresh: flag('with --checkpoint: start over instead of resuming'),
+  outElse: text('fallback folder for the model if --out cannot be written', { placeholder: 'DIR' }),
+  warmStart: text('continue training from this saved model', { placeholder: 'MODELDIR' }),
+  checkpoint: text('checkpoint folder: after an interruption, the same command resumes from it', {
+    placeholder: 'DIR',
+  }),
+  every: text('with --checkpoint: interval, such as 30s or 1h', {
+    placeholder: 'TIME',
+    defaultText: '5m',
+  }),
+  fresh: switchFlag('with --checkpoint: start over instead of resuming'),
 };
 
 const { consistency, staleness, ...runLimits } = runTable;
 export const stoppingOptions = { ...runLimits, deadline };
 
 const outputOptions = {
-  details: flag('also print solver, clocks, memory and model hash'),
+  details: switchFlag('also print solver, clocks, memory and model hash'),
   json,
   ...watchOptions,
   log,
-  record: text('DIR', 'record the run in this folder, for perpetuum replay'),
+  record: text('record the run in this folder, for perpetuum replay', { placeholder: 'DIR' }),
 };
 
 const resourceOptions = {
   threads,
   partitions: integer('number of data partitions', { min: 1, defaultText: 'depends on the model' }),
   memory,
-  spill: text('DIR', 'keep documents and rows on disk in this folder instead of in memory'),
+  spill: text('keep documents and rows on disk in this folder instead of in memory', {
+    placeholder: 'DIR',
+  }),
 };
 
 const programOptions = {
-  set: texts('NAME=VALUE', 'option of a custom algorithm; repeatable'),
-  check: flag('check the memory writes of kernels, and report the first one out of bounds; slower'),
+  set: repeatable(text('option of a custom algorithm; repeatable', { placeholder: 'NAME=VALUE' })),
+  check: switchFlag(
+    'check the memory writes of kernels, and report the first one out of bounds; slower',
+  ),
   pushTimeout: number('treat a push that takes longer as an infinite loop', {
     ...seconds,
     default: limits.pushTimeoutMs / 1000,
@@ -92,7 +108,7 @@ const programOptions = {
 export const consistencyOptions = {
   consistency,
   staleness,
-  audit: flag('verify staleness bounds, and check schedules for conflicts'),
+  audit: switchFlag('verify staleness bounds, and check schedules for conflicts'),
 };
 
 const networkOptions = {
@@ -102,7 +118,7 @@ const networkOptions = {
     above: 0,
     placeholder: 'MBIT',
   }),
-  sendEarly: flag('send deltas and values before their clock ends when links are idle'),
+  sendEarly: switchFlag('send deltas and values before their clock ends when links are idle'),
   sendOrder: choice('with --send-early: row priority, by relative change, random or in order', [
     'magnitude',
     'random',
@@ -132,13 +148,15 @@ export const joinOptions = {
     max: limits.hostsMax,
     defaultText: 'set by the launcher',
   }),
-  master: text('HOST:PORT', 'address where rank 0 listens', {
+  master: text('address where rank 0 listens', {
+    placeholder: 'HOST:PORT',
     defaultText: 'set by the launcher',
   }),
-  secret: text('FILE', "file with the hosts' shared secret: 16 bytes or more", {
+  secret: text("file with the hosts' shared secret: 16 bytes or more", {
+    placeholder: 'FILE',
     defaultText: 'none; required except on loopback',
   }),
-  insecure: flag('unencrypted connections to other hosts, for a private network'),
+  insecure: switchFlag('unencrypted connections to other hosts, for a private network'),
   joinTimeout,
 };
 
