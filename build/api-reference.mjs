@@ -14,7 +14,7 @@ const topics = [
   ['Estimator interface', /api\/(estimator[\w-]*|fit-targets|fitted-params|validation-rows)\.ts/],
   [
     'Fitted models',
-    /api\/((class|number|targets)-model|fitted|history|load|strict|row-schema|shared-hosts)\.ts|explain/,
+    /api\/((classification|regression|targets)-model|fitted|history|load|strict|row-schema|shared-hosts)\.ts|explain/,
   ],
   ['Clustering and dimensionality reduction', /api\/(kmeans|factors|autoencoder)\.ts/],
   ['Recommendations', /api\/(mf|recommend|rating)|factors\/mf/],

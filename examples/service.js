@@ -12,7 +12,7 @@
 //   SIGHUP              reloads the model after retraining; no request is lost
 import { pathToFileURL } from 'node:url';
 import Fastify from 'fastify';
-import { jsonSchemaOf, load, unusualCells } from 'perpetuum';
+import { jsonSchemaOf, load, outOfRangeFeatures } from 'perpetuum';
 
 const line = (name, value, labels = '') => `perpetuum_${name}${labels} ${value}\n`;
 
@@ -54,7 +54,7 @@ export async function openService(folder, options = {}) {
   app.post('/predict', { schema: { body } }, (request) => {
     const row = request.body;
     const answer = answerFor(model, row);
-    for (const column of unusualCells(model, row)) {
+    for (const column of outOfRangeFeatures(model, row)) {
       counts.unusual.set(column, (counts.unusual.get(column) ?? 0) + 1);
     }
     counts.predictions += 1;

@@ -1,15 +1,21 @@
 // The library: models on arrays, training on files, and tools for users' own programs.
 export * from './apps/api/estimators.ts';
-export { ClassModel as MlrModel } from './apps/api/class-model.ts';
+export * from './apps/api/deprecated.ts';
 export type { AnyLabel, Label } from './apps/api/labels.ts';
 export type { PredictOptions } from './apps/api/predict-options.ts';
 export type { RowChecks } from './apps/api/strict.ts';
-export { jsonSchemaOf, unusualCells, type JsonSchema } from './apps/api/row-schema.ts';
-export type { Ranged } from './models/anywhere/row-model.ts';
+export {
+  jsonSchemaOf,
+  outOfRangeFeatures,
+  /** @deprecated Use `outOfRangeFeatures`. */
+  outOfRangeFeatures as unusualCells,
+  type JsonSchema,
+} from './apps/api/row-schema.ts';
+export type { PredictionInterval } from './models/anywhere/row-model.ts';
 export { load } from './apps/api/load.ts';
 export type { FitTargets, TargetLists } from './apps/api/fit-targets.ts';
 export type { ExplainOptions, ShapOptions } from './apps/api/explain-request.ts';
-export type { ClassReport, NumberReport } from './models/metrics/report.ts';
+export type { ClassificationReport, RegressionReport } from './models/metrics/report.ts';
 export type { ShapValues } from './models/explain/shap-values.ts';
 export type { Explanation } from './models/explain/explanation.ts';
 export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/matrix.ts';
@@ -49,8 +55,7 @@ export {
   defineSamples,
   type Learning,
   type LearningContext,
-  type OwnProgram,
-  type OwnProgram as CustomProgram,
+  type CustomProgram,
 } from './models/custom/define.ts';
 export type { OptionDeclaration } from './models/custom/options.ts';
 export type { Batch } from './models/custom/batches.ts';

@@ -9,7 +9,7 @@ import type { Session, TrainedModel, TrainOutcome } from '../models/core/model.t
 import type { Metrics } from '../models/core/options.ts';
 import type { Predictions } from '../models/core/predictions.ts';
 import { viewBufferF64, lockStep, sumPartitions } from '../models/core/run.ts';
-import { computeMeanLoss, type OwnProgram } from '../models/custom/define.ts';
+import { computeMeanLoss, type CustomProgram } from '../models/custom/define.ts';
 import { partsBuffer, type ReaderOptions } from '../models/custom/reader.ts';
 import { hasProbabilities, scoreSum, type ScorerOptions } from '../models/custom/scorer.ts';
 import { readPassCount, readPassTotals as sumsOf } from '../models/custom/sums.ts';
@@ -175,7 +175,11 @@ type RunSummary = Pick<TrainOutcome, 'objective' | 'converged' | 'passes' | 'met
 const growth = 1.01;
 
 /** The sums of the last pass, and whether the program's `stop` rule says it has converged. */
-export function summarizeRun(session: Session, { model }: OwnProgram, done: RunResult): RunSummary {
+export function summarizeRun(
+  session: Session,
+  { model }: CustomProgram,
+  done: RunResult,
+): RunSummary {
   const read = createTableReader(session, done);
   const { partitions } = done.plan;
   const passes = readPassCount(read);
@@ -203,7 +207,7 @@ export function summarizeRun(session: Session, { model }: OwnProgram, done: RunR
 /** The mean loss over all rows for the given tables. Computed by one pass whose changes are discarded. */
 export async function computeLoss(
   session: Session,
-  { program, origin }: { readonly program: OwnProgram; readonly origin: ProgramOrigin },
+  { program, origin }: { readonly program: CustomProgram; readonly origin: ProgramOrigin },
   { data, options }: { readonly data: Dataset; readonly options: object },
   tables: RunResult['plan']['tables'],
 ): Promise<number> {

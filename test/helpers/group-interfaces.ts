@@ -250,7 +250,7 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   'src/models/factors/mf/evaluate-ranking.ts': ['src/apps/api/mf.ts'],
   'src/models/factors/mf/recommend.ts': ['src/apps/api/mf.ts'],
   'src/models/interop/onnx/protobuf.ts': ['src/tools/dashboard/tfevents.ts'],
-  'src/models/linear/svm/calibrated.ts': ['src/apps/api/class-model.ts'],
+  'src/models/linear/svm/calibrated.ts': ['src/apps/api/classification-model.ts'],
   'src/models/nets/windows.ts': ['src/tools/profiler/cases/nets.ts'],
   'src/models/topics/lda/saved.ts': ['src/apps/api/lda.ts'],
   'src/models/topics/shared/report/table.ts': ['src/apps/cli/results/topics.ts'],

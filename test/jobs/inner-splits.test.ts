@@ -10,7 +10,7 @@ import { createPrng } from '../../src/base/prng.ts';
 import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import type { JobEvent, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
-import type { NumberReport } from '../../src/models/metrics/report.ts';
+import type { RegressionReport } from '../../src/models/metrics/report.ts';
 import { trainWithCheckpoints } from '../helpers/large-states.ts';
 import { captureRefusal } from '../helpers/refusal.ts';
 import { trainable } from '../helpers/registry.ts';
@@ -61,7 +61,7 @@ const [noise, doctors] = [writePair('noise', 60, drawNoise), writePair('doctors'
 const logLoss = ({ metrics }: TrainDone) => metrics['logLoss']!;
 const squaredError = ({ metrics }: TrainDone) => metrics['rmse']! ** 2;
 function missRate({ unseen }: TrainDone) {
-  const { interval, rows } = unseen!.report as NumberReport;
+  const { interval, rows } = unseen!.report as RegressionReport;
   return 1 - interval!.inside / rows;
 }
 

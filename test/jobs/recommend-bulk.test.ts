@@ -6,7 +6,14 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../src/base/limits.ts';
 import { createPrng } from '../../src/base/prng.ts';
-import { close, load, Mf, type Id, type MfModel, type Rating } from '../../src/index.ts';
+import {
+  close,
+  load,
+  Mf,
+  type Id,
+  type MatrixFactorizationModel,
+  type Rating,
+} from '../../src/index.ts';
 import { built, perpetuum, withFolder } from '../helpers/command.ts';
 
 test.after(close);
@@ -29,7 +36,12 @@ async function collect<T>(lists: AsyncIterable<T>): Promise<T[]> {
   return all;
 }
 
-const recommendOne = (model: MfModel, user: Id, seen: readonly Rating[], options: object) =>
+const recommendOne = (
+  model: MatrixFactorizationModel,
+  user: Id,
+  seen: readonly Rating[],
+  options: object,
+) =>
   model.recommend(user, {
     ...options,
     exclude: seen.filter((pair) => pair.user === user).map(({ item }) => item),

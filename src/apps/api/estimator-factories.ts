@@ -1,6 +1,6 @@
 // Factories of the estimator classes that fit rows: classifiers, regressors and unsupervised models.
 import type { Chooser } from '../../models/auto/model.ts';
-import { ClassModel } from './class-model.ts';
+import { ClassificationModel } from './classification-model.ts';
 import { createEstimatorClass, type BaseEstimator } from './estimator-class.ts';
 import type { Classifier, Regressor, UnsupervisedEstimator } from './estimator-types.ts';
 import type { FitOptions } from './estimator.ts';
@@ -8,7 +8,7 @@ import { fitRows, type Learner } from './fit-rows.ts';
 import { fitTargets, type TargetLists } from './fit-targets.ts';
 import type { Fitted } from './fitted.ts';
 import type { InputData } from './input-data.ts';
-import { NumberModel } from './number-model.ts';
+import { RegressionModel } from './regression-model.ts';
 import { checkTarget, type AnyData } from './rows.ts';
 import type { TargetModel } from './targets-model.ts';
 import { thresholdOptionKeys } from './threshold.ts';
@@ -63,14 +63,14 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
 export const defineClassifier = <Params extends FitOptions>(
   model: Learner | Chooser,
 ): new (options?: Params) => Classifier<Params> =>
-  defineSupervised<Classifier<Params>>(model, 'class', { Model: ClassModel });
+  defineSupervised<Classifier<Params>>(model, 'class', { Model: ClassificationModel });
 
 /** Makes the class of a regressor; `fixed`: options that select this task. */
 export const defineRegressor = <Params extends FitOptions>(
   model: Learner | Chooser,
   fixed: FixedOptions = { task: 'regression' },
 ): new (options?: Params) => Regressor<Params> =>
-  defineSupervised<Regressor<Params>>(model, 'number', { Model: NumberModel, fixed });
+  defineSupervised<Regressor<Params>>(model, 'number', { Model: RegressionModel, fixed });
 
 /** Makes the class of a model that learns without labels. */
 export const defineUnsupervised = <Params extends FitOptions, Model extends object>(

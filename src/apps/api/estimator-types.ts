@@ -1,11 +1,11 @@
 // The public types of estimators that fit rows. They are interfaces, so that editors show their names, not their
 // expansion. TypeScript can call `fit` on a union such as `Logistic | Lasso` only if every member has a single
 // signature with the same type parameters.
-import type { ClassModel } from './class-model.ts';
+import type { ClassificationModel } from './classification-model.ts';
 import type { BaseEstimator } from './estimator-class.ts';
 import type { FitTargets } from './fit-targets.ts';
 import type { AnyLabel, ClassLabel, Label, LabelList, NumberList } from './labels.ts';
-import type { NumberModel } from './number-model.ts';
+import type { RegressionModel } from './regression-model.ts';
 import type { AnyData, AnyRow, ColumnOf, Data } from './rows.ts';
 import type { FitCallOptions } from './validation-rows.ts';
 import type { WeightOptions } from './row-values.ts';
@@ -26,7 +26,7 @@ type Predicted<R, T extends string, Y> = AnyRow extends R
 
 /** A classification estimator. */
 export interface Classifier<Params>
-  extends BaseEstimator<Params>, FitTargets<ClassModel<AnyLabel>> {
+  extends BaseEstimator<Params>, FitTargets<ClassificationModel<AnyLabel>> {
   /**
    * Fits a classifier and returns it as a new object. `y` is the name of the label column, or a label for each row.
    * Rows without a label are skipped.
@@ -37,11 +37,11 @@ export interface Classifier<Params>
     X: Data<R>,
     y: ColumnOf<R, T> | Y,
     options?: FitCallOptions,
-  ): Promise<ClassModel<Predicted<R, T, Y>>>;
+  ): Promise<ClassificationModel<Predicted<R, T, Y>>>;
 }
 
 /** A regression estimator. */
-export interface Regressor<Params> extends BaseEstimator<Params>, FitTargets<NumberModel> {
+export interface Regressor<Params> extends BaseEstimator<Params>, FitTargets<RegressionModel> {
   /**
    * Fits a regressor and returns it as a new object. `y` is the name of the target column, or a number for each row.
    * Rows without a target are skipped.
@@ -52,7 +52,7 @@ export interface Regressor<Params> extends BaseEstimator<Params>, FitTargets<Num
     X: Data<R>,
     y: ColumnOf<R, T> | (Y & NumberList),
     options?: FitCallOptions,
-  ): Promise<NumberModel>;
+  ): Promise<RegressionModel>;
 }
 
 /** An estimator that learns a transformation from labelled rows. */

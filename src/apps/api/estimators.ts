@@ -1,27 +1,23 @@
 // Classes that fit models, and the models that they return: the same in Node and in browsers.
 export * from './autoencoder.ts';
-export * from './class-model.ts';
+export * from './classification-model.ts';
 export type { BaseEstimator } from './estimator-class.ts';
 export type * from './estimator-types.ts';
 export * from './factors.ts';
 export type { EstimatorOf, Hyperparameters } from './fitted-params.ts';
 export type { TrainingHistory } from './history.ts';
 export * from './kmeans.ts';
-export { Lda, LdaModel, type LdaEstimator, type LdaFitOptions, type Topic } from './lda.ts';
+export { Lda, TopicModel, type TopicEstimator, type LdaFitOptions, type Topic } from './lda.ts';
 export * from './metrics.ts';
-export { Mf, MfModel, type MfEstimator, type MfFitOptions } from './mf.ts';
-export { NumberModel, NumberModel as LassoModel } from './number-model.ts';
+export { Mf, MatrixFactorizationModel, type RatingEstimator, type MfFitOptions } from './mf.ts';
+export { RegressionModel } from './regression-model.ts';
 export { pipeline, type Pipeline, type PipelineParams, type Step } from './pipeline.ts';
 export { PipelineModel } from './pipeline-model.ts';
 export * from './predicting.ts';
 export type * from './scores.ts';
 export * from './search.ts';
 export type { SearchRange } from '../../models/search/space.ts';
-export type {
-  CandidateResult,
-  CandidateResult as GridResult,
-  SearchSummary,
-} from '../../models/search/tune.ts';
+export type { CandidateResult, SearchSummary } from '../../models/search/tune.ts';
 export * from './cross-validation.ts';
 export type { Estimator, FoldOptions } from './folds.ts';
 export type { DependenceOptions, WeightOptions } from './row-values.ts';
@@ -32,4 +28,3 @@ export type { ThresholdOptions } from './threshold.ts';
 export type { FitCallOptions, LabelledData } from './validation-rows.ts';
 export { close } from './shared-hosts.ts';
 export * from './targets-model.ts';
-export type { TargetsSaid as PredictedTargets } from './targets-model.ts';

@@ -21,7 +21,7 @@ import { splitRows, toFloat32 } from './matrix.ts';
 export type KmeansFitOptions = FitOptions & Settings<typeof kmeans>;
 
 /** A fitted k-means clustering. */
-export class KmeansModel {
+export class KMeansModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #predictor: Predictor<number>;
@@ -86,8 +86,8 @@ export class KmeansModel {
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<KmeansModel> {
-    return getEstimator<KmeansModel>(this).clone(changes);
+  clone(changes?: Hyperparameters): EstimatorOf<KMeansModel> {
+    return getEstimator<KMeansModel>(this).clone(changes);
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
@@ -96,11 +96,11 @@ export class KmeansModel {
   }
 }
 
-declareNoOptions(KmeansModel, ['predict', 'score', 'save']);
+declareNoOptions(KMeansModel, ['predict', 'score', 'save']);
 
 /**
  * k-means clustering.
  * @example const model = await new Kmeans({ clusters: 4 }).fit(rows);
  */
-export const Kmeans = defineUnsupervised<KmeansFitOptions, KmeansModel>(kmeans, KmeansModel);
+export const Kmeans = defineUnsupervised<KmeansFitOptions, KMeansModel>(kmeans, KMeansModel);
 export type Kmeans = InstanceType<typeof Kmeans>;

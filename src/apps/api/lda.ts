@@ -62,7 +62,7 @@ async function listTopics(session: Session, trained: TrainedModel): Promise<read
 }
 
 /** A fitted topic model. */
-export class LdaModel {
+export class TopicModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   /** All topics, the largest first. */
@@ -118,8 +118,8 @@ export class LdaModel {
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<LdaModel> {
-    return getEstimator<LdaModel>(this).clone(changes);
+  clone(changes?: Hyperparameters): EstimatorOf<TopicModel> {
+    return getEstimator<TopicModel>(this).clone(changes);
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
@@ -128,10 +128,10 @@ export class LdaModel {
   }
 }
 
-declareNoOptions(LdaModel, ['transform', 'score', 'save']);
+declareNoOptions(TopicModel, ['transform', 'score', 'save']);
 
 /** @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words */
-async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<LdaModel> {
+async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<TopicModel> {
   const { stopWords, minDocuments, maxShare, minLength, phrases } = fit;
   const options = resolveModelOptions(lda, fit);
   const words = { stopWords, minDocuments, maxShare, minLength, phrases };
@@ -141,31 +141,32 @@ async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<Lda
     const data = await loadTexts(host, snapshot, { ...words, ...batch, signal: session.signal });
     const outcome = await lda.train(session, { ...createTrainRequest(host, fit), data, options });
     const topics = await listTopics(session, outcome.trained);
-    return new LdaModel(extractFitted(session, outcome, { fit, options }), topics, fit);
+    return new TopicModel(extractFitted(session, outcome, { fit, options }), topics, fit);
   });
 }
 
 /** An estimator that finds topics in texts. */
-export interface LdaEstimator extends BaseEstimator<LdaFitOptions> {
+export interface TopicEstimator extends BaseEstimator<LdaFitOptions> {
   /**
    * Fits a topic model to the texts and returns it as a new object.
    * @example const model = await new Lda({ topics: 20 }).fit(texts);
    * @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words
    */
-  fit(texts: Texts): Promise<LdaModel>;
+  fit(texts: Texts): Promise<TopicModel>;
 }
 
 /**
  * Latent Dirichlet allocation, a topic model.
  * @example const model = await new Lda({ topics: 20 }).fit(texts);
  */
-export const Lda = createEstimatorClass<LdaEstimator>(
+export const Lda = createEstimatorClass<TopicEstimator>(
   { ...lda, more: textOptionKeys },
   (params: LdaFitOptions) => ({
     fit: (texts: Texts) => withTextList(texts, params.signal, (list) => fitLda(params, list)),
   }),
   {
-    open: async (fitted) => new LdaModel(fitted, await withModelOnHost({ fitted }, listTopics), {}),
+    open: async (fitted) =>
+      new TopicModel(fitted, await withModelOnHost({ fitted }, listTopics), {}),
   },
 );
 export type Lda = InstanceType<typeof Lda>;

@@ -4,17 +4,17 @@
 //     const ratings = await load('factors', Mf);        // the class says what it is
 //     const ridge = await load('ridge', './ridge.mjs'); // or the program
 import { join } from 'node:path';
-import type { Ranged } from '../../models/anywhere/row-model.ts';
+import type { PredictionInterval } from '../../models/anywhere/row-model.ts';
 import { SystemError } from '../../base/errors.ts';
 import { findPackageFiles } from '../../base/package-files.ts';
 import { openModel, recommendsByRows, servesByRows } from '../../jobs/saved-model.ts';
 import { listTargetNames, splitTargets } from '../../models/core/targets.ts';
-import type { ClassModel } from './class-model.ts';
+import type { ClassificationModel } from './classification-model.ts';
 import { findLoadSpec } from './estimator-class.ts';
 import * as estimators from './estimators.ts';
 import { loadFitted, type Fitted } from './fitted.ts';
 import type { AnyLabel } from './labels.ts';
-import type { NumberModel, WithInterval } from './number-model.ts';
+import type { RegressionModel, WithInterval } from './regression-model.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import type { AnyRow, Data } from './rows.ts';
 import { loadProgramModel, type ProgramModel, type ProgramOrModule } from './run.ts';
@@ -33,14 +33,14 @@ const isProgram = (type: unknown): type is ProgramOrModule =>
 
 /**
  * A classifier or a regressor, whichever the folder holds. The type has the members of both, so a caller who knows
- * the model needs no cast. `instanceof ClassModel` tells them apart at run time.
+ * the model needs no cast. `instanceof ClassificationModel` tells them apart at run time.
  */
-type SupervisedModel = (ClassModel<AnyLabel> | NumberModel) &
-  Pick<ClassModel<AnyLabel>, 'classes' | 'predictProbabilities' | 'probabilitiesOf'> & {
+type SupervisedModel = (ClassificationModel<AnyLabel> | RegressionModel) &
+  Pick<ClassificationModel<AnyLabel>, 'classes' | 'predictProbabilities' | 'probabilitiesOf'> & {
     predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<AnyLabel[]>;
-    predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<Ranged[]>;
+    predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<PredictionInterval[]>;
     predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, AnyLabel>;
-    predictOne<R extends OneRow>(row: R, checks: WithInterval): Ranged;
+    predictOne<R extends OneRow>(row: R, checks: WithInterval): PredictionInterval;
   };
 
 /** Opens a model but leaves large tensors on disk, since a request reads only a few of their rows. */

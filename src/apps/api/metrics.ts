@@ -12,7 +12,7 @@ import {
 } from '../../models/metrics/classes.ts';
 import { evaluateNumbers } from '../../models/metrics/numbers.ts';
 import { rankInSteps } from '../../models/metrics/ranking.ts';
-import type { ClassReport, NumberReport } from '../../models/metrics/report.ts';
+import type { ClassificationReport, RegressionReport } from '../../models/metrics/report.ts';
 import { summarizeWeights } from '../../models/metrics/weights.ts';
 import { checkLabel, type LabelList, type NumberList } from './labels.ts';
 import {
@@ -49,7 +49,7 @@ export type RankingMetricOptions = ClassMetricOptions & {
   readonly average?: 'macro' | 'weighted';
 };
 
-function reportClasses(rows: PredictedRows): ClassReport {
+function reportClasses(rows: PredictedRows): ClassificationReport {
   const evaluator = createClassEvaluator(rows, rows.truth, { maxBytes: 0 });
   evaluator.add(rows, 0);
   return runToCompletion(evaluator.end()).report;
@@ -70,7 +70,7 @@ export function classificationReport(
   actual: LabelList,
   predicted: LabelList,
   options: ClassMetricOptions = {},
-): ClassReport {
+): ClassificationReport {
   return reportClasses(
     encodePredictions(actual, predicted, resolveClassOptions('classificationReport', options)),
   );
@@ -239,7 +239,7 @@ function reportProbabilities(
   caller: string,
   [actual, scores]: readonly [LabelList, ClassScores],
   options: ClassMetricOptions,
-): ClassReport {
+): ClassificationReport {
   const { values, ...rows } = encodeScores(actual, scores, {
     ...resolveClassOptions(caller, sortLabelsOption(options)),
     caller,
@@ -272,7 +272,7 @@ function reportNumbers(
   caller: string,
   [actual, predicted]: readonly [NumberList, ArrayLike<number>],
   options: MetricOptions,
-): NumberReport {
+): RegressionReport {
   const { rows, weights } = listLabelledRows(
     actual,
     predicted,
@@ -297,7 +297,7 @@ export function regressionReport(
   actual: NumberList,
   predicted: ArrayLike<number>,
   options: MetricOptions = {},
-): NumberReport {
+): RegressionReport {
   return reportNumbers('regressionReport', [actual, predicted], options);
 }
 

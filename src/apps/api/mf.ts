@@ -68,7 +68,7 @@ import { declareNoOptions, resolveOptions } from './resolve-options.ts';
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
 
-/** Options of `MfModel.recommend`. */
+/** Options of `MatrixFactorizationModel.recommend`. */
 export type RecommendOptions = {
   /** Number of items; default 10. */
   readonly top?: number;
@@ -78,7 +78,7 @@ export type RecommendOptions = {
   readonly minRatings?: number;
 };
 
-/** Options of `MfModel.score`. */
+/** Options of `MatrixFactorizationModel.score`. */
 export type ScoreOptions = {
   /** Ratings or pairs of the training data. */
   readonly exclude?: AnyPairs;
@@ -93,7 +93,7 @@ export type MfFitOptions = FitOptions & Settings<typeof mf>;
 const idsByModel = new WeakMap<Fitted, IdMaps>();
 
 /** A fitted matrix factorization. */
-export class MfModel<Item extends Id | bigint = Id> {
+export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #fitted: Fitted;
@@ -164,8 +164,8 @@ export class MfModel<Item extends Id | bigint = Id> {
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<MfModel<Item>> {
-    return getEstimator<MfModel<Item>>(this).clone(changes);
+  clone(changes?: Hyperparameters): EstimatorOf<MatrixFactorizationModel<Item>> {
+    return getEstimator<MatrixFactorizationModel<Item>>(this).clone(changes);
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
@@ -258,7 +258,7 @@ export class MfModel<Item extends Id | bigint = Id> {
   }
 }
 
-declareNoOptions(MfModel, ['predict', 'save']);
+declareNoOptions(MatrixFactorizationModel, ['predict', 'save']);
 
 function checkCounts(counts: Readonly<Record<string, number>>): void {
   for (const [name, value] of Object.entries(counts)) {
@@ -299,7 +299,7 @@ function restoreIdTypes(all: IdMaps, saved: IdMaps, batch: IdMaps): IdMaps {
 }
 
 /** @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges */
-async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
+async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MatrixFactorizationModel> {
   const options = resolveModelOptions(mf, params);
   const arrays = await readRatings(ratings, { ...params, withRatings: true });
   checkLengths(arrays);
@@ -322,7 +322,7 @@ async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MfModel> {
     const data = like ? extendRatings(host.arena, batch, like) : batch;
     const outcome = await mf.train(session, { ...request, data, options });
     const fitted = extractFitted(session, outcome, { fit: params, options });
-    return new MfModel(
+    return new MatrixFactorizationModel(
       fitted,
       saved ? restoreIdTypes(readIdMaps(fitted), idsByModel.get(saved)!, sides) : sides,
       params,
@@ -338,22 +338,22 @@ type ItemOf<R> = R extends
   : Id;
 
 /** An estimator that learns from ratings or interactions. */
-export interface MfEstimator extends BaseEstimator<MfFitOptions> {
+export interface RatingEstimator extends BaseEstimator<MfFitOptions> {
   /**
    * Fits user and item factors and returns them as a new model. Pairs without ratings count as implicit feedback.
    * @example const model = await new Mf().fit([{ user: 'ann', item: 'tea', rating: 5 }]);
    * @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges
    */
-  fit<R extends Ratable>(ratings: R): Promise<MfModel<ItemOf<R>>>;
+  fit<R extends Ratable>(ratings: R): Promise<MatrixFactorizationModel<ItemOf<R>>>;
 }
 
 /**
  * Matrix factorization for recommendations.
  * @example const model = await new Mf({ rank: 32 }).fit(ratings);
  */
-export const Mf = createEstimatorClass<MfEstimator>(
+export const Mf = createEstimatorClass<RatingEstimator>(
   mf,
   (params: MfFitOptions) => ({ fit: (ratings: Ratable) => fitMf(params, ratings) }),
-  { open: (fitted) => new MfModel(fitted, readIdMaps(fitted), {}) },
+  { open: (fitted) => new MatrixFactorizationModel(fitted, readIdMaps(fitted), {}) },
 );
 export type Mf = InstanceType<typeof Mf>;

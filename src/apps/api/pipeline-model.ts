@@ -45,7 +45,7 @@ export const readLabelColumn = (X: unknown, name: string) =>
 export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   /** The fitted transformer. */
   readonly step: { transform(X: Input): Promise<unknown> };
-  /** The fitted final model. `instanceof` gives its class, such as `ClassModel`. */
+  /** The fitted final model. `instanceof` gives its class, such as `ClassificationModel`. */
   readonly model: FinalModel<unknown, Y, P>;
   readonly #target: string | undefined;
 

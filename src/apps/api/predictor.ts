@@ -3,7 +3,11 @@
 import { importSpillRules } from '../../jobs/input.ts';
 import { allModels } from '../../models/anywhere/all-models.ts';
 import { isNumberArray, type Row } from '../../models/anywhere/cells.ts';
-import { openModel, type Ranged, type RowModel } from '../../models/anywhere/row-model.ts';
+import {
+  openModel,
+  type PredictionInterval,
+  type RowModel,
+} from '../../models/anywhere/row-model.ts';
 import { createEncoder, hasNamedFeatures } from '../../models/anywhere/samples.ts';
 import { storeDenseRow } from '../../models/explain/sample.ts';
 import { assert } from '../../base/assert.ts';
@@ -196,7 +200,7 @@ export class Predictor<P> {
   }
 
   /** The predicted number of a row with the ends of its interval. @throws ERR_CONFIG for a model without intervals */
-  intervalOf(row: object, checks: RowChecks): Ranged {
+  intervalOf(row: object, checks: RowChecks): PredictionInterval {
     const interval = this.prepareRowModel(row, checks).interval?.(row);
     if (interval !== undefined) return interval;
     throw configError(missingIntervalRule, 'none');

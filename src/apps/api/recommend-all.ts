@@ -34,7 +34,7 @@ export type UserRecommendations<User = Id, Item = Id> = {
   readonly items: Recommendation<Item>[];
 };
 
-/** Options of `MfModel.recommendAll`. */
+/** Options of `MatrixFactorizationModel.recommendAll`. */
 export type RecommendAllOptions<User = AnyId> = {
   /** The users, in the order of the results; default: all users of the training data. */
   readonly users?: Iterable<User> | AsyncIterable<User>;

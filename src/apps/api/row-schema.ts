@@ -141,7 +141,7 @@ function isOutOfRange({ least, most }: FeatureStats, column: number, x: number):
  * parsed, and unknown categories. Missing values are ignored. If such cells become frequent, the data has drifted, and
  * the model may be wrong.
  */
-export function unusualCells(model: object, row: object): readonly string[] {
+export function outOfRangeFeatures(model: object, row: object): readonly string[] {
   const metadata = readRowMetadata(model);
   const { features, schema, seen } = metadata;
   if (isNumberArray(row)) {

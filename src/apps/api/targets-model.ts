@@ -27,7 +27,7 @@ import type { PredictOptions } from './predict-options.ts';
 import { captureData } from './capture-input.ts';
 import { predictionOptions, type FitOptions } from './estimator.ts';
 
-/** A model of one target, such as `ClassModel` and `NumberModel`. */
+/** A model of one target, such as `ClassificationModel` and `RegressionModel`. */
 export type TargetModel = {
   /** The prediction for every row. */
   predict(X: never, checks?: RowChecks): Promise<readonly unknown[]>;
@@ -38,7 +38,7 @@ export type TargetModel = {
 };
 
 /** A prediction for each target, by its name. */
-export type TargetsSaid<Name extends string, Model> = Readonly<
+export type PredictedTargets<Name extends string, Model> = Readonly<
   Record<Name, Model extends { readonly classes: readonly (infer L)[] } ? L : number>
 >;
 
@@ -77,7 +77,7 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   async predict<R extends AnyRow>(
     X: Data<R>,
     checks: PredictOptions = {},
-  ): Promise<TargetsSaid<Name, Model>[]> {
+  ): Promise<PredictedTargets<Name, Model>[]> {
     const predict = (data: unknown) =>
       this.#mapTargets((model) => model.predict(data as never, checks));
     const check = createRowCheck(splitTargets(this.#fitted)[0]!.trained, checks);
@@ -88,19 +88,19 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     await forEachCooperatively(predictions[0]![1].length, 1, (row) => {
       rows.push(Object.fromEntries(predictions.map(([name, all]) => [name, all[row]])));
     });
-    return rows as TargetsSaid<Name, Model>[];
+    return rows as PredictedTargets<Name, Model>[];
   }
 
   /** The predictions for one row, computed synchronously in the caller's thread. */
   predictOne<R extends AnyRow>(
     row: R | ArrayLike<number>,
     checks: RowChecks = {},
-  ): TargetsSaid<Name, Model> {
+  ): PredictedTargets<Name, Model> {
     const predictions = Array.from(this.#models, ([name, model]) => [
       name,
       model.predictOne(row as never, checks),
     ]);
-    return Object.fromEntries(predictions) as TargetsSaid<Name, Model>;
+    return Object.fromEntries(predictions) as PredictedTargets<Name, Model>;
   }
 
   /** Evaluates each target. Its true values are a column of the rows, or the list under its name in `y`. */

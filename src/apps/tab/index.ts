@@ -5,6 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 import type { ModelFiles } from '../../models/store/weights.ts';
 
 export * from '../api/estimators.ts';
+export * from '../api/deprecated.ts';
 export { SystemError, type ErrorCode } from '../../base/errors.ts';
 export type { ModelFiles };
 

@@ -8,7 +8,14 @@ import { createOpener } from './row-model.ts';
 import { shallowModels } from './shallow-models.ts';
 
 export type { Row } from './cells.ts';
-export type { Prediction, Ranged, RowModel, TargetsPrediction } from './row-model.ts';
+export type {
+  Prediction,
+  PredictionInterval,
+  /** @deprecated Use `PredictionInterval`. */
+  PredictionInterval as Ranged,
+  RowModel,
+  TargetsPrediction,
+} from './row-model.ts';
 export type { SystemError } from '../../base/errors.ts';
 
 /** Opens a saved model from its parsed model.json and the bytes of its weights.safetensors. */

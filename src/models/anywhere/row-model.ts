@@ -21,7 +21,7 @@ export type Prediction = string | number | boolean | readonly number[];
 export type TargetsPrediction = Readonly<Record<string, string | number | boolean>>;
 
 /** A predicted number with its prediction interval. */
-export type Ranged = {
+export type PredictionInterval = {
   /** The point prediction. */
   readonly value: number;
   /** The lower bound of the interval. */
@@ -45,7 +45,7 @@ export type RowModel<P extends Prediction | bigint | TargetsPrediction = Predict
   /** The probabilities, in the order of `classes`. @throws as `predict`, and ERR_CONFIG if the model has none */
   probabilities(row: RowInput): number[];
   /** Present in regression models that were trained with a prediction interval. */
-  interval?(row: RowInput): Ranged;
+  interval?(row: RowInput): PredictionInterval;
   /** Present if there are several targets: one model per target, each with its own classes and probabilities. */
   readonly targets?: Readonly<Record<string, RowModel>>;
 };

@@ -18,8 +18,8 @@ import { createNumberEvaluator, type NumberEvaluator } from '../metrics/numbers.
 import { applyThreshold } from '../metrics/operating-point.ts';
 import {
   extractMetrics,
-  type ClassReport,
-  type NumberReport,
+  type ClassificationReport,
+  type RegressionReport,
   type Report,
 } from '../metrics/report.ts';
 import { readPositiveClass, type OperatingPoint } from '../metrics/positive-class.ts';
@@ -34,8 +34,8 @@ import { countWeights, weightOf } from './sample-weights.ts';
 import { limitResample, resampleSamples } from '../resample.ts';
 
 export type ReportWithCurves =
-  | { readonly report: ClassReport; readonly curves: readonly ClassCurves[] }
-  | { readonly report: NumberReport; readonly curves: NumberCurves };
+  | { readonly report: ClassificationReport; readonly curves: readonly ClassCurves[] }
+  | { readonly report: RegressionReport; readonly curves: NumberCurves };
 
 type Evaluator = {
   /** Adds the predictions for a batch that starts at row `first`. The caller may reuse the arrays afterwards. */

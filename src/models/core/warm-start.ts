@@ -28,7 +28,7 @@ export type WarmStart = {
   finish(trained: TrainedModel): Promise<TrainedModel>;
 };
 
-/** Widens the saved range of each column to that of the batch. Ranges tell `unusualCells` what the model has seen. */
+/** Widens the saved range of each column to that of the batch. Ranges tell `outOfRangeFeatures` what the model has seen. */
 function mergeRanges(
   saved: FeatureStats,
   batch: FeatureStats,

@@ -126,7 +126,7 @@ export type CustomModel = {
   readonly loads: boolean;
   readonly stop: ((now: Sums, before: Sums) => boolean) | undefined;
   /** Returns a single-pass variant of the program, in which no push sees another push's changes. */
-  once(): OwnProgram;
+  once(): CustomProgram;
 };
 
 type PassOptions = { readonly passes?: number };
@@ -146,13 +146,13 @@ type State = {
 };
 
 /** A custom algorithm, as `defineSamples` and its siblings return it. */
-export type OwnProgram = Program<PassOptions, PartitionWork, State> & {
+export type CustomProgram = Program<PassOptions, PartitionWork, State> & {
   /** What the algorithm needs to be trained, saved and evaluated as a model. */
   readonly model: CustomModel;
 };
 
 /** True if a program was written in a short form. */
-export const isShortForm = (program: AnyProgram): program is OwnProgram =>
+export const isShortForm = (program: AnyProgram): program is CustomProgram =>
   'model' in program && isKind(program.model);
 
 const isKind = (model: unknown): boolean =>
@@ -213,7 +213,7 @@ function createUserContext(
 }
 
 /** Converts the program's `reads`, which returns row numbers by table, to the form that the runtime calls. */
-function adaptReads({ reads, load }: AnyLearning): Pick<OwnProgram, 'reads'> {
+function adaptReads({ reads, load }: AnyLearning): Pick<CustomProgram, 'reads'> {
   if (reads === undefined) return {};
   return {
     reads(ctx, work) {
@@ -229,7 +229,7 @@ function adaptReads({ reads, load }: AnyLearning): Pick<OwnProgram, 'reads'> {
 /** `reads: 'features'`: a push reads the table rows of its batch's features, and prefetches those of the next batch. */
 function createFeatureReads(
   countSteps: (setup: Setup<PassOptions>) => number,
-): Pick<OwnProgram, 'reads' | 'prefetch' | 'exactPrefetch'> {
+): Pick<CustomProgram, 'reads' | 'prefetch' | 'exactPrefetch'> {
   const findRows = (setup: Setup<PassOptions>, partition: number, clock: number) => {
     const [partitions, parts] = [{ first: partition, last: partition + 1 }, countSteps(setup)];
     return findRowRange(countRecords(setup.data), setup.partitions, {
@@ -325,7 +325,7 @@ function createState(
   };
 }
 
-function define(kind: Kind, program: object): OwnProgram {
+function define(kind: Kind, program: object): CustomProgram {
   const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'own'];
   const readsFeatures =
     kind.input === 'samples' &&
@@ -417,7 +417,7 @@ export function defineSamples<
     readonly labels?: Labelling;
     readonly shuffle?: boolean;
   },
-): OwnProgram {
+): CustomProgram {
   const { labels, shuffle } = program;
   return define({ input: 'samples', labels, shuffle }, program);
 }
@@ -427,7 +427,7 @@ export function defineRatings<
   const O extends Declarations = {},
   State = undefined,
   Own extends OwnState = {},
->(program: Learning<O, State, Ratings, RatingRow, Own>): OwnProgram {
+>(program: Learning<O, State, Ratings, RatingRow, Own>): CustomProgram {
   return define({ input: 'ratings', labels: 'number' }, program);
 }
 
@@ -436,7 +436,7 @@ export function defineDocuments<
   const O extends Declarations = {},
   State = undefined,
   Own extends OwnState = {},
->(program: Learning<O, State, Corpus, DocumentRow, Own>): OwnProgram {
+>(program: Learning<O, State, Corpus, DocumentRow, Own>): CustomProgram {
   return define({ input: 'corpus', labels: 'class' }, program);
 }
 
@@ -463,6 +463,6 @@ export function defineRows<
       ): NamedRows;
       push(ctx: LoadedContext<ProgramOptions<O>, State, Row, Own>, work: PartitionWork): void;
     },
-): OwnProgram {
+): CustomProgram {
   return define({ input: 'samples', labels: 'none' }, program);
 }

@@ -13,7 +13,7 @@ import { addExactly, mergeSums, roundSum, type ExactSum } from './exact-sum.ts';
 import { rankClasses, type Ranking } from './ranking.ts';
 import { localReducer, reduceSums, type Reducer } from './reducer.ts';
 import type { ScoreList } from './sorted-scores.ts';
-import type { ClassReport, Mistake, ClassMetrics } from './report.ts';
+import type { ClassificationReport, Mistake, ClassMetrics } from './report.ts';
 import { choosePositiveClass } from './positive-class.ts';
 import { reduceWeights, type RowWeights } from './weights.ts';
 
@@ -239,7 +239,11 @@ function computeClassMetrics(
   });
 }
 
-function* buildClassReport(scored: ScoredRows, sums: Sums, reducer: Reducer): Steps<ClassReport> {
+function* buildClassReport(
+  scored: ScoredRows,
+  sums: Sums,
+  reducer: Reducer,
+): Steps<ClassificationReport> {
   const {
     classes: labels,
     unknownClasses = [],
@@ -299,7 +303,9 @@ export type ClassEvaluator = {
   /** Adds a batch of predictions that starts at row `first`. */
   add(batch: PredictionBatch, first: number): void;
   /** The report, and the scores that curves are drawn from. With too many rows to rank there are no scores. */
-  end(reducer?: Reducer): Steps<{ readonly report: ClassReport; readonly scored: ScoredRows }>;
+  end(
+    reducer?: Reducer,
+  ): Steps<{ readonly report: ClassificationReport; readonly scored: ScoredRows }>;
 };
 
 /**

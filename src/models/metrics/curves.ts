@@ -6,7 +6,7 @@
 import type { Point } from '../../base/chart/frame.ts';
 import { splitScoresByClass, type ScoredRows } from './classes.ts';
 import { sweepThresholds, type ThresholdStep } from './ranking.ts';
-import type { ClassReport, NumberReport } from './report.ts';
+import type { ClassificationReport, RegressionReport } from './report.ts';
 
 /** A calibration bin: the rows whose predicted probability falls into one tenth of [0, 1]. */
 export type CalibrationBin = {
@@ -116,7 +116,7 @@ function computeCalibration(
 /** One-vs-rest curves of the largest classes. None if the model has no scores, or if one side has no rows. */
 export function computeClassCurves(
   scored: ScoredRows,
-  { classes }: ClassReport,
+  { classes }: ClassificationReport,
 ): readonly ClassCurves[] {
   const largest = [...scored.classes.keys()].sort((a, b) => classes[b]!.rows - classes[a]!.rows);
   const { probabilities } = scored;
@@ -143,7 +143,7 @@ export function computeClassCurves(
 export function computeNumberCurves(
   numbers: ArrayLike<number>,
   predicted: ArrayLike<number>,
-  { deciles }: NumberReport,
+  { deciles }: RegressionReport,
 ): NumberCurves {
   const order = Uint32Array.from({ length: numbers.length }, (_, row) => row)
     .filter((row) => !Number.isNaN(numbers[row]!))

@@ -2,7 +2,13 @@
 import { formatDay } from '../../base/format-day.ts';
 import { printable } from '../../base/printable.ts';
 import type { Costs } from './operating-point.ts';
-import type { ClassReport, Decile, NumberReport, ClassMetrics, Report } from './report.ts';
+import type {
+  ClassificationReport,
+  Decile,
+  RegressionReport,
+  ClassMetrics,
+  Report,
+} from './report.ts';
 import { lossLabels } from './loss-report.ts';
 
 export const formatShare = (share: number | null) =>
@@ -17,13 +23,15 @@ export function formatSignificant(value: number, step = Infinity): string {
 }
 
 /** Formats a true value with enough digits to tell it from the other values of the report. */
-const formatTrueValue = (value: number, { guess, dated }: Pick<NumberReport, 'guess' | 'dated'>) =>
-  dated ? formatDay(value) : formatSignificant(value, guess.rmse / 30 || Infinity);
+const formatTrueValue = (
+  value: number,
+  { guess, dated }: Pick<RegressionReport, 'guess' | 'dated'>,
+) => (dated ? formatDay(value) : formatSignificant(value, guess.rmse / 30 || Infinity));
 
 /** The range of a decile's true values: `18 to 18.4`. */
 function formatDecileRange(
   { from, to }: Decile,
-  report: Pick<NumberReport, 'guess' | 'dated'>,
+  report: Pick<RegressionReport, 'guess' | 'dated'>,
 ): string {
   const ends = from === to ? [from] : [from, to];
   return ends.map((end) => formatTrueValue(end, report)).join(' to ');
@@ -35,7 +43,7 @@ export const formatRowCount = (rows: number) =>
 /** Undefined if the model knows all classes of the rows. */
 export const describeUnknownClasses = ({
   unknown,
-}: Pick<ClassReport, 'unknown'>): string | undefined =>
+}: Pick<ClassificationReport, 'unknown'>): string | undefined =>
   unknown === 0
     ? undefined
     : `Counted as errors: ${formatRowCount(unknown)} of a class that is not in the training set.`;
@@ -48,7 +56,7 @@ export function formatClassLabel({ label }: Pick<ClassMetrics, 'label'>): string
 }
 
 /** Precision and recall of the positive class. */
-export function describePrecisionRecall(report: ClassReport): string | undefined {
+export function describePrecisionRecall(report: ClassificationReport): string | undefined {
   const positive = report.classes.find(({ label }) => label === report.wanted);
   if (positive === undefined || positive.rows === 0) return undefined;
   const { rows, said, right } = positive;
@@ -59,7 +67,7 @@ export function describePrecisionRecall(report: ClassReport): string | undefined
 
 /** The misclassification cost, with the cheaper constant prediction as its baseline. */
 export function describeCost(
-  report: ClassReport,
+  report: ClassificationReport,
   { missed, falseAlarm }: Costs,
 ): string | undefined {
   const positive = report.classes.find(({ label }) => label === report.wanted);
@@ -75,7 +83,7 @@ export function describeCost(
 const deviationsMax = 4;
 
 /** Coverage and width of a model's prediction intervals. */
-export function describeCoverage({ interval, rows }: NumberReport): string | undefined {
+export function describeCoverage({ interval, rows }: RegressionReport): string | undefined {
   if (interval === undefined) return undefined;
   const { percent: target, inside, meanWidth } = interval;
   const share = target / 100;
@@ -145,7 +153,7 @@ const scoreNames = [
 ] as const;
 
 /** `ROC AUC 0.913, log loss 0.412` */
-export const formatClassScores = (report: ClassReport): string =>
+export const formatClassScores = (report: ClassificationReport): string =>
   scoreNames
     .flatMap(([name, words]) => {
       const value = report[name];
@@ -154,11 +162,11 @@ export const formatClassScores = (report: ClassReport): string =>
     .join(', ');
 
 /** `RMSE 3.21, R² 0.871` */
-export const describeRmse = ({ rmse, r2 }: NumberReport): string =>
+export const describeRmse = ({ rmse, r2 }: RegressionReport): string =>
   `RMSE ${formatSignificant(rmse)}${r2 === null ? '' : `, R² ${r2.toFixed(3)}`}`;
 
 /** Table rows for each decile of the true values: range, rows, mean absolute error, and bias. */
-export const formatDecileRows = (report: NumberReport): readonly (readonly string[])[] =>
+export const formatDecileRows = (report: RegressionReport): readonly (readonly string[])[] =>
   report.deciles.map((decile) => [
     formatDecileRange(decile, report),
     formatCount(decile.rows),

@@ -2,7 +2,7 @@
 //
 //   share of rows   Wilson's interval, which is also valid at 0 % and 100 %
 //   mean of rows    1.96 standard errors
-import type { ClassReport } from './report.ts';
+import type { ClassificationReport } from './report.ts';
 
 /** 95 % of a normal distribution lie within this many standard errors of its mean. */
 export const Z_95 = 1.96;
@@ -26,7 +26,7 @@ export const meanMargin = (mean: number, squares: number, rows: number): number 
 export function isNoBetterThanBaseline({
   classes,
   guess,
-}: Pick<ClassReport, 'classes' | 'guess'>): boolean {
+}: Pick<ClassificationReport, 'classes' | 'guess'>): boolean {
   let [gained, lost] = [0, 0];
   for (const { label, rows, right } of classes) {
     if (label === guess.label) lost += rows - right;

@@ -7,7 +7,7 @@ import { createLabelledRows, type LabelledRows, type RowValue } from './labelled
 import { evaluateLoss, type RegressionLoss } from './losses.ts';
 import { meanMargin } from './margins.ts';
 import { reduceSums, type Reducer } from './reducer.ts';
-import type { Decile, IntervalReport, NumberReport } from './report.ts';
+import type { Decile, IntervalReport, RegressionReport } from './report.ts';
 import type { RowWeights } from './weights.ts';
 
 const parts = 10;
@@ -100,7 +100,7 @@ function* buildNumberReport(
     dated,
     reducer,
   }: EvaluationExtras & { readonly reducer?: Reducer | undefined } = {},
-): Steps<NumberReport | undefined> {
+): Steps<RegressionReport | undefined> {
   const labelled = yield* createLabelledRows(numbers, weights, reducer);
   const { count: rows, total, effectiveRows, sum } = labelled;
   if (total === 0) return undefined;
@@ -137,7 +137,7 @@ function* buildNumberReport(
 /** Skips rows without a true value; undefined if no row has one. */
 export const evaluateNumbers = (
   ...args: Parameters<typeof buildNumberReport>
-): NumberReport | undefined => runToCompletion(buildNumberReport(...args));
+): RegressionReport | undefined => runToCompletion(buildNumberReport(...args));
 
 type PredictionBatch = Omit<EvaluationExtras, 'loss' | 'weights'> & {
   readonly values: ArrayLike<number>;
@@ -147,7 +147,7 @@ export type NumberEvaluator = {
   /** Adds a batch of predictions that starts at row `first`. */
   add(batch: PredictionBatch, first: number): void;
   /** Undefined if no row has a true value. */
-  end(reducer?: Reducer): Steps<NumberReport | undefined>;
+  end(reducer?: Reducer): Steps<RegressionReport | undefined>;
   /** The predictions for all rows. */
   readonly values: Float32Array | Float64Array;
 };

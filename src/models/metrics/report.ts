@@ -21,7 +21,7 @@ export type ClassMetrics = {
 };
 
 /** A classification report: overall metrics, metrics per class, and the confusion matrix. */
-export type ClassReport = {
+export type ClassificationReport = {
   /** Tells this report from a regression report. */
   readonly kind: 'classes';
   /** Number of evaluated rows. */
@@ -76,7 +76,7 @@ export type IntervalReport = {
 };
 
 /** A regression report: overall errors, a baseline, and the errors by decile of the target. */
-export type NumberReport = {
+export type RegressionReport = {
   /** Tells this report from a classification report. */
   readonly kind: 'numbers';
   /** Number of evaluated rows. */
@@ -109,7 +109,7 @@ export type NumberReport = {
   readonly deciles: readonly Decile[];
 };
 
-export type Report = ClassReport | NumberReport;
+export type Report = ClassificationReport | RegressionReport;
 
 /** The headline metrics of a report, by name. */
 export function extractMetrics(report: Report): Readonly<Record<string, number>> {

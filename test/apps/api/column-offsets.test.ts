@@ -17,7 +17,7 @@ import {
   Mlr,
   Nmf,
   Pca,
-  unusualCells,
+  outOfRangeFeatures,
 } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { withFolder } from '../../helpers/command.ts';
@@ -68,7 +68,10 @@ test('rows, flat, sparse and named data give one model, which predicts single ro
       (given === objects ? objects : X).map((row) => model.predictOne(row)),
       y,
     );
-    assert.equal([unusualCells(model, X[0]!), unusualCells(model, [0.5, BASE + 40])], [[], ['1']]);
+    assert.equal(
+      [outOfRangeFeatures(model, X[0]!), outOfRangeFeatures(model, [0.5, BASE + 40])],
+      [[], ['1']],
+    );
   }
 });
 

@@ -116,7 +116,7 @@ const namedCounterparts: Readonly<Record<string, readonly string[]>> = {
     ssh: 'ssh',
   }),
   predict: [
-    ...namesIn<library.ClassModel>({ probabilities: 'predictProbabilities' }),
+    ...namesIn<library.ClassificationModel>({ probabilities: 'predictProbabilities' }),
     ...namesIn<library.FactorModel>({ inverse: 'inverseTransform' }),
   ],
   evaluate: [
@@ -132,15 +132,22 @@ const namedCounterparts: Readonly<Record<string, readonly string[]>> = {
     title: 'page',
   }),
   recommend: [
-    ...namesIn<library.MfModel>({ users: 'recommendAll', 'all-users': 'recommendAll' }),
-    ...namesIn<library.MfModel>({ user: 'recommend', ratings: 'recommend', item: 'similarItems' }),
+    ...namesIn<library.MatrixFactorizationModel>({
+      users: 'recommendAll',
+      'all-users': 'recommendAll',
+    }),
+    ...namesIn<library.MatrixFactorizationModel>({
+      user: 'recommend',
+      ratings: 'recommend',
+      item: 'similarItems',
+    }),
     ...namesIn<library.RecommendOptions>({
       top: 'top',
       'exclude-known': 'exclude',
       'min-ratings': 'minRatings',
     }),
   ],
-  topics: namesIn<library.LdaModel>({ coherence: 'score', show: 'topics', topic: 'topics' }),
+  topics: namesIn<library.TopicModel>({ coherence: 'score', show: 'topics', topic: 'topics' }),
 };
 
 const readingOptions = inputGroups.flatMap(({ options }) => options.map(({ name }) => name));

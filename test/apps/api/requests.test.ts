@@ -9,7 +9,7 @@ import {
   Logistic,
   Mf,
   Pca,
-  unusualCells,
+  outOfRangeFeatures,
   type Row,
 } from '../../../src/index.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
@@ -102,13 +102,13 @@ test('a date that cannot be read is unusual, and strict refuses it', async () =>
   const dated = rows.map(({ old }, i) => ({ since: `2021-03-${10 + (i % 19)}`, old }));
   const found = await new Logistic(options).fit(dated, 'old');
   const wrong = { since: 'garbage' };
-  assert.equal(unusualCells(found, wrong), ['since']);
+  assert.equal(outOfRangeFeatures(found, wrong), ['since']);
   assert.match(
     await captureRefusal(() => found.predictOne(wrong, { strict: true })),
     'must be a date',
   );
   for (const since of ['2021-03-12', new Date('2021-03-12'), 'NA', null]) {
-    assert.equal(unusualCells(found, { since }), []);
+    assert.equal(outOfRangeFeatures(found, { since }), []);
     assert.is(typeof found.predictOne({ since }, { strict: true }), 'boolean');
   }
 });
@@ -125,7 +125,7 @@ test('records within rows are columns, as in a file of JSON', async () => {
   }
   const { row: why } = await found.explain([row], { row: 1 });
   assert.equal(why?.parts.map(({ name }) => name).sort(), ['home.at.age', 'home.city']);
-  assert.equal(unusualCells(found, { home: { city: 'Rome', at: { age: 99 } } }).length, 2);
+  assert.equal(outOfRangeFeatures(found, { home: { city: 'Rome', at: { age: 99 } } }).length, 2);
   assert.is(typeof found.predictOne({ home: null }), 'boolean');
   const withoutAge = { home: { city: 'Oslo', at: null } };
   assert.is(found.predictOne(withoutAge, { strict: true }), found.predictOne(withoutAge));

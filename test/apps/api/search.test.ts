@@ -7,7 +7,7 @@ import { createPrng } from '../../../src/base/prng.ts';
 import {
   Boosting,
   close,
-  type ClassModel,
+  type ClassificationModel,
   crossValidate,
   gridSearch,
   halvingSearch,
@@ -112,7 +112,9 @@ test('pipeline: validation rows are transformed for the final model', async () =
   );
   const validation = rows.slice(80);
   const fitted = await trees.fit(rows.slice(0, 80), 'sick', { validation: validation.values() });
-  const best = Math.min(...(fitted.model as ClassModel<boolean>).history.validation.slice(1));
+  const best = Math.min(
+    ...(fitted.model as ClassificationModel<boolean>).history.validation.slice(1),
+  );
   assert.ok(Math.abs(best - (await fitted.score(validation))['logLoss']!) < 1e-5);
 });
 

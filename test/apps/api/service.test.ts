@@ -12,7 +12,7 @@ import {
   Lasso,
   Logistic,
   RandomForest,
-  unusualCells,
+  outOfRangeFeatures,
 } from '../../../src/index.ts';
 import { freePort, packageFolder, startScript } from '../../helpers/command.ts';
 import { readPages } from '../../helpers/manual.ts';
@@ -67,7 +67,10 @@ test('rows: a model of lists has a schema of lists', async () => {
   );
   const items = { type: 'number' };
   assert.equal(jsonSchemaOf(model), { type: 'array', items, minItems: 2, maxItems: 2 });
-  assert.equal([unusualCells(model, [30, 3]), unusualCells(model, [30, 9])], [[], ['1']]);
+  assert.equal(
+    [outOfRangeFeatures(model, [30, 3]), outOfRangeFeatures(model, [30, 9])],
+    [[], ['1']],
+  );
   assert.throws(() => jsonSchemaOf({}), /the model must be a tabular model returned by/);
 });
 
@@ -77,17 +80,18 @@ for (const [name, fit] of Object.entries({
 })) {
   test(`rows: cells that the training data of ${name} did not have`, async () => {
     const model = await fit();
-    for (const [i, row] of people.entries()) assert.equal(unusualCells(model, row), [], `row ${i}`);
+    for (const [i, row] of people.entries())
+      assert.equal(outOfRangeFeatures(model, row), [], `row ${i}`);
     const odd = { ...person, age: 99, city: 'Lima', weight: '3 kg', since: '2031-01-01' };
-    assert.equal(unusualCells(model, odd), ['age', 'city', 'weight', 'since']);
-    assert.equal(unusualCells(model, { ...person, age: null, city: null, weight: null }), []);
+    assert.equal(outOfRangeFeatures(model, odd), ['age', 'city', 'weight', 'since']);
+    assert.equal(outOfRangeFeatures(model, { ...person, age: null, city: null, weight: null }), []);
   });
 }
 
 test('rows: the weight of a row is no unusual cell', async () => {
   const weighed = people.map((row, i) => ({ ...row, times: 1 + (i % 3) }));
   const model = await new Logistic({ threads: 1, weights: 'times' }).fit(weighed, leaves);
-  assert.equal(unusualCells(model, weighed[4]!), []);
+  assert.equal(outOfRangeFeatures(model, weighed[4]!), []);
 });
 
 type Answer = { readonly statusCode: number; readonly body: string; json(): unknown };

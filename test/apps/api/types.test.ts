@@ -19,7 +19,7 @@ import {
   RandomForestRegressor,
   type AutoencoderModel,
   type FactorModel,
-  type KmeansModel,
+  type KMeansModel,
   type Row,
 } from '../../../src/index.ts';
 import type { ColumnOf } from '../../../src/apps/api/rows.ts';
@@ -89,7 +89,7 @@ test('a loaded model has the type that its class fits', async () => {
       return to;
     };
     const clusters = await new Kmeans({ ...options, clusters: 2 }).fit(rows);
-    const own: KmeansModel = await load(await saved(clusters), Kmeans);
+    const own: KMeansModel = await load(await saved(clusters), Kmeans);
     assert.equal(own.centres, clusters.centres);
     const place = await new Dml({ ...options, rank: 1 }).fit(rows, 'churned');
     const factors: FactorModel = await load(await saved(place), Dml);

@@ -229,7 +229,7 @@ test('unknown options: splits, searches and metrics; no exported function is lef
   const elsewhere = /^(train|load|convert|run|pipeline)$/;
   // Parts of custom algorithms, whose arguments are definitions, and lookups.
   const withoutOptions =
-    /^([A-Z]|define|create|sparse|sum|stepwise|walkPasses|evenShards|close|unusualCells)|Of$/;
+    /^([A-Z]|define|create|sparse|sum|stepwise|walkPasses|evenShards|close|outOfRangeFeatures)|Of$/;
   for (const [name, call] of Object.entries(library)) {
     if (elsewhere.test(name) || withoutOptions.test(name)) continue;
     const args = name.endsWith('Search')

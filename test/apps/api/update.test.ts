@@ -25,7 +25,7 @@ const flats = (count: number, some: readonly string[], size?: number) =>
     return { ...row, price: levels[row.region]! + row.size + 5 * row.age + prng.uniform() };
   });
 const first = flats(150, ['north', 'south', 'west']);
-const predictPrice = (model: P.NumberModel, region: string) =>
+const predictPrice = (model: P.RegressionModel, region: string) =>
   model.predictOne({ size: 50, age: 5, region });
 
 test('linear models: absent categories and constant columns keep their effect, new ones are learned', async () => {
@@ -101,7 +101,7 @@ const points = (count: number, kinds: string) =>
   });
 
 test('classifiers keep absent classes, append new ones, and are not changed by a single class', async () => {
-  const predictKinds = (model: P.ClassModel<P.AnyLabel>, kinds: string) =>
+  const predictKinds = (model: P.ClassificationModel<P.AnyLabel>, kinds: string) =>
     points(kinds.length, kinds)
       .map((row) => model.predictOne(row))
       .join('');

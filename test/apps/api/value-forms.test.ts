@@ -8,7 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng, type Prng } from '../../../src/base/prng.ts';
-import { close, Lasso, load, train, type NumberModel } from '../../../src/index.ts';
+import { close, Lasso, load, train, type RegressionModel } from '../../../src/index.ts';
 import { open } from '../../../src/models/anywhere/index.ts';
 import { Decimal, Decimal128, Long, toModelInstance } from '../../helpers/driver-values.ts';
 
@@ -100,7 +100,7 @@ function assertClose(actual: readonly number[], expected: readonly number[], wha
   assert.is(at, -1, `${what}: row ${at} gets ${actual[at]}, not ${expected[at]}`);
 }
 
-let model: NumberModel;
+let model: RegressionModel;
 let expected: readonly number[];
 
 test.before(async () => {
@@ -114,7 +114,7 @@ test.before(async () => {
     threads: 1,
     options: { lambda: options.lambda },
   });
-  model = (await load(path)) as NumberModel;
+  model = (await load(path)) as RegressionModel;
   expected = plainRows.map((row) => model.predictOne(row));
 });
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { close, Kmeans, Lasso, Lda, load, Logistic, Mf, Mlr } from '../../../src/index.ts';
-import type { AnyLabel, ClassModel, LassoModel } from '../../../src/index.ts';
+import type { AnyLabel, ClassificationModel, LassoModel } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 
 const prng = createPrng(4);
@@ -23,7 +23,7 @@ const rows = Array.from({ length: 300 }, () => {
 const options = { threads: 2 };
 
 test('every class continues from a model of its own kind', async () => {
-  type First = ClassModel<AnyLabel> | LassoModel;
+  type First = ClassificationModel<AnyLabel> | LassoModel;
   const fits = {
     old: (from: object) => new Logistic({ ...options, ...from }).fit(rows, 'old'),
     city: (from: object) => new Mlr({ ...options, ...from }).fit(rows, 'city'),

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { loadRatings } from '../../../src/apps/api/ratings.ts';
 import { limits } from '../../../src/base/limits.ts';
-import { Mf, type Id, type MfModel, type Rating } from '../../../src/index.ts';
+import { Mf, type Id, type MatrixFactorizationModel, type Rating } from '../../../src/index.ts';
 import { openModel, predictsByRows, recommendsByRows } from '../../../src/jobs/saved-model.ts';
 import type { NumberPredictions } from '../../../src/models/core/predictions.ts';
 import { copyTensor } from '../../../src/models/store/windows.ts';
@@ -31,7 +31,7 @@ function ratings(seed: number): Rating[] {
 }
 
 /** All items without those in `known`, and their predicted ratings: by what people choose, or of counts by prediction. */
-async function rankItems(model: MfModel, user: string, known: ReadonlySet<Id>) {
+async function rankItems(model: MatrixFactorizationModel, user: string, known: ReadonlySet<Id>) {
   const all = Array.from({ length: items }, (_, i) => `i${i}`);
   const scores = await model.predict(all.map((item) => ({ user, item })));
   const [p, q] = [model.tensor('userChoices'), model.tensor('itemChoices')];

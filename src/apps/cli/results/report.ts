@@ -10,7 +10,11 @@
 //   Accuracy 73.1% ± 3.2 (baseline 67.6%)
 import { formatTable } from '../../../base/format.ts';
 import { printable } from '../../../base/printable.ts';
-import type { ClassReport, NumberReport, Report } from '../../../models/metrics/report.ts';
+import type {
+  ClassificationReport,
+  RegressionReport,
+  Report,
+} from '../../../models/metrics/report.ts';
 import {
   formatCount,
   formatDecileRows,
@@ -31,7 +35,10 @@ import type { TargetEvaluation } from '../../../models/core/evaluate.ts';
 import { wrapText } from './text-layout.ts';
 
 /** Confusion matrix: actual classes by predicted ones, with shorter headers if needed. Undefined if it is too wide. */
-function formatConfusion({ classes, confusion }: ClassReport, width: number): string | undefined {
+function formatConfusion(
+  { classes, confusion }: ClassificationReport,
+  width: number,
+): string | undefined {
   if (confusion === undefined || classes.length > 10) return undefined;
   const names = classes.map(formatClassLabel);
   const counts = confusion.map((row) => row.map(formatCount));
@@ -51,7 +58,7 @@ function formatConfusion({ classes, confusion }: ClassReport, width: number): st
 /** Number of classes in the table of per-class metrics. */
 const classesShown = { brief: 5, detailed: 20 };
 
-function formatClasses({ classes }: ClassReport, details: boolean): string {
+function formatClasses({ classes }: ClassificationReport, details: boolean): string {
   const present = classes.filter(({ rows, said }) => rows + said > 0);
   const max = details ? classesShown.detailed : classesShown.brief;
   const shown = [...present].sort((a, b) => b.rows - a.rows).slice(0, max);
@@ -83,7 +90,7 @@ type ReportBody = {
   readonly lines: readonly (string | undefined)[];
 };
 
-function formatRegression(report: NumberReport, { details }: ReportStyle): ReportBody {
+function formatRegression(report: RegressionReport, { details }: ReportStyle): ReportBody {
   const deciles = formatDecileRows(report);
   const median = `median absolute error ${formatSignificant(report.medianAbsoluteError)}`;
   const head = ['actual value', 'rows', 'MAE', 'bias'];
@@ -93,7 +100,10 @@ function formatRegression(report: NumberReport, { details }: ReportStyle): Repor
   };
 }
 
-function formatClassification(report: ClassReport, { width, details }: ReportStyle): ReportBody {
+function formatClassification(
+  report: ClassificationReport,
+  { width, details }: ReportStyle,
+): ReportBody {
   const matrix = formatConfusion(report, width);
   return {
     tables: [matrix, details || matrix === undefined ? formatClasses(report, details) : undefined],

@@ -2,7 +2,11 @@
 import { quoteForShell } from '../../../base/format.ts';
 import { printable } from '../../../base/printable.ts';
 import { isNoBetterThanBaseline } from '../../../models/metrics/margins.ts';
-import type { ClassReport, NumberReport, Report } from '../../../models/metrics/report.ts';
+import type {
+  ClassificationReport,
+  RegressionReport,
+  Report,
+} from '../../../models/metrics/report.ts';
 import { formatCount, formatRowCount, formatScoreLine } from '../../../models/metrics/format.ts';
 import type { HoldoutEvaluation } from '../../../jobs/holdout-types.ts';
 
@@ -48,7 +52,7 @@ const rareRowsMin = 10;
 const usefulAucMin = 0.7;
 
 /** Advice for a model that hardly ever predicts the rarer class of two: few rows reach a probability of one half. */
-function findRareClassWarning(report: ClassReport, folds = 1): ScoreWarning | undefined {
+function findRareClassWarning(report: ClassificationReport, folds = 1): ScoreWarning | undefined {
   const [rarer, other] = [...report.classes].sort((a, b) => a.rows - b.rows);
   if (other === undefined || report.classes.length > 2 || !isNoBetterThanBaseline(report))
     return undefined;
@@ -70,7 +74,10 @@ function findRareClassWarning(report: ClassReport, folds = 1): ScoreWarning | un
 const timesMedian = 30;
 
 /** Advice where the squared errors of a few large numbers outweigh all others. */
-function findSkewWarning({ deciles, loss }: NumberReport, what: string): ScoreWarning | undefined {
+function findSkewWarning(
+  { deciles, loss }: RegressionReport,
+  what: string,
+): ScoreWarning | undefined {
   const [min, median, large] = [deciles[0]?.from, deciles[4]?.to, deciles[9]?.from];
   if (loss !== undefined || min === undefined || median === undefined || large === undefined) {
     return undefined;

@@ -3,7 +3,7 @@ import { renderHtmlPage, renderHtmlTable, type Cell } from '../../../base/page/d
 import { escapeHtml } from '../../../base/page/escape-html.ts';
 import { printable } from '../../../base/printable.ts';
 import type { CalibrationBin, ClassCurves, NumberCurves } from '../curves.ts';
-import type { ClassReport, NumberReport, ClassMetrics } from '../report.ts';
+import type { ClassificationReport, RegressionReport, ClassMetrics } from '../report.ts';
 import {
   formatCount,
   formatDecileRows,
@@ -27,8 +27,8 @@ type EvaluationPage = {
   readonly description: string;
   readonly command?: string | undefined;
 } & (
-  | { readonly report: ClassReport; readonly curves: readonly ClassCurves[] }
-  | { readonly report: NumberReport; readonly curves: NumberCurves }
+  | { readonly report: ClassificationReport; readonly curves: readonly ClassCurves[] }
+  | { readonly report: RegressionReport; readonly curves: NumberCurves }
 );
 
 /** Maximum number of classes for a confusion matrix. With more, the most frequent mistakes are listed. */
@@ -38,7 +38,7 @@ const classesMax = 100;
 const toHtml = (text: string) => escapeHtml(withNoBreakSpaces(text));
 
 /** Confusion matrix: rows are true classes, columns predicted ones. Darker cells hold a larger share of their row. */
-function renderConfusion({ classes, confusion, mistakes }: ClassReport): string {
+function renderConfusion({ classes, confusion, mistakes }: ClassificationReport): string {
   const names = classes.map(formatClassLabel);
   if (confusion === undefined || classes.length > matrixMax) {
     if (mistakes.length === 0) return '';
@@ -66,7 +66,7 @@ function renderConfusion({ classes, confusion, mistakes }: ClassReport): string 
 <p class="note">Rows are actual classes and columns are predicted classes. Shading shows each cell's share of its row.</p></section>`;
 }
 
-function renderClasses(report: ClassReport): string {
+function renderClasses(report: ClassificationReport): string {
   const present = report.classes.filter(({ rows, said }) => rows + said > 0);
   const largest = [...present].sort((a, b) => b.rows - a.rows).slice(0, classesMax);
   const rows = largest.map((entry) => [
@@ -96,7 +96,7 @@ function renderBinsTable(bins: readonly CalibrationBin[]): string {
   return `<details><summary>Calibration table</summary>${renderHtmlTable('Calibration', headers, rows)}</details>`;
 }
 
-function renderCurves(report: ClassReport, curves: readonly ClassCurves[]): string {
+function renderCurves(report: ClassificationReport, curves: readonly ClassCurves[]): string {
   if (curves.length === 0) return '';
   const { classes, rows: all, unknown } = report;
   const { wanted = curves[0]!.label } = report;
@@ -124,7 +124,7 @@ ${parts.join('\n')}
 calibration. AP is average precision.${note}</p></section>`;
 }
 
-function renderRegression(report: NumberReport, curves: NumberCurves): string {
+function renderRegression(report: RegressionReport, curves: NumberCurves): string {
   const half = `Median absolute error ${formatSignificant(report.medianAbsoluteError)}.`;
   const headers = ['actual value', 'rows', 'MAE', 'bias'];
   return `<section><h2>Prediction errors</h2>

@@ -4,7 +4,7 @@ import { configError, SystemError } from '../../base/errors.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { readClassLabels } from '../../models/anywhere/labels.ts';
 import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
-import type { ClassReport } from '../../models/metrics/report.ts';
+import type { ClassificationReport } from '../../models/metrics/report.ts';
 import type { ClassPredictions, Predictions } from '../../models/core/predictions.ts';
 import type { ShapValues } from '../../models/explain/shap-values.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
@@ -49,7 +49,7 @@ function checkCalibrated({ model, facts }: Fitted): void {
 }
 
 /** A fitted classifier. It holds no threads or files, and need not be closed. */
-export class ClassModel<L extends ClassLabel = Label> {
+export class ClassificationModel<L extends ClassLabel = Label> {
   /** The class labels, in the order of the predicted probabilities. */
   readonly classes: readonly L[];
   /** Results of the training: objective, metrics, convergence and notes. */
@@ -171,7 +171,7 @@ export class ClassModel<L extends ClassLabel = Label> {
     X: Data<R>,
     y?: LabelList,
     options?: WeightOptions,
-  ): Promise<ClassReport> {
+  ): Promise<ClassificationReport> {
     const { report } = await this.#predictor.evaluate(X, y, options);
     if (report?.kind === 'classes') return report;
     throw configError('at least one row must have a label', 'none');
@@ -213,8 +213,8 @@ export class ClassModel<L extends ClassLabel = Label> {
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<ClassModel<L>> {
-    return getEstimator<ClassModel<L>>(this).clone(changes);
+  clone(changes?: Hyperparameters): EstimatorOf<ClassificationModel<L>> {
+    return getEstimator<ClassificationModel<L>>(this).clone(changes);
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
@@ -223,4 +223,4 @@ export class ClassModel<L extends ClassLabel = Label> {
   }
 }
 
-declareNoOptions(ClassModel, ['save']);
+declareNoOptions(ClassificationModel, ['save']);

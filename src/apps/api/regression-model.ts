@@ -1,7 +1,7 @@
 // A fitted regressor. It predicts many rows on threads, or one synchronously. Linear models have coefficients.
-import type { Ranged } from '../../models/anywhere/row-model.ts';
+import type { PredictionInterval } from '../../models/anywhere/row-model.ts';
 import { configError } from '../../base/errors.ts';
-import type { NumberReport } from '../../models/metrics/report.ts';
+import type { RegressionReport } from '../../models/metrics/report.ts';
 import type { Predictions } from '../../models/core/predictions.ts';
 import type { PathPoint } from '../../models/core/options.ts';
 import type { ShapValues } from '../../models/explain/shap-values.ts';
@@ -27,7 +27,7 @@ export type WithInterval = PredictOptions & { readonly interval: true };
 
 const optionKeys: OptionKeys<WithInterval> = { ...predictOptionKeys, interval: true };
 
-function copyIntervals(predictions: Predictions): Ranged[] {
+function copyIntervals(predictions: Predictions): PredictionInterval[] {
   const { ends } = predictions.kind === 'numbers' ? predictions : {};
   if (ends === undefined) throw configError(missingIntervalRule, 'none');
   return copyNumbers(predictions).map((value, row) => {
@@ -36,7 +36,7 @@ function copyIntervals(predictions: Predictions): Ranged[] {
 }
 
 /** A fitted regressor. It holds no threads or files, and need not be closed. */
-export class NumberModel {
+export class RegressionModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #predictor: Predictor<number>;
@@ -95,13 +95,13 @@ export class NumberModel {
    * The predicted numbers. With `interval: true`, each comes with the bounds of its prediction interval.
    * @throws ERR_CONFIG when X lacks columns, or the model has no interval.
    */
-  predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<Ranged[]>;
+  predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<PredictionInterval[]>;
   /** Without `interval`, returns one point prediction per row. */
   predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<number[]>;
   predict<R extends AnyRow>(
     X: Data<R>,
     checks: PredictOptions & { readonly interval?: boolean } = {},
-  ): Promise<number[] | Ranged[]> {
+  ): Promise<number[] | PredictionInterval[]> {
     if (checks.interval !== true) return this.#predictor.predict(X, checks);
     return this.#predictor.predictWith(X, { probabilities: false, checks }, copyIntervals);
   }
@@ -110,24 +110,27 @@ export class NumberModel {
    * The predicted number of one row, computed synchronously in the caller's thread. An image model also takes the
    * bytes, path or URL of a file, and then returns a promise.
    */
-  predictOne<R extends OneRow>(row: R, checks: WithInterval): Ranged;
+  predictOne<R extends OneRow>(row: R, checks: WithInterval): PredictionInterval;
   /** Without `interval`, returns the point prediction. */
   predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, number>;
   predictOne<R extends OneRow>(
     row: R,
     checks: RowChecks & { readonly interval?: boolean } = {},
-  ): Answer<R, number> | Ranged {
+  ): Answer<R, number> | PredictionInterval {
     if (checks.interval !== true) return this.#predictor.predictOne(row, checks);
     return this.#predictor.intervalOf(row as object, checks);
   }
 
   /** The predicted numbers with the bounds of their prediction intervals. @throws ERR_CONFIG for a model without `interval` */
-  predictIntervals<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<Ranged[]> {
+  predictIntervals<R extends AnyRow>(
+    X: Data<R>,
+    checks: PredictOptions = {},
+  ): Promise<PredictionInterval[]> {
     return this.predict(X, { ...checks, interval: true });
   }
 
   /** The predicted number of one row with the bounds of its prediction interval, computed synchronously in the caller's thread. */
-  intervalOf<R extends OneRow>(row: R, checks: RowChecks = {}): Ranged {
+  intervalOf<R extends OneRow>(row: R, checks: RowChecks = {}): PredictionInterval {
     return this.predictOne(row, { ...checks, interval: true });
   }
 
@@ -148,7 +151,7 @@ export class NumberModel {
     X: Data<R>,
     y?: NumberList,
     options?: WeightOptions,
-  ): Promise<NumberReport> {
+  ): Promise<RegressionReport> {
     const { report } = await this.#predictor.evaluate(X, y, options);
     if (report?.kind === 'numbers') return report;
     throw configError('scoring needs a regression model and at least one labeled row', 'none');
@@ -184,8 +187,8 @@ export class NumberModel {
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<NumberModel> {
-    return getEstimator<NumberModel>(this).clone(changes);
+  clone(changes?: Hyperparameters): EstimatorOf<RegressionModel> {
+    return getEstimator<RegressionModel>(this).clone(changes);
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
@@ -194,4 +197,4 @@ export class NumberModel {
   }
 }
 
-declareNoOptions(NumberModel, ['save', 'shapValues']);
+declareNoOptions(RegressionModel, ['save', 'shapValues']);
