@@ -11,11 +11,12 @@ import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-p
 import type { Fitted, FitSummary } from './fitted.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Numbers } from './matrix.ts';
-import type { DnnFitOptions } from './predicting.ts';
+import type { MLPOptions } from './predicting.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyRow, Data } from './rows.ts';
 import type { RowChecks } from './strict.ts';
 import { declareNoOptions } from './resolve-options.ts';
+import type { Transformer } from './estimator-types.ts';
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): number[][] {
@@ -83,11 +84,9 @@ declareNoOptions(AutoencoderModel, ['transform', 'inverseTransform', 'score', 's
  * A neural network that encodes each row as a latent vector, from which it reconstructs the row.
  * @example const model = await new Autoencoder({ layers: '64,8,64' }).fit(rows);
  */
-export const Autoencoder = defineUnsupervised<DnnFitOptions, AutoencoderModel>(
+export const Autoencoder = defineUnsupervised<Transformer<MLPOptions, AutoencoderModel>>(
   dnn,
   AutoencoderModel,
-  {
-    task: 'autoencoder',
-  },
+  { name: 'Autoencoder', task: 'autoencoder', status: 'released' },
 );
 export type Autoencoder = InstanceType<typeof Autoencoder>;

@@ -1,7 +1,7 @@
 // Factories of the estimator classes that fit rows: classifiers, regressors and unsupervised models.
 import type { Chooser } from '../../models/auto/model.ts';
 import { ClassificationModel } from './classification-model.ts';
-import { createEstimatorClass, type BaseEstimator } from './estimator-class.ts';
+import { createEstimatorClass, type BaseEstimator, type CallCheck } from './estimator-class.ts';
 import type { Classifier, Regressor, UnsupervisedEstimator } from './estimator-types.ts';
 import type { FitOptions } from './estimator.ts';
 import { fitRows, type Learner } from './fit-rows.ts';
@@ -12,83 +12,97 @@ import { RegressionModel } from './regression-model.ts';
 import { checkTarget, type AnyData } from './rows.ts';
 import type { TargetModel } from './targets-model.ts';
 import { thresholdOptionKeys } from './threshold.ts';
-import { readValidationRows, type FitCallOptions, resolveFitOptions } from './validation-rows.ts';
+import {
+  fitCallKeys,
+  readValidationRows,
+  type FitCallOptions,
+  resolveFitOptions,
+} from './validation-rows.ts';
 import { resolveWeightOptions } from './fit-roles.ts';
 import type { WeightOptions } from './row-values.ts';
+import type { ClassSpec } from './estimator-params.ts';
+import { fitAndApply } from './fit-and-apply.ts';
 
 /** The class of fitted models. */
 type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Model;
-
-/** Options that the class itself selects. */
-type FixedOptions = { readonly task?: string };
 
 /** Makes the class of a supervised model, with `fit` for one target and `fitTargets` for several. */
 function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonly fit: unknown }>(
   model: Learner | Chooser,
   labels: 'class' | 'number',
-  {
-    Model,
-    fixed,
-  }: { readonly Model: ModelConstructor<TargetModel>; readonly fixed?: FixedOptions },
+  { Model, spec }: { readonly Model: ModelConstructor<TargetModel>; readonly spec: ClassSpec },
 ) {
-  const createMembers = (params: FitOptions) => {
-    const options = { ...params, ...fixed };
+  const createMembers = (options: FitOptions, check: CallCheck) => {
     const open = (fitted: Fitted) => new Model(fitted, options);
     return {
       async fit(X: InputData['X'], y: InputData['y'], given?: FitCallOptions) {
         checkTarget(y);
+        check(given, { ...fitCallKeys, groups: true });
         const call = resolveFitOptions(given);
         const validation = readValidationRows(call, y);
         return open(await fitRows(model, options, { X, y, validation, roles: call }, labels));
       },
-      fitTargets: (
+      fitTargets(
         X: InputData['X'],
         targets: readonly string[] | TargetLists,
         call?: WeightOptions,
-      ) =>
-        fitTargets(
+      ) {
+        check(call, { sampleWeight: true });
+        return fitTargets(
           model,
           { X, targets, roles: resolveWeightOptions('fitTargets', call) },
           { options, labels, open },
-        ),
+        );
+      },
     };
   };
   const open = (fitted: Fitted) => new Model(fitted, {});
-  const loading = { task: fixed?.task, predicts: true, open };
   const more = labels === 'class' ? thresholdOptionKeys : {};
-  return createEstimatorClass<Instance>({ ...model, more }, createMembers, loading);
+  return createEstimatorClass<Instance>({ ...model, more }, spec, {
+    createMembers,
+    predicts: true,
+    open,
+  });
 }
 
 /** Makes the class of a classifier. */
 export const defineClassifier = <Params extends FitOptions>(
   model: Learner | Chooser,
+  spec: ClassSpec<Params>,
 ): new (options?: Params) => Classifier<Params> =>
-  defineSupervised<Classifier<Params>>(model, 'class', { Model: ClassificationModel });
+  defineSupervised<Classifier<Params>>(model, 'class', { Model: ClassificationModel, spec });
 
-/** Makes the class of a regressor; `fixed`: options that select this task. */
+/** Makes the class of a regressor. */
 export const defineRegressor = <Params extends FitOptions>(
   model: Learner | Chooser,
-  fixed: FixedOptions = { task: 'regression' },
+  spec: ClassSpec<Params>,
 ): new (options?: Params) => Regressor<Params> =>
-  defineSupervised<Regressor<Params>>(model, 'number', { Model: RegressionModel, fixed });
+  defineSupervised<Regressor<Params>>(model, 'number', {
+    Model: RegressionModel,
+    spec: { task: 'task' in model.table ? 'regression' : undefined, ...spec },
+  });
 
 /** Makes the class of a model that learns without labels. */
-export const defineUnsupervised = <Params extends FitOptions, Model extends object>(
+export const defineUnsupervised = <Instance extends UnsupervisedEstimator<FitOptions, object>>(
   model: Learner,
-  Model: ModelConstructor<Model>,
-  fixed?: FixedOptions,
-): new (options?: Params) => UnsupervisedEstimator<Params, Model> =>
-  createEstimatorClass<UnsupervisedEstimator<Params, Model>>(
-    model,
-    (params) => ({
-      async fit(X: AnyData, y?: unknown, call?: WeightOptions): Promise<Model> {
+  Model: ModelConstructor<object>,
+  spec: ClassSpec<Instance['params']>,
+): new (options?: Instance['params']) => Instance =>
+  createEstimatorClass<Instance>(model, spec, {
+    createMembers(options: FitOptions, check) {
+      async function fit(X: AnyData, y?: unknown, call?: WeightOptions) {
         // Labels are ignored, so the options may take their place.
+        check(call ?? y, { sampleWeight: true });
         const roles = resolveWeightOptions('fit', call ?? (y as WeightOptions | undefined));
-        return new Model(
-          await fitRows(model, { ...params, ...fixed }, { X, roles }, 'none'),
-          params,
-        );
-      },
-    }),
-    { task: fixed?.task, open: (fitted) => new Model(fitted, {}) },
-  );
+        return new Model(await fitRows(model, options, { X, roles }, 'none'), options);
+      }
+      return {
+        fit,
+        ...('transform' in Model.prototype && {
+          fitTransform: fitAndApply(fit, 'transform', options),
+        }),
+        ...('predict' in Model.prototype && { fitPredict: fitAndApply(fit, 'predict', options) }),
+      };
+    },
+    open: (fitted) => new Model(fitted, {}),
+  });

@@ -2,7 +2,7 @@
 // expansion. TypeScript can call `fit` on a union such as `Logistic | Lasso` only if every member has a single
 // signature with the same type parameters.
 import type { ClassificationModel } from './classification-model.ts';
-import type { BaseEstimator } from './estimator-class.ts';
+import type { BuiltInEstimator } from './estimator-class.ts';
 import type { FitTargets } from './fit-targets.ts';
 import type { AnyLabel, ClassLabel, Label, LabelList, NumberList } from './labels.ts';
 import type { RegressionModel } from './regression-model.ts';
@@ -26,11 +26,11 @@ type Predicted<R, T extends string, Y> = AnyRow extends R
 
 /** A classification estimator. */
 export interface Classifier<Params>
-  extends BaseEstimator<Params>, FitTargets<ClassificationModel<AnyLabel>> {
+  extends BuiltInEstimator<Params>, FitTargets<ClassificationModel<AnyLabel>> {
   /**
    * Fits a classifier and returns it as a new object. `y` is the name of the label column, or a label for each row.
    * Rows without a label are skipped.
-   * @example const model = await new Boosting().fit(customers, 'churned');
+   * @example const model = await new GradientBoostingClassifier().fit(customers, 'churned');
    * @throws ERR_CONFIG for invalid arguments, ERR_DATA for unusable labels, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList>(
@@ -41,11 +41,11 @@ export interface Classifier<Params>
 }
 
 /** A regression estimator. */
-export interface Regressor<Params> extends BaseEstimator<Params>, FitTargets<RegressionModel> {
+export interface Regressor<Params> extends BuiltInEstimator<Params>, FitTargets<RegressionModel> {
   /**
    * Fits a regressor and returns it as a new object. `y` is the name of the target column, or a number for each row.
    * Rows without a target are skipped.
-   * @example const model = await new BoostingRegressor().fit(houses, 'price');
+   * @example const model = await new GradientBoostingRegressor().fit(houses, 'price');
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList>(
@@ -56,10 +56,10 @@ export interface Regressor<Params> extends BaseEstimator<Params>, FitTargets<Reg
 }
 
 /** An estimator that learns a transformation from labelled rows. */
-export interface SupervisedTransformer<Params, Model> extends BaseEstimator<Params> {
+export interface SupervisedTransformer<Params, Model> extends BuiltInEstimator<Params> {
   /**
    * Fits the transformation and returns it as a new object. `y` is the name of the label column, or a label for each row.
-   * @example const model = await new Dml({ rank: 2 }).fit(flowers, 'species');
+   * @example const model = await new MetricLearning({ rank: 2 }).fit(flowers, 'species');
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList>(
@@ -67,14 +67,34 @@ export interface SupervisedTransformer<Params, Model> extends BaseEstimator<Para
     y: ColumnOf<R, T> | Y,
     options?: WeightOptions,
   ): Promise<Model>;
+  /** Fits the transformation, and returns the transformed rows. */
+  fitTransform(X: AnyData, y: string | LabelList, options?: WeightOptions): Promise<Float32Array[]>;
 }
 
 /** An unsupervised estimator. */
-export interface UnsupervisedEstimator<Params, Model> extends BaseEstimator<Params> {
+export interface UnsupervisedEstimator<Params, Model> extends BuiltInEstimator<Params> {
   /**
    * Fits a model to the rows and returns it as a new object. `y` is ignored, as in scikit-learn.
-   * @example const model = await new Kmeans({ clusters: 4 }).fit(rows);
+   * @example const model = await new KMeans({ clusters: 4 }).fit(rows);
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit(X: AnyData, y?: unknown, options?: WeightOptions): Promise<Model>;
+}
+
+/** An unsupervised estimator whose models have `transform`. */
+export interface Transformer<Params, Model> extends UnsupervisedEstimator<Params, Model> {
+  /**
+   * Fits a model, and returns the transformed rows. To keep the model, call `fit`.
+   * @example const points = await new PCA({ nComponents: 2 }).fitTransform(rows);
+   */
+  fitTransform(X: AnyData, y?: unknown, options?: WeightOptions): Promise<Float32Array[]>;
+}
+
+/** A clustering estimator. */
+export interface Clusterer<Params, Model> extends UnsupervisedEstimator<Params, Model> {
+  /**
+   * Fits a model, and returns the cluster of each row. To keep the model, call `fit`.
+   * @example const labels = await new KMeans({ nClusters: 4 }).fitPredict(rows);
+   */
+  fitPredict(X: AnyData, y?: unknown, options?: WeightOptions): Promise<number[]>;
 }

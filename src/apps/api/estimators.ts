@@ -1,15 +1,26 @@
 // Classes that fit models, and the models that they return: the same in Node and in browsers.
 export * from './autoencoder.ts';
 export * from './classification-model.ts';
-export type { BaseEstimator } from './estimator-class.ts';
+export type { BaseEstimator, BuiltInEstimator } from './estimator-class.ts';
 export type * from './estimator-types.ts';
 export * from './factors.ts';
 export type { EstimatorOf, Hyperparameters } from './fitted-params.ts';
 export type { TrainingHistory } from './history.ts';
 export * from './kmeans.ts';
-export { Lda, TopicModel, type TopicEstimator, type LdaFitOptions, type Topic } from './lda.ts';
+export {
+  LatentDirichletAllocation,
+  TopicModel,
+  type TopicEstimator,
+  type LatentDirichletAllocationOptions,
+  type Topic,
+} from './lda.ts';
 export * from './metrics.ts';
-export { Mf, MatrixFactorizationModel, type RatingEstimator, type MfFitOptions } from './mf.ts';
+export {
+  MatrixFactorization,
+  MatrixFactorizationModel,
+  type RatingEstimator,
+  type MatrixFactorizationOptions,
+} from './mf.ts';
 export { RegressionModel } from './regression-model.ts';
 export { pipeline, type Pipeline, type PipelineParams, type Step } from './pipeline.ts';
 export { PipelineModel } from './pipeline-model.ts';

@@ -1,9 +1,9 @@
 // Models that represent each row by a few numbers.
 //
-//     const model = await new Pca({ components: 2 }).fit(rows);     // objects, arrays, typed arrays
+//     const model = await new PCA({ components: 2 }).fit(rows);     // objects, arrays, typed arrays
 //     const scores = await model.transform(rows);                   // two numbers a row
 import { assert } from '../../base/assert.ts';
-import type { Metrics, Settings } from '../../models/core/options.ts';
+import type { Metrics } from '../../models/core/options.ts';
 import type { Predictions } from '../../models/core/predictions.ts';
 import { dml } from '../../models/factors/dml/model.ts';
 import { sparseCoding } from '../../models/factors/dictionary/model.ts';
@@ -15,7 +15,7 @@ import { fitRows } from './fit-rows.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
-import type { SupervisedTransformer } from './estimator-types.ts';
+import type { SupervisedTransformer, Transformer } from './estimator-types.ts';
 import type { InputData } from './input-data.ts';
 import type { LabelList } from './labels.ts';
 import { splitRows, toFloat32, type Numbers } from './matrix.ts';
@@ -24,15 +24,17 @@ import { checkTarget, type AnyRow, type Data } from './rows.ts';
 import { declareNoOptions, resolveOptions } from './resolve-options.ts';
 import { resolveWeightOptions } from './fit-roles.ts';
 import type { WeightOptions } from './row-values.ts';
+import type { NaturalSettings } from './option-values.ts';
+import { fitAndApply } from './fit-and-apply.ts';
 
-/** Options of `Dml`. */
-export type DmlFitOptions = FitOptions & Settings<typeof dml>;
-/** Options of `Nmf`. */
-export type NmfFitOptions = FitOptions & Settings<typeof nmf>;
-/** Options of `SparseCoding`. */
-export type SparseCodingFitOptions = FitOptions & Settings<typeof sparseCoding>;
-/** Options of `Pca`. */
-export type PcaFitOptions = FitOptions & Settings<typeof pca>;
+/** Options of `MetricLearning`. */
+export type MetricLearningOptions = FitOptions & NaturalSettings<typeof dml>;
+/** Options of `NMF`. */
+export type NMFOptions = FitOptions & NaturalSettings<typeof nmf>;
+/** Options of `DictionaryLearning`. */
+export type DictionaryLearningOptions = FitOptions & NaturalSettings<typeof sparseCoding>;
+/** Options of `PCA`. */
+export type PCAOptions = FitOptions & NaturalSettings<typeof pca>;
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): Float32Array[] {
@@ -116,43 +118,51 @@ declareNoOptions(FactorModel, ['transform', 'score', 'save']);
 
 /**
  * Principal component analysis.
- * @example const model = await new Pca({ components: 2 }).fit(rows);
+ * @example const model = await new PCA({ components: 2 }).fit(rows);
  */
-export const Pca = defineUnsupervised<PcaFitOptions, FactorModel>(pca, FactorModel);
-export type Pca = InstanceType<typeof Pca>;
+export const PCA = defineUnsupervised<Transformer<PCAOptions, FactorModel>>(pca, FactorModel, {
+  name: 'PCA',
+});
+export type PCA = InstanceType<typeof PCA>;
 
 /**
  * Non-negative matrix factorization.
- * @example const model = await new Nmf({ rank: 10 }).fit(rows);
+ * @example const model = await new NMF({ rank: 10 }).fit(rows);
  */
-export const Nmf = defineUnsupervised<NmfFitOptions, FactorModel>(nmf, FactorModel);
-export type Nmf = InstanceType<typeof Nmf>;
+export const NMF = defineUnsupervised<Transformer<NMFOptions, FactorModel>>(nmf, FactorModel, {
+  name: 'NMF',
+});
+export type NMF = InstanceType<typeof NMF>;
 
 /**
  * Dictionary learning: represents each row as a sparse combination of atoms.
- * @example const model = await new SparseCoding().fit(rows);
+ * @example const model = await new DictionaryLearning().fit(rows);
  */
-export const SparseCoding = defineUnsupervised<SparseCodingFitOptions, FactorModel>(
-  sparseCoding,
-  FactorModel,
-);
-export type SparseCoding = InstanceType<typeof SparseCoding>;
+export const DictionaryLearning = defineUnsupervised<
+  Transformer<DictionaryLearningOptions, FactorModel>
+>(sparseCoding, FactorModel, { name: 'DictionaryLearning' });
+export type DictionaryLearning = InstanceType<typeof DictionaryLearning>;
 
 /**
  * Distance metric learning: a linear map that moves rows of the same class close together.
- * @example const model = await new Dml({ rank: 2 }).fit(flowers, 'species');
+ * @example const model = await new MetricLearning({ rank: 2 }).fit(flowers, 'species');
  */
-export const Dml = createEstimatorClass<SupervisedTransformer<DmlFitOptions, FactorModel>>(
+export const MetricLearning = createEstimatorClass<
+  SupervisedTransformer<MetricLearningOptions, FactorModel>
+>(
   dml,
-  (params) => ({
-    async fit(X: InputData['X'], y?: InputData['y'], call?: WeightOptions) {
-      checkTarget(y);
-      return new FactorModel(
-        await fitRows(dml, params, { X, y, roles: resolveWeightOptions('fit', call) }, 'class'),
-        params,
-      );
+  { name: 'MetricLearning' },
+  {
+    createMembers(options: FitOptions, check) {
+      async function fit(X: InputData['X'], y?: InputData['y'], call?: WeightOptions) {
+        checkTarget(y);
+        check(call, { sampleWeight: true });
+        const roles = resolveWeightOptions('fit', call);
+        return new FactorModel(await fitRows(dml, options, { X, y, roles }, 'class'), options);
+      }
+      return { fit, fitTransform: fitAndApply(fit, 'transform', options) };
     },
-  }),
-  { open: (fitted) => new FactorModel(fitted, {}) },
+    open: (fitted) => new FactorModel(fitted, {}),
+  },
 );
-export type Dml = InstanceType<typeof Dml>;
+export type MetricLearning = InstanceType<typeof MetricLearning>;

@@ -1,8 +1,7 @@
 // Clusters of rows.
 //
-//     const model = await new Kmeans({ clusters: 4 }).fit(rows);    // objects, arrays, typed arrays
+//     const model = await new KMeans({ clusters: 4 }).fit(rows);    // objects, arrays, typed arrays
 //     const numbers = await model.predict(rows);                    // 0 to 3
-import type { Settings } from '../../models/core/options.ts';
 import { kmeans } from '../../models/clusters/kmeans.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
 import type { FitOptions } from './estimator.ts';
@@ -16,9 +15,11 @@ import type { ClusteringScores } from './scores.ts';
 import { addOffsets } from '../../data/offsets/saved.ts';
 import { declareNoOptions } from './resolve-options.ts';
 import { splitRows, toFloat32 } from './matrix.ts';
+import type { NaturalSettings } from './option-values.ts';
+import type { Clusterer } from './estimator-types.ts';
 
-/** Options of `Kmeans`. */
-export type KmeansFitOptions = FitOptions & Settings<typeof kmeans>;
+/** Options of `KMeans`. */
+export type KMeansOptions = FitOptions & NaturalSettings<typeof kmeans>;
 
 /** A fitted k-means clustering. */
 export class KMeansModel {
@@ -100,7 +101,25 @@ declareNoOptions(KMeansModel, ['predict', 'score', 'save']);
 
 /**
  * k-means clustering.
- * @example const model = await new Kmeans({ clusters: 4 }).fit(rows);
+ * @example const model = await new KMeans({ clusters: 4 }).fit(rows);
  */
-export const Kmeans = defineUnsupervised<KmeansFitOptions, KMeansModel>(kmeans, KMeansModel);
-export type Kmeans = InstanceType<typeof Kmeans>;
+export const KMeans = defineUnsupervised<Clusterer<KMeansOptions, KMeansModel>>(
+  kmeans,
+  KMeansModel,
+  { name: 'KMeans' },
+);
+export type KMeans = InstanceType<typeof KMeans>;
+
+/**
+ * k-means clustering on mini-batches, of 1024 rows by default.
+ * @example const model = await new MiniBatchKMeans({ nClusters: 100 }).fit(rows);
+ */
+export const MiniBatchKMeans = defineUnsupervised<Clusterer<KMeansOptions, KMeansModel>>(
+  kmeans,
+  KMeansModel,
+  {
+    name: 'MiniBatchKMeans',
+    toModelOptions: (options) => ({ batchSize: 1024, ...options }),
+  },
+);
+export type MiniBatchKMeans = InstanceType<typeof MiniBatchKMeans>;

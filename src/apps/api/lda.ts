@@ -1,14 +1,13 @@
 // Topics of texts.
 //
-//     const model = await new Lda({ topics: 20 }).fit(['rivers and old bridges', …]);
+//     const model = await new LatentDirichletAllocation({ topics: 20 }).fit(['rivers and old bridges', …]);
 //     model.topics[0].words;                             // of the largest topic, best first
 //     const [shares] = await model.transform(['a bridge']);   // one for each topic
 import { assert } from '../../base/assert.ts';
-import type { Settings } from '../../models/core/options.ts';
 import { lda } from '../../models/topics/lda/model.ts';
 import { listSavedTopics } from '../../models/topics/lda/saved.ts';
 import type { Session, TrainedModel } from '../../models/core/model.ts';
-import { createEstimatorClass, type BaseEstimator } from './estimator-class.ts';
+import { createEstimatorClass, type BuiltInEstimator } from './estimator-class.ts';
 import {
   runOnSharedHost,
   resolveModelOptions,
@@ -31,11 +30,12 @@ import type { TopicScores } from './scores.ts';
 import type { TextOptions } from '../../data/corpus/options.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { declareNoOptions } from './resolve-options.ts';
+import type { NaturalSettings } from './option-values.ts';
 
-/** Options of `Lda`. */
-export type LdaFitOptions = Omit<FitOptions, 'table' | 'tolerance'> &
+/** Options of `LatentDirichletAllocation`. */
+export type LatentDirichletAllocationOptions = Omit<FitOptions, 'table' | 'tolerance'> &
   TextOptions &
-  Omit<Settings<typeof lda>, 'page' | 'title'>;
+  Omit<NaturalSettings<typeof lda>, 'page' | 'title'>;
 
 /** A topic and its most relevant words. */
 export type Topic = {
@@ -131,7 +131,10 @@ export class TopicModel {
 declareNoOptions(TopicModel, ['transform', 'score', 'save']);
 
 /** @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words */
-async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<TopicModel> {
+async function fitLda(
+  fit: LatentDirichletAllocationOptions,
+  texts: readonly string[],
+): Promise<TopicModel> {
   const { stopWords, minDocuments, maxShare, minLength, phrases } = fit;
   const options = resolveModelOptions(lda, fit);
   const words = { stopWords, minDocuments, maxShare, minLength, phrases };
@@ -146,27 +149,36 @@ async function fitLda(fit: LdaFitOptions, texts: readonly string[]): Promise<Top
 }
 
 /** An estimator that finds topics in texts. */
-export interface TopicEstimator extends BaseEstimator<LdaFitOptions> {
+export interface TopicEstimator<
+  Params = LatentDirichletAllocationOptions,
+> extends BuiltInEstimator<Params> {
   /**
    * Fits a topic model to the texts and returns it as a new object.
-   * @example const model = await new Lda({ topics: 20 }).fit(texts);
+   * @example const model = await new LatentDirichletAllocation({ topics: 20 }).fit(texts);
    * @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words
    */
   fit(texts: Texts): Promise<TopicModel>;
+  /** Fits a topic model, and returns the topic distribution of each text. */
+  fitTransform(texts: Texts): Promise<number[][]>;
 }
 
 /**
  * Latent Dirichlet allocation, a topic model.
- * @example const model = await new Lda({ topics: 20 }).fit(texts);
+ * @example const model = await new LatentDirichletAllocation({ topics: 20 }).fit(texts);
  */
-export const Lda = createEstimatorClass<TopicEstimator>(
+export const LatentDirichletAllocation = createEstimatorClass<TopicEstimator>(
   { ...lda, more: textOptionKeys },
-  (params: LdaFitOptions) => ({
-    fit: (texts: Texts) => withTextList(texts, params.signal, (list) => fitLda(params, list)),
-  }),
+  { name: 'LatentDirichletAllocation' },
   {
+    createMembers: (params: LatentDirichletAllocationOptions) => ({
+      fit: (texts: Texts) => withTextList(texts, params.signal, (list) => fitLda(params, list)),
+      fitTransform: (texts: Texts) =>
+        withTextList(texts, params.signal, async (list) =>
+          (await fitLda(params, list)).transform(list),
+        ),
+    }),
     open: async (fitted) =>
       new TopicModel(fitted, await withModelOnHost({ fitted }, listTopics), {}),
   },
 );
-export type Lda = InstanceType<typeof Lda>;
+export type LatentDirichletAllocation = InstanceType<typeof LatentDirichletAllocation>;

@@ -1,7 +1,7 @@
 // Loads saved models, whether a program or the command line saved them.
 //
 //     const model = await load('churn');                // a classifier or a regressor
-//     const ratings = await load('factors', Mf);        // the class says what it is
+//     const ratings = await load('factors', MatrixFactorization);        // the class says what it is
 //     const ridge = await load('ridge', './ridge.mjs'); // or the program
 import { join } from 'node:path';
 import type { PredictionInterval } from '../../models/anywhere/row-model.ts';
@@ -11,6 +11,7 @@ import { openModel, recommendsByRows, servesByRows } from '../../jobs/saved-mode
 import { listTargetNames, splitTargets } from '../../models/core/targets.ts';
 import type { ClassificationModel } from './classification-model.ts';
 import { findLoadSpec } from './estimator-class.ts';
+import * as deprecated from './deprecated.ts';
 import * as estimators from './estimators.ts';
 import { loadFitted, type Fitted } from './fitted.ts';
 import type { AnyLabel } from './labels.ts';
@@ -49,16 +50,24 @@ const openLazily =
   (directory, arena) =>
     openModel(directory, arena, select, true);
 
-/** The estimator classes, keyed by the model name in model.json. */
-const estimatorsByModel = new Map(
-  Object.entries(estimators).flatMap(([name, type]) => {
-    const loading = findLoadSpec(type);
-    return loading === undefined ? [] : [[loading.of, { ...loading, name, type }] as const];
-  }),
+/** KMeans comes before MiniBatchKMeans, and ElasticNet before its special cases. */
+const classes = [estimators, deprecated].flatMap((exports) =>
+  Object.entries(exports)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([, type]) => findLoadSpec(type) ?? []),
 );
 
-const findEstimator = ({ model, facts }: Fitted) =>
-  estimatorsByModel.get(`${model} ${String(facts['task'])}`) ?? estimatorsByModel.get(model);
+/** The classes that train a saved model, the standard ones first. */
+function listClasses({ model, facts }: Fitted) {
+  const select = (name: string) =>
+    classes.filter(({ of, spec }) => of === name || spec.otherModels?.includes(name));
+  const forTask = select(`${model} ${String(facts['task'])}`);
+  return forTask.length > 0 ? forTask : select(model);
+}
+
+/** The class of a model that is loaded without one. The caller may use either released or standard option names. */
+const findEstimator = (fitted: Fitted) =>
+  listClasses(fitted).find(({ spec }) => spec.status !== undefined);
 
 /** Opens a model of several targets. @throws ERR_CONFIG unless `type` is `TargetsModel` */
 function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsModel {
@@ -107,7 +116,7 @@ type EstimatorClass<Model> = new () => { fit(...data: never): Promise<Model> };
  * @throws ERR_CHECKPOINT if the directory holds no model, ERR_CONFIG if the model belongs to another class
  */
 export function load(directory: string): Promise<SupervisedModel>;
-/** Reads a saved model of the estimator class `type`, such as `Kmeans`, with the type that its `fit` returns. */
+/** Reads a saved model of the estimator class `type`, such as `KMeans`, with the type that its `fit` returns. */
 export function load<Model extends object>(
   directory: string,
   type: EstimatorClass<Model>,
@@ -135,7 +144,7 @@ export async function load(directory: string, ...rest: unknown[]): Promise<objec
   }
   const fitted = await loadFitted(
     directory,
-    openLazily(type === estimators.Mf ? recommendsByRows : servesByRows),
+    openLazily(findLoadSpec(type)?.of === 'mf' ? recommendsByRows : servesByRows),
   );
   if (fitted.facts['program'] !== undefined) {
     const rule = `${directory} contains ${fitted.model}, a custom algorithm`;
@@ -147,8 +156,10 @@ export async function load(directory: string, ...rest: unknown[]): Promise<objec
     const remedy = 'use the command line: perpetuum predict';
     throw new SystemError('ERR_CONFIG', `${directory} contains ${fitted.model}: ${remedy}`);
   }
-  if (type === undefined ? estimator.predicts : type === estimator.type)
-    return estimator.restoreEstimator(await estimator.open(fitted), fitted);
-  const rule = `${directory} contains ${fitted.model}: use load(…, ${estimator.name})`;
+  const candidates = listClasses(fitted);
+  const chosen = type === undefined && estimator.predicts ? estimator : findLoadSpec(type);
+  if (chosen && candidates.includes(chosen))
+    return chosen.restoreEstimator(await chosen.open(fitted), fitted);
+  const rule = `${directory} contains ${fitted.model}: use load(…, ${candidates[0]!.spec.name})`;
   throw new SystemError('ERR_CONFIG', rule);
 }

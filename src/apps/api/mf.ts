@@ -1,6 +1,6 @@
 // Matrix factorization of ratings, from arrays or objects.
 //
-//     const model = await new Mf({ rank: 16 }).fit([{ user: 'alice', item: 'Dune', rating: 4 }, …]);
+//     const model = await new MatrixFactorization({ rank: 16 }).fit([{ user: 'alice', item: 'Dune', rating: 4 }, …]);
 //     const scores = await model.predict([{ user: 'alice', item: 'Solaris' }]);
 //     const best = await model.recommend('alice', { top: 5, exclude: ['Dune'] });
 //     for await (const { user, items } of model.recommendAll({ top: 5, exclude: ratings })) …
@@ -13,7 +13,6 @@ import { toCell } from '../../data/cells/values.ts';
 import { extendRatings } from '../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { describeMerge, mergePairs } from '../../data/merge-pairs.ts';
-import type { Settings } from '../../models/core/options.ts';
 import { mf } from '../../models/factors/mf/model.ts';
 import type { UserRating, Session, TrainedModel } from '../../models/core/model.ts';
 import {
@@ -25,7 +24,7 @@ import {
 } from '../../models/factors/mf/ids.ts';
 import { evaluateRanking } from '../../models/factors/mf/evaluate-ranking.ts';
 import { findSimilarItems, recommend } from '../../models/factors/mf/recommend.ts';
-import { createEstimatorClass, type BaseEstimator } from './estimator-class.ts';
+import { createEstimatorClass, type BuiltInEstimator } from './estimator-class.ts';
 import {
   copyNumbers,
   runOnSharedHost,
@@ -64,6 +63,7 @@ import {
   type UserRecommendations,
 } from './recommend-all.ts';
 import { declareNoOptions, resolveOptions } from './resolve-options.ts';
+import type { NaturalSettings } from './option-values.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
@@ -86,8 +86,8 @@ export type ScoreOptions = {
   readonly top?: number;
 };
 
-/** Options of `Mf`. */
-export type MfFitOptions = FitOptions & Settings<typeof mf>;
+/** Options of `MatrixFactorization`. */
+export type MatrixFactorizationOptions = FitOptions & NaturalSettings<typeof mf>;
 
 /** The ids of each model, with the types that the caller gave them: tensors hold them as texts. */
 const idsByModel = new WeakMap<Fitted, IdMaps>();
@@ -299,7 +299,10 @@ function restoreIdTypes(all: IdMaps, saved: IdMaps, batch: IdMaps): IdMaps {
 }
 
 /** @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges */
-async function fitMf(params: MfFitOptions, ratings: Ratable): Promise<MatrixFactorizationModel> {
+async function fitMf(
+  params: MatrixFactorizationOptions,
+  ratings: Ratable,
+): Promise<MatrixFactorizationModel> {
   const options = resolveModelOptions(mf, params);
   const arrays = await readRatings(ratings, { ...params, withRatings: true });
   checkLengths(arrays);
@@ -338,10 +341,12 @@ type ItemOf<R> = R extends
   : Id;
 
 /** An estimator that learns from ratings or interactions. */
-export interface RatingEstimator extends BaseEstimator<MfFitOptions> {
+export interface RatingEstimator<
+  Params = MatrixFactorizationOptions,
+> extends BuiltInEstimator<Params> {
   /**
    * Fits user and item factors and returns them as a new model. Pairs without ratings count as implicit feedback.
-   * @example const model = await new Mf().fit([{ user: 'ann', item: 'tea', rating: 5 }]);
+   * @example const model = await new MatrixFactorization().fit([{ user: 'ann', item: 'tea', rating: 5 }]);
    * @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges
    */
   fit<R extends Ratable>(ratings: R): Promise<MatrixFactorizationModel<ItemOf<R>>>;
@@ -349,11 +354,16 @@ export interface RatingEstimator extends BaseEstimator<MfFitOptions> {
 
 /**
  * Matrix factorization for recommendations.
- * @example const model = await new Mf({ rank: 32 }).fit(ratings);
+ * @example const model = await new MatrixFactorization({ rank: 32 }).fit(ratings);
  */
-export const Mf = createEstimatorClass<RatingEstimator>(
+export const MatrixFactorization = createEstimatorClass<RatingEstimator>(
   mf,
-  (params: MfFitOptions) => ({ fit: (ratings: Ratable) => fitMf(params, ratings) }),
-  { open: (fitted) => new MatrixFactorizationModel(fitted, readIdMaps(fitted), {}) },
+  { name: 'MatrixFactorization' },
+  {
+    createMembers: (params: MatrixFactorizationOptions) => ({
+      fit: (ratings: Ratable) => fitMf(params, ratings),
+    }),
+    open: (fitted) => new MatrixFactorizationModel(fitted, readIdMaps(fitted), {}),
+  },
 );
-export type Mf = InstanceType<typeof Mf>;
+export type MatrixFactorization = InstanceType<typeof MatrixFactorization>;

@@ -1,6 +1,7 @@
-// Checks the keys of every options object of the public API, and resolves aliases. An unknown key is a warning, not an
-// error, because existing programs must keep running.
+// Checks the keys of every options object of the public API, and resolves aliases. An unknown key is an error in the
+// classes of version 1.0. Elsewhere it is a warning, because existing programs must keep running.
 import { suggestOption } from '../../models/core/suggest-option.ts';
+import { SystemError } from '../../base/errors.ts';
 
 /** Options by name: `true`, or the keys of a nested options object. */
 export type KeyTree = { readonly [name: string]: true | KeyTree };
@@ -34,24 +35,54 @@ export function warnOnce(message: string, code = 'UNKNOWN_OPTION'): void {
 const isOptionsObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !(Symbol.iterator in value || 0 in value);
 
-function checkKeys(caller: string, options: unknown, keys: KeyTree, prefix = ''): void {
-  if (!isOptionsObject(options)) return;
-  for (const [name, value] of Object.entries(options)) {
+/** Advice about an unknown option that only the caller can give. */
+type Advise = (name: string) => string | undefined;
+
+/** The path of each unknown key, with its fix. */
+function listUnknownKeys(
+  options: unknown,
+  keys: KeyTree,
+  advise?: Advise,
+  prefix = '',
+): [string, string][] {
+  if (!isOptionsObject(options)) return [];
+  return Object.entries(options).flatMap(([name, value]) => {
     const nested = Object.hasOwn(keys, name) ? keys[name] : undefined;
-    if (value === undefined || nested === true) continue;
-    if (nested !== undefined) {
-      checkKeys(caller, value, nested, `${prefix}${name}.`);
-      continue;
-    }
+    if (value === undefined || nested === true) return [];
+    if (nested !== undefined) return listUnknownKeys(value, nested, undefined, `${prefix}${name}.`);
     const known = Object.keys(keys);
     const suggestion = suggestOption(name, known);
     const hint =
       suggestion === undefined
         ? `it has ${known.map((key) => prefix + key).join(', ') || 'no options'}`
         : `did you mean ${prefix}${suggestion}?`;
-    warnOnce(`${caller} has no option ${prefix}${name}, which is ignored: ${hint}`);
+    return [[prefix + name, advise?.(name) ?? hint]];
+  });
+}
+
+/** Warns once about each unknown key. */
+export function checkKeys(caller: string, options: unknown, keys: KeyTree, advise?: Advise): void {
+  for (const [name, hint] of listUnknownKeys(options, keys, advise)) {
+    warnOnce(`${caller} has no option ${name}, which is ignored: ${hint}`);
   }
 }
+
+/** @throws ERR_CONFIG with a line for each unknown key */
+export function rejectUnknownOptions(
+  caller: string,
+  options: unknown,
+  keys: KeyTree,
+  advise?: Advise,
+): void {
+  const lines = listUnknownKeys(options, keys, advise).map(
+    ([name, hint]) => `${caller} has no option ${name}: ${hint}`,
+  );
+  if (lines.length > 0) throw new SystemError('ERR_CONFIG', lines.join('\n'));
+}
+
+/** `values` with the prototype of `options`, which may be an instance of a class, with callbacks as methods. */
+export const copyOptions = <T extends object>(options: object, values: T): T =>
+  Object.setPrototypeOf({ ...values }, Reflect.getPrototypeOf(options)) as T;
 
 /**
  * Warns once about each key that is neither in `keys` nor an alias. Returns the options with each alias replaced by the
@@ -71,9 +102,7 @@ export function resolveOptions<Options extends object | undefined, Alias extends
     const { [alias]: value, ...others } = resolved;
     const winner = resolved[name] ?? value;
     if (winner !== value) warnOnce(`${caller} got both ${name} and ${alias}: ${alias} is ignored`);
-    // The options may be an instance of a class, with callbacks as methods.
-    const copy = Object.create(Object.getPrototypeOf(options) as object | null) as object;
-    resolved = Object.assign(copy, others, { [name]: winner });
+    resolved = copyOptions(options, { ...others, [name]: winner });
   }
   checkKeys(caller, resolved, keys);
   return resolved as Options;

@@ -32,18 +32,20 @@ export type FitCallOptions = WeightOptions &
     readonly validation?: LabelledData | object | undefined;
   };
 
+export const fitCallKeys = {
+  validation: true,
+  sampleWeight: true,
+  group: true,
+  time: true,
+} as const;
+
 export function resolveFitOptions(options: FitCallOptions | undefined): FitCallOptions {
   if (isList(options)) {
     warnOnce('fit ignores a list as its third argument: did you mean { sampleWeight }?');
     return {};
   }
   return {
-    ...resolveOptions(
-      'fit',
-      options,
-      { validation: true, sampleWeight: true, group: true, time: true },
-      { groups: 'group' },
-    ),
+    ...resolveOptions('fit', options, fitCallKeys, { groups: 'group' }),
   };
 }
 

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { rankedUserLimit } from '../../../src/models/factors/mf/ranking.ts';
 import type { TrainedModel } from '../../../src/models/core/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
-import { Mf } from '../../../src/apps/api/mf.ts';
+import { Mf } from '../../../src/apps/api/deprecated.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { close, fit, assertNonIncreasing } from '../../helpers/mf.ts';

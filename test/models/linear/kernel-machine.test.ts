@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { load } from '../../../src/apps/api/load.ts';
-import { Svm } from '../../../src/apps/api/predicting.ts';
+import { Svm } from '../../../src/apps/api/deprecated.ts';
 import { svm } from '../../../src/models/linear/svm/model.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { placeSamples, createTrainRequest, createTestSession } from '../../helpers/models.ts';

@@ -2,7 +2,7 @@
 // rest, and the same numbers come out of any number of threads.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Logistic } from '../../../src/apps/api/predicting.ts';
+import { Logistic } from '../../../src/apps/api/deprecated.ts';
 import { logistic } from '../../../src/models/linear/logistic/model.ts';
 import type { PathPoint } from '../../../src/models/core/options.ts';
 import { createPrng } from '../../../src/base/prng.ts';

@@ -2,7 +2,7 @@
 // the same numbers come out of any number of threads.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Svm, Svr } from '../../../src/apps/api/predicting.ts';
+import { Svm, Svr } from '../../../src/apps/api/deprecated.ts';
 import type { Checkpointer, TrainOutcome } from '../../../src/models/core/model.ts';
 import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { svm } from '../../../src/models/linear/svm/model.ts';

@@ -1,0 +1,116 @@
+// Converts the values that programs write to the numbers, strings and booleans of the option tables. The estimator
+// classes and `train` share it.
+//
+//     hiddenLayerSizes: [64, 32]  ──>  '64,32'        monotoneConstraints: { age: 1 }  ──>  'age:+'
+import { configError } from '../../base/errors.ts';
+import {
+  camelCase,
+  kebabCase,
+  type OptionSpec,
+  type OptionTable,
+} from '../../models/core/options.ts';
+import { toMetricKey } from './scoring.ts';
+
+/** What options take in addition to the type in their table. */
+type NaturalValues = {
+  activation: 'logistic';
+  batchSize: 'auto';
+  classWeight: Readonly<Record<string, number>> | null;
+  earlyStopping: boolean;
+  earlyStoppingRounds: false | null;
+  evalMetric: string & {};
+  hiddenLayerSizes: number | readonly number[];
+  init: 'k-means++' | readonly ArrayLike<number>[];
+  interactionConstraints: readonly (readonly (string | number)[])[] | null;
+  layers: readonly (string | number)[];
+  loss: 'squared_error' | 'squared_hinge' | 'epsilon_insensitive' | 'squared_epsilon_insensitive';
+  maxDepth: null;
+  maxLeaves: null;
+  monotoneConstraints: Readonly<Record<string, number>> | readonly number[] | null;
+  nInit: 'auto';
+  sampleWeight: ArrayLike<number> | null;
+  scoring: string & {};
+  solver: 'cd' | 'mu';
+};
+
+/** The hyperparameters of a model, as programs may write them. */
+export type NaturalSettings<Model extends { readonly table: OptionTable }> = {
+  readonly [Name in keyof Model['table']]?:
+    | NonNullable<Model['table'][Name]['default']>
+    | NaturalValues[Name & keyof NaturalValues];
+};
+
+/** scikit-learn's and XGBoost's names of choices, in kebab case. */
+const choiceSynonyms = new Map(
+  Object.entries({
+    aucpr: 'average-precision',
+    cd: 'coordinate',
+    'epsilon-insensitive': 'hinge',
+    error: 'accuracy',
+    'k-means++': 'kmeans++',
+    'lasso-cd': 'lasso',
+    logistic: 'sigmoid',
+    logloss: 'log-loss',
+    mae: 'mean-absolute-error',
+    merror: 'accuracy',
+    mlogloss: 'log-loss',
+    mu: 'multiplicative',
+    'squared-epsilon-insensitive': 'squared',
+    'squared-error': 'squared',
+    'squared-hinge': 'squared',
+  }),
+);
+
+function findChoice(choices: readonly string[], value: string): string {
+  const name = kebabCase(toMetricKey(value));
+  const spellings = [value, name, choiceSynonyms.get(name), choiceSynonyms.get(value)];
+  return spellings.find((spelling) => choices.includes(spelling!)) ?? value;
+}
+
+const listEntries = (value: object): [unknown, unknown][] =>
+  value instanceof Map ? [...value] : Object.entries(value);
+
+function formatMonotone(signs: object): string {
+  const parts = listEntries(signs).flatMap(([column, sign]) => {
+    if (sign === 1 || sign === -1) return `${String(column)}:${sign === 1 ? '+' : '-'}`;
+    if (sign === 0) return [];
+    throw configError(`monotoneConstraints of ${String(column)} must be 1, -1 or 0`, sign);
+  });
+  return parts.join();
+}
+
+function convertObject(name: string, value: object): unknown {
+  if (name === 'monotoneConstraints') return formatMonotone(value);
+  if (name === 'classWeight')
+    return listEntries(value)
+      .map((entry) => entry.join('='))
+      .join();
+  if (!Array.isArray(value)) return value;
+  if (name === 'interactionConstraints' && value.every(Array.isArray)) return value.join(';');
+  return name === 'hiddenLayerSizes' || name === 'layers' ? value.join() : value;
+}
+
+function convertValue({ choices }: OptionSpec, name: string, value: unknown): unknown {
+  if (name === 'earlyStoppingRounds' && (value === false || value === null)) return 0;
+  if (value === null || (value === 'auto' && /^(batchSize|nInit)$/.test(name))) return undefined;
+  if (typeof value === 'object') return convertObject(name, value);
+  if (typeof value === 'string' && choices) return findChoice(choices, value);
+  return name === 'hiddenLayerSizes' && typeof value === 'number' ? String(value) : value;
+}
+
+/**
+ * Converts the options that `specs` lists, by their standard names in camel case or kebab case. `null` selects the
+ * default. Other keys and invalid values pass unchanged, for `checkOptions` to report. @throws ERR_CONFIG
+ */
+export function toOptionValues(
+  specs: readonly OptionSpec[],
+  options: object,
+): Record<string, unknown> {
+  const entries = Object.entries(options).flatMap(([key, value]: [string, unknown]) => {
+    const name = camelCase(key);
+    const spec = specs.find((candidate) => camelCase(candidate.name) === name);
+    const converted = spec ? convertValue(spec, name, value) : value;
+    return converted === undefined ? [] : [[key, converted] as const];
+  });
+  return Object.fromEntries(entries);
+}
