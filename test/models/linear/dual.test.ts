@@ -267,6 +267,25 @@ test('dual: one host trains a large sorted file on several threads, bit-identica
   }
 });
 
+test('dual: out-of-core training uses several replicas, unless the rows are sorted by label', async () => {
+  const limits = { ...replicaLimits };
+  Object.assign(replicaLimits, { operations: 1, rows: rows / 4, entriesPerVector: 1 });
+  try {
+    for (const [file, replicas] of [
+      [two, 4],
+      [sorted, 1],
+    ] as const) {
+      const { done, states } = await traceSolvers(
+        `svm ${file} --lambda 0.005 --spill ${folder}`,
+        [2],
+      );
+      assert.equal([done.converged, decodeSnapshot(states[0]!.bytes).partitions], [true, replicas]);
+    }
+  } finally {
+    Object.assign(replicaLimits, limits);
+  }
+});
+
 test('dual: the replicas grow with the data, up to 16', () => {
   const count = (length: number, kind: 'squared-hinge' | 'hinge') => {
     const sizes = { kind: 'samples', rows: length, nonzeros: 50 * length, columns: 50_000 };

@@ -29,15 +29,28 @@ function summarizeLabels(labels: Int32Array | Float32Array, classes: number) {
   return { totals: [...totals], squares, differences };
 }
 
+/** True if adjacent labels are correlated. All hosts must call it. */
+export async function isSortedByLabel({ host, world }: Session, data: Samples): Promise<boolean> {
+  const classes = data.labels === 'number' ? 0 : data.classes.length;
+  const local = summarizeLabels(readLabels(host.arena, data), classes);
+  const all = await collective(world, 'row order', (comm) => comm.allGather(local));
+  const totals = local.totals.map((_, k) => sumBy(all, (part) => part.totals[k]!));
+  const scatter = sumBy(all, ({ squares }) => squares) - sumBy(totals, (x) => x * x) / data.rows;
+  // The Durbin-Watson statistic is about 2 (1 − autocorrelation).
+  const statistic = sumBy(all, ({ differences }) => differences) / scatter;
+  return statistic < 2 * (1 - maxAutocorrelation);
+}
+
 /** `mixed`: each replica draws from all partitions. Otherwise it has its own, of the rows as they are or `shuffled`. */
 type RowOrder = 'kept' | 'mixed' | 'shuffled';
 
 /** `solverBytes`: what the solver itself will allocate. All hosts must call it. */
 export async function chooseRowOrder(
-  { host, world, keeping, countFreeBytes }: Session,
+  session: Session,
   data: Samples,
   { solverBytes, mayMix }: { readonly solverBytes: number; readonly mayMix: boolean },
 ): Promise<RowOrder> {
+  const { world, keeping, countFreeBytes } = session;
   const canMix = world.size === 1 && data.spill === undefined;
   if (keeping?.next !== undefined) {
     // The duals of a checkpoint are in the order in which it was trained. Only rank 0 has its state.
@@ -45,16 +58,8 @@ export async function chooseRowOrder(
     return broadcast(world, () => Promise.resolve(order === 'mixed' && !canMix ? 'kept' : order));
   }
   if (canMix && mayMix) return 'mixed';
-  const classes = data.labels === 'number' ? 0 : data.classes.length;
-  const own = {
-    ...summarizeLabels(readLabels(host.arena, data), classes),
-    fits: estimateShuffleBytes(data) + solverBytes <= (countFreeBytes?.() ?? 0),
-  };
-  const all = await collective(world, 'row order', (comm) => comm.allGather(own));
-  const totals = own.totals.map((_, k) => sumBy(all, (part) => part.totals[k]!));
-  const scatter = sumBy(all, ({ squares }) => squares) - sumBy(totals, (x) => x * x) / data.rows;
-  // The Durbin-Watson statistic is about 2 (1 − autocorrelation).
-  const statistic = sumBy(all, ({ differences }) => differences) / scatter;
-  const isSorted = statistic < 2 * (1 - maxAutocorrelation);
-  return isSorted && all.every(({ fits }) => fits) ? 'shuffled' : 'kept';
+  if (!(await isSortedByLabel(session, data))) return 'kept';
+  const fits = estimateShuffleBytes(data) + solverBytes <= (countFreeBytes?.() ?? 0);
+  const all = await collective(world, 'shuffle memory', (comm) => comm.allGather(fits));
+  return all.every(Boolean) ? 'shuffled' : 'kept';
 }

@@ -7,7 +7,6 @@ import { splitRange } from '../../../../base/ranges.ts';
 import type { RowBlock } from '../../../../engine/dataset/rows/block-source.ts';
 import { ranges } from '../../../../engine/scheduler/rotation.ts';
 import { drawOrder } from '../../../core/parallel/orders.ts';
-import { rangeItems } from '../../../core/parallel/phases.ts';
 import { storageCode, weightsAddress } from '../../../core/parallel/rows.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import { addSums } from '../../../core/solver/solver.ts';
@@ -104,7 +103,7 @@ function orderBlock(
   return { steps: last - first, select };
 }
 
-/** Yields the blocks that are in memory together. A file is read in every round. */
+/** Yields the blocks that are in memory together. The rounds divide a file's blocks, so that a pass reads it once. */
 function* leaseBlocks(ctx: Worker, part: Part, { pass, round, rounds, isMixed }: Round) {
   const { partitions } = ctx;
   const open = (partition: number) => {
@@ -126,11 +125,14 @@ function* leaseBlocks(ctx: Worker, part: Part, { pass, round, rounds, isMixed }:
   }
   const { prng, source } = open(part.partition);
   const { a, c } = source.count > 1 ? drawOrder(prng, source.count) : { a: 1, c: 0 };
-  for (const resident of ranges(source.count, Math.ceil(source.count / residentBlocks))) {
-    const blocks = rangeItems(resident).map((i) => (a * i + c) % source.count);
-    yield blocks.map((i) =>
-      orderBlock(ctx, part, { prng, block: source.lease(i), share: { round, rounds } }),
-    );
+  const order = upTo(source.count).map((i) => (a * i + c) % source.count);
+  const [visited, share] =
+    source.count >= rounds
+      ? [order.filter((_, i) => i % rounds === round), { round: 0, rounds: 1 }]
+      : [order, { round, rounds }];
+  for (const resident of ranges(visited.length, Math.ceil(visited.length / residentBlocks))) {
+    const blocks = visited.slice(resident.first, resident.last);
+    yield blocks.map((i) => orderBlock(ctx, part, { prng, block: source.lease(i), share }));
     for (const block of blocks) source.release(block);
   }
 }

@@ -44,7 +44,7 @@ export function countReplicas(data: Samples, loss: Loss): number {
   const { problems, width, isSmooth, length } = describeLoss(data, loss);
   const isSerialFaster =
     !isSmooth || loss.kind === 'logistic' || (width === 1 && data.storage === 'f32');
-  if (problems > 1 || data.spill || isSerialFaster) return 1;
+  if (problems > 1 || isSerialFaster) return 1;
   const { operations, rows, entriesPerVector, max } = replicaLimits;
   const work = countEntries(data) * Math.ceil(width / 4);
   const count = Math.min(
@@ -56,9 +56,14 @@ export function countReplicas(data: Samples, loss: Loss): number {
 }
 
 /** Several hosts must use the partitions that their rows were split by. A resumed run keeps those of its checkpoint. */
-function choosePartitions({ world, keeping }: Session, data: Samples, loss: Loss): number {
+async function choosePartitions(session: Session, data: Samples, loss: Loss): Promise<number> {
+  const { world, keeping } = session;
   if (world.size > 1) return defaultPartitionCount(world);
-  return keeping?.next?.kept.partitions ?? countReplicas(data, loss);
+  const [saved, replicas] = [keeping?.next?.kept.partitions, countReplicas(data, loss)];
+  if (saved !== undefined || replicas === 1 || data.spill === undefined) return saved ?? replicas;
+  // Out of core, each replica reads only its own range of the file.
+  const { isSortedByLabel } = await import('./row-order.ts');
+  return (await isSortedByLabel(session, data)) ? 1 : replicas;
 }
 
 /** Bytes that the solver allocates on one host. */
@@ -87,7 +92,12 @@ export async function solveDual(
 ): Promise<Solution & { readonly bounds: readonly number[]; readonly solved: readonly boolean[] }> {
   const { host, world } = session;
   const { arena, threads } = host;
-  const { data, seed, audit, partitions = choosePartitions(session, data, problem.loss) } = request;
+  const {
+    data,
+    seed,
+    audit,
+    partitions = await choosePartitions(session, data, problem.loss),
+  } = request;
   const { problems, outputs } = describeLoss(data, problem.loss);
   const sizes = { data, threads, workers: sumBy(world.threads), hosts: world.size };
   // Explicit partitions give bit-identical results on any number of hosts.
