@@ -17,6 +17,7 @@ import type { AnyRow, Data } from './rows.ts';
 import type { RowChecks } from './strict.ts';
 import { declareNoOptions } from './resolve-options.ts';
 import type { Transformer } from './estimator-types.ts';
+import { countIterations, listFeatureNames } from './attributes.ts';
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): number[][] {
@@ -60,6 +61,21 @@ export class AutoencoderModel {
   /** Computes the reconstruction `loss`: 0 for a perfect reconstruction, and 0.5 for predicting the mean. */
   async score<R extends AnyRow>(X: Data<R>): Promise<Metrics> {
     return (await this.#predictor.evaluate(X)).metrics;
+  }
+
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Number of input columns that the model uses. */
+  get nFeaturesIn(): number {
+    return this.featureNamesIn.length;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#predictor.fitted);
   }
 
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */

@@ -17,7 +17,7 @@ import { emptyHistory, type TrainingHistory } from './history.ts';
 import type { ClassLabel, Label, LabelList } from './labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor } from './predictor.ts';
-import type { AnyRow, Data } from './rows.ts';
+import type { AnyData, AnyRow, Data } from './rows.ts';
 import { forEachCooperatively } from './slices.ts';
 import { toLibraryWording } from './option-names.ts';
 import type { RowChecks } from './strict.ts';
@@ -25,6 +25,17 @@ import type { ClassificationScores } from './scores.ts';
 import type { WeightOptions } from './row-values.ts';
 import { declareNoOptions } from './resolve-options.ts';
 import type { PredictOptions } from './predict-options.ts';
+import {
+  computeFeatureImportances,
+  countIterations,
+  findBestIteration,
+  listFeatureNames,
+  readCoefficients,
+  readOobScore,
+  throwMissingMember,
+} from './attributes.ts';
+import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
+import { createMarginScorer } from '../../models/explain/raw-scores.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 async function copyRows<T>(
@@ -68,9 +79,14 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   }
 
   /**
-   * The coefficients of a linear model: features × classes, row-major; one per feature for `Logistic`. Otherwise
-   * empty.
+   * The coefficients of a linear model: a row for each class, with a number for each of `columns`. A binary model has
+   * one row, for its second class. @throws ERR_CONFIG for a model that is not linear
    */
+  get coef(): number[][] {
+    return readCoefficients(this.#predictor.fitted);
+  }
+
+  /** @deprecated Use `coef`. This is its transpose in one array, and empty for a model that is not linear. */
   get weights(): Float32Array {
     return this.#predictor.weights;
   }
@@ -102,7 +118,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
    * @throws ERR_CONFIG for an unknown column or class, and for a model that is not linear
    */
   weightOf(column: string, label: L | undefined = this.classes.at(-1)): number {
-    const { weights } = this;
+    const { weights } = this.#predictor;
     if (weights.length === 0) {
       throw configError('weightOf needs a linear model', this.#predictor.fitted.model);
     }
@@ -125,7 +141,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   }
 
   /** Class probabilities of every row, in the order of `classes`. */
-  async predictProbabilities<R extends AnyRow>(
+  async predictProba<R extends AnyRow>(
     X: Data<R>,
     checks: PredictOptions = {},
   ): Promise<number[][]> {
@@ -149,9 +165,34 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   }
 
   /** Class probabilities of one row, computed synchronously in the caller's thread. */
-  probabilitiesOf<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number[] {
+  predictProbaOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number[] {
     checkCalibrated(this.#predictor.fitted);
-    return this.#predictor.prepareRowModel(row, checks).probabilities(row);
+    return this.#predictor.prepareRowModel(row, checks).predictProba(row);
+  }
+
+  /** @deprecated Use `predictProba`. */
+  declare readonly predictProbabilities: ClassificationModel['predictProba'];
+
+  /** @deprecated Use `predictProbaOne`. */
+  declare readonly probabilitiesOf: ClassificationModel['predictProbaOne'];
+
+  /**
+   * The raw scores of every row: log odds, or the margins of an SVM. With two classes, a row has one number, which is
+   * positive for the second class. With more, it has one per class: call `decisionFunction<number[]>` for that type.
+   * @throws ERR_CONFIG unless this is a linear model, an SVM or gradient boosting
+   */
+  async decisionFunction<Score extends number | number[] = number>(
+    X: AnyData,
+    checks: PredictOptions = {},
+  ): Promise<Score[]> {
+    const { fitted } = this.#predictor;
+    const score =
+      createMarginScorer(fitted) ??
+      throwMissingMember(fitted, 'decisionFunction', 'use predictProba');
+    return this.#predictor.mapRows(X, checks, (row) => {
+      const scores = score(row);
+      return (scores.length > 2 ? scores : scores.at(-1)! - (scores.at(-2) ?? 0)) as Score;
+    });
   }
 
   /**
@@ -207,6 +248,36 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     return this.#predictor.fitted.history ?? emptyHistory;
   }
 
+  /** The share of the split gain for each of `featureNamesIn`; they sum to 1. @throws ERR_CONFIG unless this is a tree model */
+  get featureImportances(): number[] {
+    return [...computeFeatureImportances(this.#predictor.fitted)];
+  }
+
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Number of input columns that the model uses. */
+  get nFeaturesIn(): number {
+    return this.featureNamesIn.length;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#predictor.fitted);
+  }
+
+  /** The last boosting round in the model, from 0: with early stopping, the best one. @throws ERR_CONFIG for other models */
+  get bestIteration(): number {
+    return findBestIteration(this.#predictor.fitted);
+  }
+
+  /** The out-of-bag accuracy of a random forest. @throws ERR_CONFIG for other models */
+  get oobScore(): number {
+    return readOobScore(this.#predictor.fitted);
+  }
+
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
   get params(): Hyperparameters {
     return getEstimator(this).params;
@@ -224,3 +295,4 @@ export class ClassificationModel<L extends ClassLabel = Label> {
 }
 
 declareNoOptions(ClassificationModel, ['save']);
+addRenamedMembers(ClassificationModel, renamedMembers.ClassificationModel);

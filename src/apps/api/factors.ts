@@ -26,6 +26,9 @@ import { resolveWeightOptions } from './fit-roles.ts';
 import type { WeightOptions } from './row-values.ts';
 import type { NaturalSettings } from './option-values.ts';
 import { fitAndApply } from './fit-and-apply.ts';
+import { countIterations, listFeatureNames, throwMissingMember } from './attributes.ts';
+import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
+import { addOffsets } from '../../data/offsets/saved.ts';
 
 /** Options of `MetricLearning`. */
 export type MetricLearningOptions = FitOptions & NaturalSettings<typeof dml>;
@@ -42,6 +45,12 @@ function copyCodes(predictions: Predictions): Float32Array[] {
   return splitRows(predictions.values.slice() as Float32Array, predictions.columns);
 }
 
+type PcaMetadata = Readonly<Record<'variances' | 'shares', readonly number[]>> & {
+  readonly features: number;
+  /** Absent in models saved before version 1.0. */
+  readonly rows?: number;
+};
+
 /** A fitted decomposition or learned metric. `transform` maps rows to their embeddings. */
 export class FactorModel {
   /** Results of the training: objective, metrics, convergence and notes. */
@@ -56,8 +65,8 @@ export class FactorModel {
     });
   }
 
-  /** The factors, such as principal components or NMF parts. Each has one number per column. */
-  get factors(): Float32Array[] {
+  /** The principal axes, NMF components, dictionary atoms, or rows of a learned metric. Each has one number per column. */
+  get components(): Float32Array[] {
     const { facts } = this.#predictor.fitted;
     return splitRows(
       this.#predictor.findFloatTensor(this.#predictor.factors),
@@ -65,7 +74,66 @@ export class FactorModel {
     );
   }
 
-  /** Names of the features of `factors`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
+  /** @deprecated Use `components`. */
+  declare readonly factors: FactorModel['components'];
+
+  /** Number of components. */
+  get nComponents(): number {
+    return this.components.length;
+  }
+
+  /** The variance along each component. @throws ERR_CONFIG unless this is a PCA */
+  get explainedVariance(): number[] {
+    return [...this.#readPca('explainedVariance').variances];
+  }
+
+  /** Each component's share of the total variance. @throws ERR_CONFIG unless this is a PCA */
+  get explainedVarianceRatio(): number[] {
+    return [...this.#readPca('explainedVarianceRatio').shares];
+  }
+
+  /** The singular values of the centered training data. @throws ERR_CONFIG unless this is a PCA */
+  get singularValues(): number[] {
+    const { variances, rows } = this.#readPca('singularValues');
+    if (rows !== undefined) return variances.map((variance) => Math.sqrt(variance * (rows - 1)));
+    const remedy = 'it was saved without its row count; use explainedVariance, or fit it again';
+    return throwMissingMember(this.#predictor.fitted, 'singularValues', remedy);
+  }
+
+  /** The training mean of each column. @throws ERR_CONFIG unless this is a PCA */
+  get mean(): number[] {
+    const { features } = this.#readPca('mean');
+    return Array.from(
+      addOffsets(this.#predictor.findFloatTensor('means'), features, this.#predictor.offsets),
+    );
+  }
+
+  #readPca(member: string): PcaMetadata {
+    const { fitted } = this.#predictor;
+    if (fitted.model === pca.name) return fitted.facts as PcaMetadata;
+    return throwMissingMember(
+      fitted,
+      member,
+      'it is for PCA; use components, or score(X) for the reconstruction error',
+    );
+  }
+
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Number of input columns that the model uses. */
+  get nFeaturesIn(): number {
+    return this.featureNamesIn.length;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#predictor.fitted);
+  }
+
+  /** Names of the features of `components`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
   get columns(): readonly string[] {
     return this.#predictor.columns;
   }
@@ -115,6 +183,7 @@ export class FactorModel {
 }
 
 declareNoOptions(FactorModel, ['transform', 'score', 'save']);
+addRenamedMembers(FactorModel, renamedMembers.FactorModel);
 
 /**
  * Principal component analysis.

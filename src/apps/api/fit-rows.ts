@@ -8,7 +8,7 @@ import { readClassLabels } from '../../models/anywhere/labels.ts';
 import type { Chooser } from '../../models/auto/model.ts';
 import type { Defined } from '../../models/core/define.ts';
 import { rejectNumericLabels } from '../../models/core/labels.ts';
-import type { Session } from '../../models/core/model.ts';
+import type { Session, TrainedModel } from '../../models/core/model.ts';
 import {
   toModelOptions,
   type Metrics,
@@ -36,6 +36,8 @@ import { resolveRoles, toColumnOptions } from './fit-roles.ts';
 import type { DependenceOptions, WeightOptions } from './row-values.ts';
 import { hasWrapperColumn } from '../../data/cells/extended-json.ts';
 import { captureInput } from './capture-input.ts';
+import { iterateParts } from '../../engine/dataset/rows/parts.ts';
+import { muteSession } from '../../models/core/fold-model.ts';
 
 export type Learner = Defined<Samples, OptionTable>;
 
@@ -104,6 +106,25 @@ async function selectModel(
   };
 }
 
+/** The cluster of each training row; undefined if rows were dropped, or would have to be read from disk again. */
+async function assignClusters(
+  session: Session,
+  model: Learner,
+  trained: TrainedModel,
+  data: Samples,
+) {
+  if (data.spill !== undefined || data.rowNumbers !== undefined) return undefined;
+  const assignments = new Int32Array(data.rows);
+  const { weights: _, ...unweighted } = data;
+  for (const [first, part] of iterateParts(session.host, unweighted)) {
+    const predictions = await model.predict(muteSession(session), trained, part, {
+      probabilities: false,
+    });
+    if (predictions.kind === 'classes') assignments.set(predictions.best, first);
+  }
+  return assignments;
+}
+
 type FitCall = {
   readonly fit: FitOptions & ThresholdOptions;
   readonly labels: Labelling;
@@ -141,6 +162,9 @@ async function fitModel(
   return {
     ...fitted,
     code: model,
+    ...(model.clusters && {
+      assignments: await assignClusters(session, model, outcome.trained, data),
+    }),
     ...(findThreshold && { facts: { ...fitted.facts, operatingPoint: await findThreshold() } }),
     // Each target has a run of its own.
     ...(data.targets === undefined && { history }),

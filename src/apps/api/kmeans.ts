@@ -17,6 +17,8 @@ import { declareNoOptions } from './resolve-options.ts';
 import { splitRows, toFloat32 } from './matrix.ts';
 import type { NaturalSettings } from './option-values.ts';
 import type { Clusterer } from './estimator-types.ts';
+import { countIterations, listFeatureNames, throwMissingMember } from './attributes.ts';
+import { createDistanceScorer } from '../../models/explain/raw-scores.ts';
 
 /** Options of `KMeans`. */
 export type KMeansOptions = FitOptions & NaturalSettings<typeof kmeans>;
@@ -26,6 +28,7 @@ export class KMeansModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
   readonly #predictor: Predictor<number>;
+  #labels: number[] | undefined;
 
   constructor(fitted: Fitted, options: FitOptions) {
     this.summary = fitted.summary;
@@ -44,7 +47,7 @@ export class KMeansModel {
     return splitRows(Float64Array.from(centers), columns);
   }
 
-  /** `clusterCenters` in one row-major array. Float32 rounds a column that is far from zero. */
+  /** @deprecated Use `clusterCenters`. This is one row-major array, which rounds a column that is far from zero. */
   get centres(): Float32Array {
     return toFloat32(this.#restoreCenters());
   }
@@ -58,7 +61,7 @@ export class KMeansModel {
     );
   }
 
-  /** Names of the features of `centres`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
+  /** Names of the features of `clusterCenters`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
   get columns(): readonly string[] {
     return this.#predictor.columns;
   }
@@ -66,6 +69,11 @@ export class KMeansModel {
   /** The cluster of every row, from 0. @throws ERR_CONFIG when X lacks columns. */
   predict<R extends AnyRow>(X: Data<R>): Promise<number[]> {
     return this.#predictor.predict(X);
+  }
+
+  /** The distance of every row to each center; between standardized rows if the model standardizes. */
+  transform<R extends AnyRow>(X: Data<R>): Promise<number[][]> {
+    return this.#predictor.mapRows(X, {}, createDistanceScorer(this.#predictor.fitted));
   }
 
   /** Evaluates the clusters. `inertia` is the sum of squared distances to the centres; `meanDistance` is their mean. */
@@ -79,6 +87,35 @@ export class KMeansModel {
     options: Pick<ExplainOptions, 'show' | 'page'> = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);
+  }
+
+  /** The cluster of each training row. @throws ERR_CONFIG after `load`, out of core, or if `fit` dropped rows */
+  get labels(): number[] {
+    const { fitted } = this.#predictor;
+    return (this.#labels ??= Array.from(
+      fitted.assignments ??
+        throwMissingMember(fitted, 'labels of its training rows', 'use predict(X)'),
+    ));
+  }
+
+  /** The weighted sum of squared distances of the training rows to their centers. */
+  get inertia(): number {
+    return this.summary.objective;
+  }
+
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Number of input columns that the model uses. */
+  get nFeaturesIn(): number {
+    return this.featureNamesIn.length;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#predictor.fitted);
   }
 
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
@@ -97,7 +134,7 @@ export class KMeansModel {
   }
 }
 
-declareNoOptions(KMeansModel, ['predict', 'score', 'save']);
+declareNoOptions(KMeansModel, ['predict', 'transform', 'score', 'save']);
 
 /**
  * k-means clustering.

@@ -31,6 +31,8 @@ import type { TextOptions } from '../../data/corpus/options.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { declareNoOptions } from './resolve-options.ts';
 import type { NaturalSettings } from './option-values.ts';
+import { cachePerModel, countIterations } from './attributes.ts';
+import { createTensorLookup } from '../../models/store/tensors.ts';
 
 /** Options of `LatentDirichletAllocation`. */
 export type LatentDirichletAllocationOptions = Omit<FitOptions, 'table' | 'tolerance'> &
@@ -60,6 +62,22 @@ async function listTopics(session: Session, trained: TrainedModel): Promise<read
   });
   return rows;
 }
+
+const countTopicWords = cachePerModel(({ facts, tensors }) => {
+  const { topics, words, beta } = facts as Readonly<Record<'topics' | 'words' | 'beta', number>>;
+  const { integers } = createTensorLookup(tensors);
+  const [starts, topic, count] = [
+    integers('word_starts'),
+    integers('word_topics'),
+    integers('word_counts'),
+  ];
+  const rows = Array.from({ length: topics }, () => new Float32Array(words).fill(beta));
+  for (let word = 0; word < words; word++) {
+    for (let at = starts[word]!; at < starts[word + 1]!; at++)
+      rows[topic[at]!]![word]! += count[at]!;
+  }
+  return rows;
+});
 
 /** A fitted topic model. */
 export class TopicModel {
@@ -110,6 +128,21 @@ export class TopicModel {
   ): Promise<T> {
     const call = { fitted: this.#fitted, options: this.#options };
     return withTextList(texts, undefined, (data) => withModelOnHost({ ...call, data }, body));
+  }
+
+  /** For each topic, the count of each word of `vocabulary`, plus the prior. Normalize a row for its word distribution. */
+  get components(): Float32Array[] {
+    return countTopicWords(this.#fitted);
+  }
+
+  /** The words that the model knows. */
+  get vocabulary(): readonly string[] {
+    return this.#fitted.facts['vocabulary'] as readonly string[];
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#fitted);
   }
 
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */

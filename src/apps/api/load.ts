@@ -37,7 +37,15 @@ const isProgram = (type: unknown): type is ProgramOrModule =>
  * the model needs no cast. `instanceof ClassificationModel` tells them apart at run time.
  */
 type SupervisedModel = (ClassificationModel<AnyLabel> | RegressionModel) &
-  Pick<ClassificationModel<AnyLabel>, 'classes' | 'predictProbabilities' | 'probabilitiesOf'> & {
+  Pick<
+    ClassificationModel<AnyLabel>,
+    | 'classes'
+    | 'predictProba'
+    | 'predictProbaOne'
+    | 'decisionFunction'
+    | 'predictProbabilities'
+    | 'probabilitiesOf'
+  > & {
     predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<AnyLabel[]>;
     predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<PredictionInterval[]>;
     predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, AnyLabel>;

@@ -64,6 +64,7 @@ import {
 } from './recommend-all.ts';
 import { declareNoOptions, resolveOptions } from './resolve-options.ts';
 import type { NaturalSettings } from './option-values.ts';
+import { countIterations } from './attributes.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
@@ -156,6 +157,11 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
       return { ...errors, ...(await evaluateRanking(session, trained, { data, seen, top })) };
     });
     return scores as RatingScores;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#fitted);
   }
 
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */

@@ -24,6 +24,11 @@ import type { WeightOptions } from './row-values.ts';
 import type { RoleColumns } from './estimator-info.ts';
 import { checkExtraArguments, declareNoOptions } from './resolve-options.ts';
 import { captureLabels } from './capture-input.ts';
+import {
+  addRenamedMembers,
+  findClassifierMember,
+  renamedMembers,
+} from '../../base/compat/members.ts';
 
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
@@ -88,15 +93,23 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** Class probabilities of every row. @throws ERR_CONFIG unless the final model is a classifier */
-  async predictProbabilities(X: Input): Promise<number[][]> {
-    const model = this.model as Partial<Pick<PipelineModel, 'predictProbabilities'>>;
-    if (model.predictProbabilities === undefined) {
-      throw configError(
-        'predictProbabilities needs a pipeline that ends in a classifier',
-        'another model',
-      );
-    }
-    return model.predictProbabilities(await this.step.transform(X));
+  predictProba(X: Input): Promise<number[][]> {
+    return this.#callClassifier('predictProba', X);
+  }
+
+  /** @deprecated Use `predictProba`. */
+  declare readonly predictProbabilities: PipelineModel<Input>['predictProba'];
+
+  /** The raw scores of the final classifier for every row. @throws ERR_CONFIG if it has none */
+  decisionFunction<Score extends number | number[] = number>(X: Input): Promise<Score[]> {
+    return this.#callClassifier('decisionFunction', X);
+  }
+
+  async #callClassifier<T>(name: string, X: Input): Promise<T> {
+    const method = findClassifierMember(this.model, name);
+    if (typeof method !== 'function')
+      throw configError(`${name} needs a pipeline that ends in a classifier`, 'another model');
+    return method.call(this.model, await this.step.transform(X)) as Promise<T>;
   }
 
   /** The hyperparameters of both parts, with the prefixes `step.` and `model.`. */
@@ -135,7 +148,8 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 }
 
-declareNoOptions(PipelineModel, ['predictProbabilities', 'save']);
+declareNoOptions(PipelineModel, ['predictProba', 'decisionFunction', 'save']);
+addRenamedMembers(PipelineModel, renamedMembers.PipelineModel);
 
 /** Creates the directory, and returns the path to write the parts to. @throws ERR_CONFIG if it holds something else */
 function prepareDirectory(directory: string): string {

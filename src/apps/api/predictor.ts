@@ -57,6 +57,9 @@ import type { WeightOptions } from './row-values.ts';
 import { withScoringValues } from './row-list.ts';
 import { resolveOptions } from './resolve-options.ts';
 import { predictOptionKeys, type PredictOptions } from './predict-options.ts';
+import { isLinear } from './attributes.ts';
+import { sampleRows, type SampleRow } from '../../engine/dataset/rows/samples.ts';
+import { forEachCooperatively } from './slices.ts';
 
 /** Copies predictions of all rows out of the host's memory. */
 type PredictionReader<T> = (predictions: Predictions) => T[] | Promise<T[]>;
@@ -114,14 +117,9 @@ export class Predictor<P> {
     throw configError(`column must be one of ${formatTruncatedList(this.columns, 20)}`, column);
   }
 
-  /**
-   * Weights of the columns; empty for models that are not linear. Nearest neighbours and kernel SVMs also have a
-   * tensor named `weights`. It is not returned, since it has a weight per training row, not per column.
-   */
+  /** Weights of the columns; empty for models that are not linear. */
   get weights(): Float32Array {
-    const { facts } = this.fitted;
-    const isLinear = 'intercept' in facts && facts['kernel'] === undefined;
-    return isLinear ? this.findFloatTensor('weights') : new Float32Array(0);
+    return isLinear(this.fitted) ? this.findFloatTensor('weights') : new Float32Array(0);
   }
 
   /** What the training subtracted from the columns that are far from zero. */
@@ -146,10 +144,38 @@ export class Predictor<P> {
     return this.predictWith(X, { probabilities: false, checks }, this.#spec.read);
   }
 
-  async predictWith<T>(
+  predictWith<T>(
     X: InputData['X'],
     { probabilities, checks }: { readonly probabilities: boolean; readonly checks: PredictOptions },
     read: PredictionReader<T>,
+  ): Promise<T[]> {
+    return this.#mapParts(X, checks, async (session, trained, part) =>
+      read(await predictRows(session, this.#model, trained, part, { probabilities })),
+    );
+  }
+
+  /** Applies `compute` to every encoded row, in the caller's thread. */
+  mapRows<T>(
+    X: InputData['X'],
+    checks: PredictOptions,
+    compute: (row: SampleRow) => T,
+  ): Promise<T[]> {
+    return this.#mapParts(X, checks, async ({ host }, _, part) => {
+      const rows = sampleRows(host.arena, part, { first: 0, last: part.rows })[Symbol.iterator]();
+      const results: T[] = [];
+      await forEachCooperatively(
+        part.rows,
+        1,
+        () => void results.push(compute(rows.next().value as SampleRow)),
+      );
+      return results;
+    });
+  }
+
+  async #mapParts<T>(
+    X: InputData['X'],
+    checks: PredictOptions,
+    compute: (session: Session, trained: TrainedModel, part: Samples) => Promise<T[]>,
   ): Promise<T[]> {
     this.#checkOptions(checks);
     const inputOptions = {
@@ -162,9 +188,7 @@ export class Predictor<P> {
       const parts: T[][] = [];
       // Parts bound the memory of the predictions, the time for copying them, and the rows that are read from disk.
       for (const [, part] of iterateParts(session.host, data)) {
-        parts.push(
-          await read(await predictRows(session, this.#model, trained, part, { probabilities })),
-        );
+        parts.push(await compute(session, trained, part));
       }
       return parts.length === 1 ? parts[0]! : ([] as T[]).concat(...parts);
     };

@@ -21,6 +21,14 @@ import { getLabelOffset } from '../../models/core/label-offset.ts';
 import type { WeightOptions } from './row-values.ts';
 import { declareNoOptions, type OptionKeys } from './resolve-options.ts';
 import { predictOptionKeys, type PredictOptions } from './predict-options.ts';
+import {
+  computeFeatureImportances,
+  countIterations,
+  findBestIteration,
+  listFeatureNames,
+  readCoefficients,
+  readOobScore,
+} from './attributes.ts';
 
 /** Options of a prediction that also returns its interval. */
 export type WithInterval = PredictOptions & { readonly interval: true };
@@ -47,7 +55,12 @@ export class RegressionModel {
     this.#predictor = new Predictor(this, fitted, options, kind);
   }
 
-  /** A coefficient for each column of X; empty for models that are not linear. */
+  /** The coefficients of a linear model, one for each of `columns`. @throws ERR_CONFIG for a model that is not linear */
+  get coef(): number[] {
+    return readCoefficients(this.#predictor.fitted)[0]!;
+  }
+
+  /** @deprecated Use `coef`. This is a typed array, and empty for a model that is not linear. */
   get coefficients(): Float32Array {
     return this.#predictor.weights;
   }
@@ -65,7 +78,7 @@ export class RegressionModel {
    * model that is not linear
    */
   weightOf(column: string): number {
-    const { coefficients } = this;
+    const coefficients = this.#predictor.weights;
     if (coefficients.length === 0) {
       throw configError('weightOf needs a linear model', this.#predictor.fitted.model);
     }
@@ -181,6 +194,36 @@ export class RegressionModel {
     return this.#predictor.fitted.history ?? emptyHistory;
   }
 
+  /** The share of the split gain for each of `featureNamesIn`; they sum to 1. @throws ERR_CONFIG unless this is a tree model */
+  get featureImportances(): number[] {
+    return [...computeFeatureImportances(this.#predictor.fitted)];
+  }
+
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Number of input columns that the model uses. */
+  get nFeaturesIn(): number {
+    return this.featureNamesIn.length;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#predictor.fitted);
+  }
+
+  /** The last boosting round in the model, from 0: with early stopping, the best one. @throws ERR_CONFIG for other models */
+  get bestIteration(): number {
+    return findBestIteration(this.#predictor.fitted);
+  }
+
+  /** The out-of-bag R² of a random forest. @throws ERR_CONFIG for other models */
+  get oobScore(): number {
+    return readOobScore(this.#predictor.fitted);
+  }
+
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
   get params(): Hyperparameters {
     return getEstimator(this).params;
@@ -198,3 +241,15 @@ export class RegressionModel {
 }
 
 declareNoOptions(RegressionModel, ['save', 'shapValues']);
+
+// `load` has the type of both kinds of model, so the compiler cannot catch these calls.
+for (const name of ['predictProba', 'predictProbaOne', 'decisionFunction']) {
+  Object.defineProperty(RegressionModel.prototype, name, {
+    value() {
+      throw configError(
+        `${name} needs a classifier: use predict, or fit a classifier`,
+        'a regressor',
+      );
+    },
+  });
+}

@@ -40,6 +40,7 @@ import {
   type Target,
 } from './program-data.ts';
 import { declareNoOptions, resolveOptions } from './resolve-options.ts';
+import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
 
 /** Options of `run`. */
 export type RunOptions = FitOptions & {
@@ -151,7 +152,7 @@ export class ProgramModel {
    * Class probabilities of each row, in the order of `classes`.
    * @throws ERR_CONFIG unless the program declares `probabilities: true`
    */
-  async predictProbabilities(data: ProgramData): Promise<number[][]> {
+  async predictProba(data: ProgramData): Promise<number[][]> {
     const { model } = this.#runnable;
     if (typeof model.noProbabilities === 'string') {
       throw new SystemError(
@@ -199,9 +200,13 @@ export class ProgramModel {
       return body(session, await preloadTables(session, { trained, data }), data as never);
     });
   }
+
+  /** @deprecated Use `predictProba`. */
+  declare readonly predictProbabilities: ProgramModel['predictProba'];
 }
 
-declareNoOptions(ProgramModel, ['predict', 'predictProbabilities', 'score', 'save']);
+declareNoOptions(ProgramModel, ['predict', 'predictProba', 'score', 'save']);
+addRenamedMembers(ProgramModel, renamedMembers.ProgramModel);
 
 function extractTables({ tensors }: Fitted): TrainedTables {
   const tables = tensors.flatMap(({ values, ...tensor }) => {

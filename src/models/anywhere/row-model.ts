@@ -43,6 +43,8 @@ export type RowModel<P extends Prediction | bigint | TargetsPrediction = Predict
    */
   predict(row: RowInput): P;
   /** The probabilities, in the order of `classes`. @throws as `predict`, and ERR_CONFIG if the model has none */
+  predictProba(row: RowInput): number[];
+  /** @deprecated Use `predictProba`. */
   probabilities(row: RowInput): number[];
   /** Present in regression models that were trained with a prediction interval. */
   interval?(row: RowInput): PredictionInterval;
@@ -50,24 +52,40 @@ export type RowModel<P extends Prediction | bigint | TargetsPrediction = Predict
   readonly targets?: Readonly<Record<string, RowModel>>;
 };
 
-/** Stands in for `probabilities` in a model with several targets or without classes. @throws ERR_CONFIG always */
+/** A `RowModel` without its deprecated members. */
+export type BaseRowModel<P extends Prediction | TargetsPrediction = Prediction> = Omit<
+  RowModel<P>,
+  'probabilities'
+>;
+
+/** Stands in for `predictProba` in a model with several targets or without classes. @throws ERR_CONFIG always */
 export const throwNoClasses = () => {
   throw new SystemError('ERR_CONFIG', 'the model is not a classifier, so it has no probabilities');
 };
 
-export type ModelOpeners = Readonly<Record<string, (saved: SavedModel) => RowModel>>;
+export type ModelOpeners = Readonly<Record<string, (saved: SavedModel) => BaseRowModel>>;
 
-function openTargets(saved: SavedModel, open: ModelOpeners[string]): RowModel<TargetsPrediction> {
+const addReleasedName = <Model extends Pick<RowModel, 'predictProba'>>(model: Model) => ({
+  ...model,
+  probabilities: model.predictProba,
+});
+
+function openTargets(
+  saved: SavedModel,
+  open: ModelOpeners[string],
+): BaseRowModel<TargetsPrediction> {
   // Each target's model keeps the common schema unchanged, so all of them encode a row in the same way.
   const all = splitTargetsWith(saved, (schema) => schema);
-  const targets = Object.fromEntries(all.map(({ name, trained }) => [name, open(trained)]));
+  const targets = Object.fromEntries(
+    all.map(({ name, trained }) => [name, addReleasedName(open(trained))]),
+  );
   const predictEach = (row: RowInput) =>
     all.map(({ name }) => [name, targets[name]!.predict(row)] as const);
   return {
     classes: [],
     targets,
     predict: (row) => Object.fromEntries(predictEach(row)) as TargetsPrediction,
-    probabilities: throwNoClasses,
+    predictProba: throwNoClasses,
   };
 }
 
@@ -79,7 +97,9 @@ export function openModel<P extends Prediction | bigint | TargetsPrediction>(
   const { model, facts } = saved;
   const open = Object.hasOwn(openers, model) && !('program' in facts) ? openers[model] : undefined;
   if (open !== undefined) {
-    return ('targets' in facts ? openTargets(saved, open) : open(saved)) as RowModel<P>;
+    return addReleasedName(
+      'targets' in facts ? openTargets(saved, open) : open(saved),
+    ) as RowModel<P>;
   }
   const remedy = 'use another perpetuum/anywhere entry point, or perpetuum predict';
   throw new SystemError(

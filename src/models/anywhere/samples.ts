@@ -12,7 +12,7 @@ import {
   throwNoClasses,
   type RowInput,
   type Prediction,
-  type RowModel,
+  type BaseRowModel,
   type SavedModel,
 } from './row-model.ts';
 import { readClassLabels } from './labels.ts';
@@ -77,11 +77,11 @@ export function createEncoder(
 /** Models whose output is the prediction: one number, or several. */
 export const vectorModelOpener =
   (open: ScorerFactory) =>
-  (saved: SavedModel): RowModel => {
+  (saved: SavedModel): BaseRowModel => {
     const facts = saved.facts as unknown as Metadata;
     const score = open(facts as never, createTensorLookup(saved.tensors));
     const encode = createEncoder(facts);
-    return { classes: [], predict: (row) => score(encode(row)), probabilities: throwNoClasses };
+    return { classes: [], predict: (row) => score(encode(row)), predictProba: throwNoClasses };
   };
 
 /** Models whose output is a score for each class, or, if there are no classes, the predicted number. */
@@ -91,7 +91,7 @@ export const scoreModelOpener =
     createInterval?: IntervalFactory,
     { allowsNaN = false, openEncoder = createEncoder } = {},
   ) =>
-  (saved: SavedModel): RowModel => {
+  (saved: SavedModel): BaseRowModel => {
     const facts = saved.facts as unknown as Metadata;
     const tensors = createTensorLookup(saved.tensors);
     const score = open(facts as never, tensors);
@@ -115,23 +115,23 @@ export const scoreModelOpener =
       return {
         classes,
         predict,
-        probabilities: throwNoClasses,
+        predictProba: throwNoClasses,
         ...(computeInterval && { interval }),
       };
     }
     const map = tensors.floats('calibration');
     const why = saved.model === 'svm' ? explainUncalibrated(saved.facts) : undefined;
-    const probabilities = (row: RowInput) => {
+    const predictProba = (row: RowInput) => {
       if (why !== undefined) throw new SystemError('ERR_CONFIG', `svm predicts labels: ${why}`);
       const scores = score(encode(row));
       return softmax(map.length > 0 ? calibrateScores(scores, map) : scores);
     };
     return {
       classes,
-      probabilities,
+      predictProba,
       predict(row) {
         if (point !== undefined)
-          return classes[applyThreshold(names, probabilities(row), point)[0]!]!;
+          return classes[applyThreshold(names, predictProba(row), point)[0]!]!;
         const scores = score(encode(row));
         return classes[scores.indexOf(Math.max(...scores))]!;
       },

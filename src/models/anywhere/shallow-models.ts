@@ -8,12 +8,17 @@ import { readIdMaps } from '../factors/mf/ids.ts';
 import { createRatingPredictor, type UserItemPair } from '../factors/mf/one-row.ts';
 import { createPcaProjector, createDmlProjector } from '../factors/one-row.ts';
 import { createNeighboursPredictor } from '../neighbours/one-row.ts';
-import { throwNoClasses, type ModelOpeners, type RowModel, type SavedModel } from './row-model.ts';
+import {
+  throwNoClasses,
+  type ModelOpeners,
+  type BaseRowModel,
+  type SavedModel,
+} from './row-model.ts';
 import { createEncoder, vectorModelOpener, scoreModelOpener } from './samples.ts';
 import { tableModels } from './table-models.ts';
 import { openLdaModel, openMedldaModel } from './texts.ts';
 
-function openRatingModel(saved: SavedModel): RowModel {
+function openRatingModel(saved: SavedModel): BaseRowModel {
   const score = createRatingPredictor(
     saved.facts as never,
     readIdMaps(saved),
@@ -21,7 +26,7 @@ function openRatingModel(saved: SavedModel): RowModel {
   );
   return {
     classes: [],
-    probabilities: throwNoClasses,
+    predictProba: throwNoClasses,
     predict(pair) {
       if (typeof pair === 'object' && pair !== null) return score(pair as UserItemPair);
       throw configError('the row must have a user and an item', pair);
@@ -29,7 +34,7 @@ function openRatingModel(saved: SavedModel): RowModel {
   };
 }
 
-function openFmModel(saved: SavedModel): RowModel {
+function openFmModel(saved: SavedModel): BaseRowModel {
   const readRow = saved.tensors.find(({ name }) => name === 'embeddings')?.readRow;
   const openEncoder: typeof createEncoder = (facts) => {
     const encode = createEncoder(facts);

@@ -4,7 +4,7 @@ import { createTensorLookup } from '../store/tensors.ts';
 import { formatLabelSet } from '../topics/medlda/predict-labels.ts';
 import { createClassScorer, createTopicPredictor } from '../topics/one-row.ts';
 import { isNumberArray } from './cells.ts';
-import { throwNoClasses, type RowInput, type RowModel, type SavedModel } from './row-model.ts';
+import { throwNoClasses, type RowInput, type BaseRowModel, type SavedModel } from './row-model.ts';
 import { createTokenizer } from './words.ts';
 
 type Metadata = {
@@ -72,13 +72,13 @@ function readTopicCounts(saved: SavedModel, name: 'word' | 'mean') {
   };
 }
 
-export function openLdaModel(saved: SavedModel): RowModel {
+export function openLdaModel(saved: SavedModel): BaseRowModel {
   const read = createDocumentReader(saved.facts as unknown as Metadata);
   const mix = createTopicPredictor(readTopicCounts(saved, 'word'));
-  return { classes: [], predict: (text) => mix(read(text)), probabilities: throwNoClasses };
+  return { classes: [], predict: (text) => mix(read(text)), predictProba: throwNoClasses };
 }
 
-export function openMedldaModel(saved: SavedModel): RowModel {
+export function openMedldaModel(saved: SavedModel): BaseRowModel {
   const facts = saved.facts as unknown as Metadata;
   const { classes } = facts;
   const read = createDocumentReader(facts);
@@ -93,7 +93,7 @@ export function openMedldaModel(saved: SavedModel): RowModel {
       if (facts.sets) return formatLabelSet(classes, scores);
       return classes[scores.indexOf(Math.max(...scores))]!;
     },
-    probabilities() {
+    predictProba() {
       const rule = 'medlda has class scores, not probabilities';
       throw new SystemError('ERR_CONFIG', `${rule}: use predict`);
     },

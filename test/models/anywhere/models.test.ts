@@ -122,7 +122,7 @@ async function compare(model: RowModel, asked: TestCase): Promise<void> {
   const lines = said.slice(shares ? 1 : 0);
   assert.is(lines.length, rows.length);
   for (const [i, row] of rows.entries()) {
-    const found = [model.predict(row), ...(shares ? model.probabilities(row) : [])].flat();
+    const found = [model.predict(row), ...(shares ? model.predictProba(row) : [])].flat();
     const wanted = lines[i]!.split(/\s/);
     const largest = Math.max(1, ...found.map((one) => Math.abs(Number(one)) || 0));
     const isSame =

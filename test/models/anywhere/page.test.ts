@@ -124,7 +124,7 @@ test('page: predictions, what decided them, and a file for spreadsheets', () => 
   assert.is(said.text, 'yes');
   const [first] = findTopEffects(asked, row, table.names);
   assert.is(first?.column, 'last_login_days');
-  const without = model.probabilities({ ...row, last_login_days: null })[1]!;
+  const without = model.predictProba({ ...row, last_login_days: null })[1]!;
   assert.ok(Math.abs(first!.effect - (said.probability! - without)) < 1e-9);
   const headers = predictionHeaders(table, asked, 'churned');
   const how = { headers, order: [0], decimal: ['.', '.'] } as const;
@@ -141,10 +141,10 @@ test('page: predictions, what decided them, and a file for spreadsheets', () => 
   // The chance is that of the class that one asks about, whatever is predicted.
   const loyal = { ...row, months: '50', last_login_days: '1', tickets: '0' };
   assert.is(predictRow(asked, loyal).text, 'no');
-  assert.is(predictRow(asked, loyal).probability, model.probabilities(loyal)[1]);
+  assert.is(predictRow(asked, loyal).probability, model.predictProba(loyal)[1]);
   assert.is(
     predictRow({ model, positiveClass: -1 }, loyal).probability,
-    model.probabilities(loyal)[0],
+    model.predictProba(loyal)[0],
   );
   const known = { ...table, names: [...table.names, 'churned'] };
   assert.equal(predictionHeaders(known, asked, 'churned'), [

@@ -37,7 +37,7 @@ function checkModels(folder: string): void {
       else
         assert.ok(Math.abs(Number(found) - expected) <= 1e-5 * (1 + expected), `${name}, row ${i}`);
       said.probabilities[name]?.[i]?.forEach((share, k) => {
-        const off = Math.abs(model.probabilities(row)[k]! - share);
+        const off = Math.abs(model.predictProba(row)[k]! - share);
         assert.ok(off <= 1e-5, `${name}, row ${i}, class ${k}: off by ${off}`);
       });
     });

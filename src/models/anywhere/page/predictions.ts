@@ -156,7 +156,7 @@ const formatPrediction = (value: Prediction, offsetDigits?: number) =>
 /** Probabilities of classes; undefined for models that have none. */
 function tryProbabilities(model: RowModel, row: Row): readonly number[] | undefined {
   if (model.classes.length === 0) return undefined;
-  return attempt(() => model.probabilities(row));
+  return attempt(() => model.predictProba(row));
 }
 
 /** The class whose probability is shown and explained for a prediction, or −1. */

@@ -179,6 +179,7 @@ async function train(session: Session, request: Request): Promise<FitResult> {
       components,
       variances: corrected,
       shares,
+      rows: effectiveRows,
       ...(modelOptions.whiten && createWhitenFacts(corrected)),
     },
     tensors: {
