@@ -2,11 +2,10 @@
 //
 //     const scores = await crossValidate(new Logistic({ lambda: 1e-3 }), rows, 'churned');
 import { configError } from '../../base/errors.ts';
-import type { Metrics } from '../../models/core/options.ts';
+import { chooseSearchMetric } from '../../models/search/metric.ts';
 import { estimatorInfos, setInAllParts } from './estimator-info.ts';
 import {
   createFolds,
-  foldAliases,
   foldKeys,
   type Estimator,
   type Evaluated,
@@ -15,16 +14,26 @@ import {
 } from './folds.ts';
 import { indexLabels, type ClassLabel, type LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
-import { resolveOptions, warnOnce } from './resolve-options.ts';
+import { rejectUnknownOptions, resolveCallOptions, warnOnce } from './resolve-options.ts';
 import { withRowList } from './row-list.ts';
 import type { AnyRow, ColumnOf, Table } from './rows.ts';
-import { scorePart, toMetricKey, type Scorer } from './scoring.ts';
+import { getScoreSign, resolveScoring, scorePart, toMetricKey, type Scorer } from './scoring.ts';
 import { countRows, type Target } from './selection.ts';
 import { captureForEstimator } from './capture-input.ts';
+import { toThreadCount } from './option-values.ts';
 
 /** Options of `crossValidate`. */
 export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
-  /** A further metric: a name such as `'f1'`, or a function whose result is listed as `score`. */
+  /** Further metrics: names such as `'f1'`, or a function whose result is listed as `score`. */
+  readonly scoring?: string | readonly string[] | Scorer<Fitted, Row>;
+};
+
+/** Options of `crossValScore`. */
+export type CrossValScoreOptions<Fitted = never, Row = never> = FoldOptions & {
+  /**
+   * A metric's name, such as `'roc_auc'`, or a function. A name with `neg_` gives the negated loss. Default: accuracy for
+   * classifiers, R² for regressors.
+   */
   readonly scoring?: string | Scorer<Fitted, Row>;
 };
 
@@ -53,7 +62,8 @@ async function mapFolds<Params, Fitted extends Evaluated, T>(
   const folds = await withRowList(data, signal, (rows) =>
     createFolds(model, { X: rows, y: labels }, options),
   );
-  const settings = { ...setInAllParts(model, { signal }), ...folds.settings };
+  const threads = toThreadCount(options.nJobs);
+  const settings = { ...setInAllParts(model, { signal, threads }), ...folds.settings };
   const estimator = Object.keys(settings).length > 0 ? model.clone(settings as Params) : model;
   // A user's estimator, pipeline step or scorer gets lists of rows.
   const isPrivate =
@@ -72,7 +82,7 @@ type ScoresOf<Fitted extends Evaluated> = Awaited<ReturnType<Fitted['score']>>;
 /**
  * Evaluates an estimator by k-fold cross-validation, and returns the metrics of each fold. `y` is the name of the label
  * column, or a label for each row. Folds are stratified by class, and metrics are weighted if the fit is.
- * @example const scores = await crossValidate(new Logistic(), customers, 'churned', { folds: 10 });
+ * @example const scores = await crossValidate(new Logistic(), customers, 'churned', { cv: 10 });
  */
 export async function crossValidate<
   Params,
@@ -85,23 +95,54 @@ export async function crossValidate<
   y?: ColumnOf<R, T> | LabelList,
   options: CrossValidateOptions<NoInfer<Fitted>, R> = {},
 ): Promise<ScoresOf<Fitted>[]> {
-  const resolved = resolveOptions(
+  const resolved = resolveCallOptions(
     'crossValidate',
     options as CrossValidateOptions<Evaluated, unknown>,
     { ...foldKeys, scoring: true },
-    foldAliases,
   );
   const { scoring } = resolved;
   const { results } = await mapFolds({ model, X, y }, resolved, (fitted, test, positive) =>
     scorePart(fitted, test, { scoring, positive }),
   );
-  const isScored = (metrics: Metrics) => toMetricKey(String(scoring)) in metrics;
-  if (scoring !== undefined && typeof scoring !== 'function' && !results.some(isScored)) {
+  for (const name of [scoring ?? []].flat()) {
+    if (
+      typeof name === 'function' ||
+      results.some((metrics) => toMetricKey(String(name)) in metrics)
+    )
+      continue;
     warnOnce(
-      `crossValidate has no metric ${scoring} here: it reports ${Object.keys(results[0]!).join(', ')}`,
+      `crossValidate has no metric ${name} here: it reports ${Object.keys(results[0]!).join(', ')}`,
     );
   }
   return results as ScoresOf<Fitted>[];
+}
+
+/**
+ * Like `crossValidate`, but returns one score for each fold: NaN if it is undefined there, as AUC is for a single class.
+ * @example const scores = await crossValScore(new LogisticRegression(), X, y, { cv: 5, scoring: 'roc_auc' });
+ * @throws ERR_CONFIG for an unknown option or metric
+ */
+export async function crossValScore<
+  Params,
+  Fitted extends Evaluated,
+  R extends AnyRow,
+  const T extends string,
+>(
+  model: Estimator<Params, Fitted>,
+  X: Numbers | Table<R> | readonly string[],
+  y?: ColumnOf<R, T> | LabelList,
+  options: CrossValScoreOptions<NoInfer<Fitted>, R> = {},
+): Promise<number[]> {
+  rejectUnknownOptions('crossValScore', options, { ...foldKeys, scoring: true });
+  const named = resolveScoring(options.scoring);
+  const { scoring } = options as CrossValScoreOptions<Evaluated, unknown>;
+  const { results } = await mapFolds({ model, X, y }, options, (fitted, test, positive) =>
+    scorePart(fitted, test, { scoring, positive }),
+  );
+  const all = Object.fromEntries(results.flatMap((metrics) => Object.entries(metrics)));
+  const by = named ?? ('r2' in all ? 'r2' : undefined);
+  const key = chooseSearchMetric([all], { space: {}, by, byOption: 'scoring' });
+  return results.map((metrics) => getScoreSign(scoring) * (metrics[key] ?? NaN));
 }
 
 /** What a method of a fitted model returns for one row. */
@@ -124,11 +165,10 @@ export async function crossValPredict<
   y?: ColumnOf<R, T> | LabelList,
   options: CrossValPredictOptions<Method> = {},
 ): Promise<RowResult<Fitted[Method & keyof Fitted]>[]> {
-  const resolved = resolveOptions(
+  const resolved = resolveCallOptions(
     'crossValPredict',
     options as CrossValPredictOptions<string>,
     { ...foldKeys, method: true },
-    foldAliases,
   );
   const { method = 'predict' } = resolved;
   const { folds, results } = await mapFolds({ model, X, y }, resolved, async (fitted, test) => {

@@ -37,7 +37,7 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
     return {
       async fit(X: InputData['X'], y: InputData['y'], given?: FitCallOptions) {
         checkTarget(y);
-        check(given, { ...fitCallKeys, groups: true });
+        check(given, fitCallKeys);
         const call = resolveFitOptions(given);
         const validation = readValidationRows(call, y);
         return open(await fitRows(model, options, { X, y, validation, roles: call }, labels));

@@ -22,11 +22,27 @@ export {
   type MatrixFactorizationOptions,
 } from './mf.ts';
 export { RegressionModel } from './regression-model.ts';
-export { pipeline, type Pipeline, type PipelineParams, type Step } from './pipeline.ts';
+export {
+  makePipeline,
+  pipeline,
+  type Pipeline,
+  type PipelineParams,
+  type Step,
+} from './pipeline.ts';
 export { PipelineModel } from './pipeline-model.ts';
 export * from './predicting.ts';
 export type * from './scores.ts';
-export * from './search.ts';
+export {
+  gridSearch,
+  halvingSearch,
+  randomSearch,
+  type Grid,
+  type GridOptions,
+  type SearchOptions,
+  type SearchResult,
+  type SearchSpace,
+} from './search.ts';
+export * from './search-estimators.ts';
 export type { SearchRange } from '../../models/search/space.ts';
 export type { CandidateResult, SearchSummary } from '../../models/search/tune.ts';
 export * from './cross-validation.ts';

@@ -15,10 +15,10 @@ import { lacksColumn, readValues, type Data } from './selection.ts';
 /** The columns that a call names, as options of the model. */
 export const toColumnOptions = ({
   sampleWeight,
-  group,
+  groups,
 }: WeightOptions & DependenceOptions = {}) => ({
   ...(typeof sampleWeight === 'string' && { weights: sampleWeight }),
-  ...(typeof group === 'string' && { group }),
+  ...(typeof groups === 'string' && { group: groups }),
 });
 
 /** `call`: the options of `fit`. In the result, `time` is a feature that has the times. @throws ERR_CONFIG */
@@ -29,7 +29,7 @@ export function resolveRoles(
 ) {
   const readColumn = (name: string, option: string) => {
     const isRead =
-      option === 'time' ? Array.isArray(X) || isMatrix(X) : option === 'group' && isMatrix(X);
+      option === 'time' ? Array.isArray(X) || isMatrix(X) : option === 'groups' && isMatrix(X);
     return isRead ? readValues(X as Data, name, option) : undefined;
   };
   const { weights, ...dependence } = { ...findRowValues(X), ...parseRowValues(call, readColumn) };
@@ -45,7 +45,7 @@ export function resolveRoles(
         ? undefined
         : (own as string | undefined);
   const query = model.groupBy?.(options);
-  const group = pickColumn(call.group, query ?? options['group'], dependence.groups ?? !query);
+  const group = pickColumn(call.groups, query ?? options['group'], dependence.groups ?? !query);
   if (options['group'] !== undefined && (group ?? dependence.groups) === undefined) {
     warnOnce(`${model.name} ignores the option group: the rows have no column ${options['group']}`);
   }

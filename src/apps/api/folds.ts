@@ -9,7 +9,7 @@ import { createCrossValidationSplits } from '../../models/splits/splitter.ts';
 import { estimatorInfos } from './estimator-info.ts';
 import type { FitOptions } from './estimator.ts';
 import { isMissing, indexLabels, type Labels } from './labels.ts';
-import type { OptionKeys } from './resolve-options.ts';
+import { warnOnce, type CallKeys } from './resolve-options.ts';
 import {
   attachRowValues,
   takeRowValues,
@@ -28,12 +28,12 @@ import {
   type Data,
   type Target,
 } from './selection.ts';
-import { splitAliases, splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
+import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
 import { isNumberArray } from './caller-arrays.ts';
 import { markCaptured } from './capture-input.ts';
 import { choosePositiveClass } from '../../models/metrics/positive-class.ts';
 
-/** An estimator that can be cross-validated and tuned: a class of the library except `Mf`, a pipeline, or your own object. */
+/** An estimator that can be cross-validated and tuned: a class of the library except `MatrixFactorization`, a pipeline, or your own object. */
 export type Estimator<Params, Fitted extends Evaluated> = {
   /** The estimator's options. */
   readonly params: Params;
@@ -50,19 +50,20 @@ export type Evaluated = { score(X: never, y: never): Promise<Metrics> };
 export type FoldOptions = SplitRules &
   WeightOptions & {
     /** Number of folds. Default: 5. */
-    readonly folds?: number;
-    /** Alias of `folds`. */
     readonly cv?: number;
+    /** @deprecated Use `cv`. */
+    readonly folds?: number;
+    /** Number of threads; -1: one per core. Default: the estimator's. */
+    readonly nJobs?: number;
     /** Cancels the fits, and the call then rejects with ERR_ABORTED. */
     readonly signal?: AbortSignal;
   };
 
-export const foldAliases = { ...splitAliases, cv: ['folds', Number.isInteger] } as const;
-
-export const foldKeys: OptionKeys<FoldOptions, keyof typeof foldAliases> = {
+export const foldKeys: CallKeys<FoldOptions> = {
   ...splitKeys,
   sampleWeight: true,
-  folds: true,
+  cv: true,
+  nJobs: true,
   signal: true,
 };
 
@@ -117,6 +118,15 @@ function findCommonPositive(labels: LabelValues, splits: readonly Split[], { wei
     : undefined;
 }
 
+/** Releases ignored `cv`, so another library's splitter object is only a warning. */
+function countFolds({ cv = 5 }: FoldOptions): number {
+  if (typeof cv !== 'object') return cv;
+  warnOnce(
+    'cv is ignored: it must be a number of folds; groups, time and shuffle select the splits',
+  );
+  return 5;
+}
+
 /** The rows and labels of one side of a split. */
 export type Part = ReturnType<typeof selectRows>;
 
@@ -126,7 +136,7 @@ export function createFolds(
   { X, y }: { readonly X: Data; readonly y: Target | undefined },
   options: FoldOptions,
 ) {
-  const { folds = 5, group, sampleWeight, signal } = options;
+  const { groups, sampleWeight, signal } = options;
   const labels = readLabels(X, y);
   const params = (estimator.params ?? {}) as FitOptions & { readonly group?: unknown };
   const { columns = { group: params.group }, positiveOption } = estimatorInfos.get(estimator) ?? {};
@@ -135,11 +145,11 @@ export function createFolds(
   const attributes = { rows: countRows(X), labels, ...values };
   const splits = createCrossValidationSplits(attributes, {
     ...toSplitterOptions(options, values),
-    folds,
+    folds: countFolds(options),
   });
   const features = omitColumns(
     X,
-    [group, sampleWeight].filter((name) => !Object.values(columns).includes(name)),
+    [groups, sampleWeight].filter((name) => !Object.values(columns).includes(name)),
   );
   const select = (rows: Int32Array, carried: typeof values, isPrivate: boolean): Part => {
     const packed = isPrivate ? selectPackedRows(features, y, rows) : undefined;

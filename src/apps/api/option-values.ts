@@ -10,6 +10,7 @@ import {
   type OptionTable,
 } from '../../models/core/options.ts';
 import { toMetricKey } from './scoring.ts';
+import { defaultThreads } from '../../base/threads.ts';
 
 /** What options take in addition to the type in their table. */
 type NaturalValues = {
@@ -113,4 +114,12 @@ export function toOptionValues(
     return converted === undefined ? [] : [[key, converted] as const];
   });
   return Object.fromEntries(entries);
+}
+
+/** The threads for scikit-learn's `nJobs`: -1 is all cores, -2 all but one, and so on. @throws ERR_CONFIG */
+export function toThreadCount(nJobs: number | null | undefined): number | undefined {
+  if (nJobs === undefined || nJobs === null) return undefined;
+  if (!Number.isInteger(nJobs) || nJobs === 0)
+    throw configError('nJobs must be a number of threads, or -1 for all cores', nJobs);
+  return nJobs > 0 ? nJobs : Math.max(1, defaultThreads() + 1 + nJobs);
 }

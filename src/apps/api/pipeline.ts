@@ -21,6 +21,7 @@ import {
 import { attachRowValues, findRowValues, parseRowValues } from './row-values.ts';
 import { checkExtraArguments, warnOnce } from './resolve-options.ts';
 import { captureData, captureInput, captureLabels } from './capture-input.ts';
+import { unfittedPrototype } from './unfitted.ts';
 
 /** A transformer: an estimator whose fitted model has `transform`, such as `Pca` or `Lda`. */
 export type Step<Input, Output> = {
@@ -95,7 +96,7 @@ function separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
   const given = { ...findRowValues(X), ...parseRowValues(options, readColumn) };
   const hidden = estimatorInfos.has(parts.step) ? [weights, group] : [];
   const { weights: stepWeights } = findNamedColumns(parts.step);
-  const names = [...hidden, options.sampleWeight, options.group].filter(
+  const names = [...hidden, options.sampleWeight, options.groups].filter(
     (name) => name !== stepWeights,
   );
   /** The values for the output of the transformer, without those of columns that it still has. */
@@ -104,7 +105,7 @@ function separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
       hasColumn(X, name) && lacksColumn(output, name);
     const lost = {
       ...(isLost(weights) && { sampleWeight: weights }),
-      ...(isLost(group) && { group }),
+      ...(isLost(group) && { groups: group }),
     };
     return { ...parseRowValues(lost, readColumn), ...given };
   };
@@ -143,6 +144,15 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
   return new PipelineModel(step, model, target);
 }
 
+/** @throws ERR_CONFIG unless there are at least two parts, each with `fit` */
+function checkParts(parts: readonly (Part | undefined)[]): void {
+  const invalid = [parts[0], parts[1], ...parts.slice(2)].findIndex((part) => !part?.fit);
+  if (invalid < 0) return;
+  const rule =
+    'a pipeline takes estimators, as in makePipeline(new PCA(), new LogisticRegression())';
+  throw configError(rule, `none as argument ${invalid + 1}`);
+}
+
 /** The pipeline of two estimators. */
 export function createPipeline(parts: Parts): Pipeline<unknown, unknown, unknown> {
   const named = partNames.flatMap((part) =>
@@ -165,6 +175,7 @@ export function createPipeline(parts: Parts): Pipeline<unknown, unknown, unknown
       return registerEstimator(await withRows(parts, captureData(X, copying), fit), created);
     },
   };
+  Object.setPrototypeOf(created, unfittedPrototype);
   const infos = { step: estimatorInfos.get(parts.step), model: estimatorInfos.get(parts.model) };
   estimatorInfos.set(created, {
     // A user's own part may not be safe to fit several times at once.
@@ -181,19 +192,40 @@ export function createPipeline(parts: Parts): Pipeline<unknown, unknown, unknown
   return created;
 }
 
+type FinalEstimator<Input, Y, P, Params> = {
+  readonly params?: Params;
+  fit(X: Input, y: Y): Promise<FinalModel<Input, Y, P>>;
+};
+
 /**
- * Chains a transformer and an estimator. For more steps, pass another pipeline as `model`.
+ * Chains a transformer and an estimator. `makePipeline` takes more steps.
  * @example const model = await pipeline(new Pca({ components: 10 }), new Logistic()).fit(X, y);
  */
 export function pipeline<Input, Output, Y, P, StepParams = object, ModelParams = object>(
   step: Step<Input, Output> & { readonly params?: StepParams },
-  model: {
-    readonly params?: ModelParams;
-    fit(X: Output, y: Y): Promise<FinalModel<Output, Y, P>>;
-  },
+  model: FinalEstimator<Output, Y, P, ModelParams>,
 ): Pipeline<Input, Y, P, PipelineParams<StepParams, ModelParams>>;
 export function pipeline(step: Part, model: Part, ...extra: (Part | undefined)[]): object {
+  checkParts([step, model]);
   if (extra[0]?.fit === undefined) checkExtraArguments('pipeline', extra);
-  else warnOnce('pipeline ignores a third part: nest them, as in pipeline(a, pipeline(b, model))');
+  else warnOnce('pipeline ignores a third part: use makePipeline(a, b, model)');
   return createPipeline({ step, model });
+}
+
+/**
+ * Chains any number of transformers and an estimator. `makePipeline(a, b, model)` is `pipeline(a, pipeline(b, model))`, so
+ * the options of `b` have the prefix `model.step.`.
+ * @example const model = await makePipeline(new PCA({ nComponents: 10 }), new LogisticRegression()).fit(X, y);
+ */
+export function makePipeline<Input, Output, Y, P, StepParams = object, ModelParams = object>(
+  step: Step<Input, Output> & { readonly params?: StepParams },
+  model: FinalEstimator<Output, Y, P, ModelParams>,
+): Pipeline<Input, Y, P, PipelineParams<StepParams, ModelParams>>;
+export function makePipeline<Input, Y, P>(
+  step: Step<Input, unknown>,
+  ...others: [...Step<never, unknown>[], FinalEstimator<never, Y, P, object>]
+): Pipeline<Input, Y, P, Record<`${keyof Parts}.${string}`, unknown>>;
+export function makePipeline(...parts: Part[]): object {
+  checkParts(parts);
+  return parts.reduceRight((model, step) => createPipeline({ step, model }));
 }

@@ -2,6 +2,7 @@
 // classes of version 1.0. Elsewhere it is a warning, because existing programs must keep running.
 import { suggestOption } from '../../models/core/suggest-option.ts';
 import { SystemError } from '../../base/errors.ts';
+import { upgradeCallOptions, type ReleasedCallOption } from '../../base/compat/functions.ts';
 
 /** Options by name: `true`, or the keys of a nested options object. */
 export type KeyTree = { readonly [name: string]: true | KeyTree };
@@ -106,6 +107,21 @@ export function resolveOptions<Options extends object | undefined, Alias extends
   }
   checkKeys(caller, resolved, keys);
   return resolved as Options;
+}
+
+/** Exactly the standard keys of a function's options. */
+export type CallKeys<Options> = OptionKeys<Options, ReleasedCallOption>;
+
+/** Returns the options of a function by their standard names, and warns about unknown ones. */
+export function resolveCallOptions<Options extends object | undefined>(
+  caller: string,
+  options: Options,
+  keys: NoInfer<CallKeys<NonNullable<Options>>>,
+): Options {
+  if (!isOptionsObject(options)) return options;
+  const upgraded = copyOptions(options, upgradeCallOptions(options, keys));
+  checkKeys(caller, upgraded, keys);
+  return upgraded as Options;
 }
 
 /** The keys of options that are declared at run time, such as a model's hyperparameters. */

@@ -29,9 +29,9 @@ export type DependenceOptions = {
    * Keeps the rows of a group, such as one patient's, on the same side of every split. Either the column with each row's
    * group, which is then not a feature, or a list with each row's group.
    */
-  readonly group?: string | ValueList;
-  /** Alias of `group`. */
   readonly groups?: string | ValueList;
+  /** @deprecated Use `groups`. */
+  readonly group?: string | ValueList;
   /** Trains on the past and evaluates on the future: the column with the time of each row, or a list of these times. */
   readonly time?: string | ValueList;
 };
@@ -65,7 +65,7 @@ function parseGroups(list: ArrayLike<unknown>): Int32Array {
   const numbers = new Map<string, number>();
   return Int32Array.from(toCells(list), (value, row) => {
     if (value === null || value === undefined || !isCell(value)) {
-      throw configError('group must have a string or a number for each row', `none in row ${row}`);
+      throw configError('groups must have a string or a number for each row', `none in row ${row}`);
     }
     const name = trimZeroFraction(formatPlainCell(value, '.'));
     numbers.set(name, numbers.get(name) ?? numbers.size);
@@ -110,7 +110,7 @@ export function parseRowValues(
   options: WeightOptions & DependenceOptions & { readonly dayFirst?: boolean | undefined },
   readColumn?: (name: string, option: string) => ArrayLike<unknown> | undefined,
 ): RowValues {
-  const [weights, groups, times] = (['sampleWeight', 'group', 'time'] as const).map((option) => {
+  const [weights, groups, times] = (['sampleWeight', 'groups', 'time'] as const).map((option) => {
     const source = options[option] ?? undefined;
     if (typeof source === 'string') return readColumn?.(source, option);
     if (source === undefined || typeof source.length === 'number') return source;
@@ -130,7 +130,7 @@ export function parseRowValues(
 export function checkRowCount({ weights, groups, times }: RowValues, rows: number): void {
   for (const [option, list] of Object.entries({
     sampleWeight: weights,
-    group: groups,
+    groups,
     time: times,
   })) {
     if (list && list.length !== rows)

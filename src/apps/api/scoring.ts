@@ -19,7 +19,7 @@ export type Scorer<Fitted, Row> = {
   score(model: Fitted, X: Row[], y: AnyLabel[], options: MetricOptions): number | Promise<number>;
 }['score'];
 
-type Scoring = string | Scorer<Evaluated, unknown> | undefined;
+type Scoring = string | readonly string[] | Scorer<Evaluated, unknown> | undefined;
 
 /** scikit-learn's names, in camel case and without `neg`, where `score` has another. */
 const metricKeys = new Map(
@@ -45,6 +45,18 @@ export function toMetricKey(name: string): string {
   return metricKeys.get(plain) ?? plain;
 }
 
+/** The key of the one metric that `scoring` selects, if any. @throws ERR_CONFIG */
+export function resolveScoring(scoring: unknown): string | undefined {
+  if (scoring === undefined || scoring === null) return undefined;
+  if (typeof scoring === 'string') return toMetricKey(scoring);
+  if (typeof scoring === 'function') return 'score';
+  throw configError("scoring must be a metric's name or a function", scoring);
+}
+
+/** -1 for scikit-learn's negated losses, such as `neg_log_loss`. */
+export const getScoreSign = (scoring: unknown): number =>
+  typeof scoring === 'string' && /^neg[-_A-Z]/.test(scoring) ? -1 : 1;
+
 type Predicting = { predict(X: unknown): Promise<number[]>; readonly classes: readonly AnyLabel[] };
 
 /** The scorer of a metric that `score` does not report, such as `f1` or `recallMacro`. */
@@ -67,22 +79,25 @@ function findScorer(key: string, positive: unknown): Scorer<Predicting, unknown>
   );
 }
 
-/** The metrics of `score`, and the one that `scoring` adds. A model knows the name of its label column. */
+/** The metrics of `score`, and those that `scoring` adds. A model knows the name of its label column. */
 export async function scorePart(
   fitted: Evaluated,
   { X, y }: Part,
   { scoring, positive }: { readonly scoring: Scoring; readonly positive: unknown },
 ): Promise<Metrics> {
-  const metrics = await fitted.score(X as never, (typeof y === 'string' ? undefined : y) as never);
-  const key = typeof scoring === 'string' ? toMetricKey(scoring) : 'score';
-  const scorer =
-    typeof scoring === 'function' ? scoring : !(key in metrics) && findScorer(key, positive);
-  if (!scorer) return metrics;
-  const labels = (y === undefined ? [] : readValues(X, y, 'y')) as AnyLabel[];
-  const { weights } = findRowValues(X);
-  const score = await scorer(fitted as never, X as unknown[], labels, {
-    ...(weights && { sampleWeight: weights }),
-  });
-  if (typeof score !== 'number') throw configError('scoring must return a number', score);
-  return { ...metrics, [key]: score };
+  let metrics = await fitted.score(X as never, (typeof y === 'string' ? undefined : y) as never);
+  for (const metric of [scoring].flat()) {
+    const key = typeof metric === 'string' ? toMetricKey(metric) : 'score';
+    const scorer =
+      typeof metric === 'function' ? metric : !(key in metrics) && findScorer(key, positive);
+    if (!scorer) continue;
+    const labels = (y === undefined ? [] : readValues(X, y, 'y')) as AnyLabel[];
+    const { weights } = findRowValues(X);
+    const score = await scorer(fitted as never, X as unknown[], labels, {
+      ...(weights && { sampleWeight: weights }),
+    });
+    if (typeof score !== 'number') throw configError('scoring must return a number', score);
+    metrics = { ...metrics, [key]: score };
+  }
+  return metrics;
 }

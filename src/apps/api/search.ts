@@ -1,6 +1,5 @@
 // Hyperparameter search with estimators. A trial is an ordinary `fit` and `score` on the rows of a fold, so pipelines
 // and users' estimators can be searched, too. src/models/search decides which trials run.
-import { configError } from '../../base/errors.ts';
 import { parseBudget } from '../../base/seconds.ts';
 import { checkThreads, defaultThreads } from '../../base/threads.ts';
 import {
@@ -26,15 +25,15 @@ import { withRowList } from './row-list.ts';
 import { countRows, type Data, type Target } from './selection.ts';
 import {
   createFolds,
-  foldAliases,
   foldKeys,
   type Estimator,
   type Evaluated,
   type FoldOptions,
 } from './folds.ts';
-import { scorePart, toMetricKey, type Scorer } from './scoring.ts';
-import { resolveOptions, type OptionKeys } from './resolve-options.ts';
+import { resolveScoring, scorePart, type Scorer } from './scoring.ts';
+import { resolveCallOptions, type CallKeys } from './resolve-options.ts';
 import { captureForEstimator } from './capture-input.ts';
+import { toThreadCount } from './option-values.ts';
 
 /** The values to try for each option. */
 export type Grid<Params> = { readonly [Name in keyof Params]?: readonly Params[Name][] };
@@ -49,16 +48,14 @@ export type SearchSpace<Params> = {
 /** Options of `gridSearch`. */
 export type GridOptions<Fitted = never, Row = never> = FoldOptions & {
   /**
-   * The metric that compares the candidates, such as `'auc'` or `'rmse'`. Losses and errors are minimized. Default:
-   * accuracy for classifiers; R² for regressors, or their loss if it is not the squared error.
-   */
-  readonly by?: string;
-  /**
-   * In place of `by`: a metric by scikit-learn's name, such as `'roc_auc'` or `'f1'`, or a function whose result is
-   * listed as the metric `score`.
+   * The metric that compares the candidates: a name such as `'roc_auc'`, `'f1'` or `'rmse'`, or a function whose result is
+   * listed as the metric `score`. Losses and errors are minimized. Default: accuracy for classifiers; R² for regressors,
+   * or their loss if it is not the squared error.
    * @example scoring: async (model, X, y) => f1Score(y, await model.predict(X))
    */
   readonly scoring?: string | Scorer<Fitted, Row>;
+  /** @deprecated Use `scoring`. */
+  readonly by?: string;
   /** Time after which no further trial starts: seconds, or a string such as `'10m'`. The final refit is not included. */
   readonly budget?: number | string;
   /** Number of threads that the trials share. Default: the estimator's `threads`, or one per core. */
@@ -73,9 +70,9 @@ export type SearchOptions<Fitted = never, Row = never> = GridOptions<Fitted, Row
    * Number of candidates to draw. Default: 20. With a `budget`, `randomSearch` draws up to 1000. If the space has only
    * lists, `halvingSearch` takes all combinations.
    */
-  readonly trials?: number;
-  /** Alias of `trials`. */
   readonly nIter?: number;
+  /** @deprecated Use `nIter`. */
+  readonly trials?: number;
 };
 
 /** The outcome of a hyperparameter search, with the best model. */
@@ -99,8 +96,12 @@ function estimateBytes(X: Data): number {
 function planTrials(model: AnyEstimator, X: Data, trials: number, options: AnyOptions) {
   const { prefixes = [] } = estimatorInfos.get(model) ?? {};
   const params = model.params as Readonly<Record<string, number | undefined>>;
-  const [own] = prefixes.flatMap((prefix) => params[`${prefix}threads`] ?? []);
-  const threads = checkThreads(options.threads ?? own ?? defaultThreads());
+  const [own] = prefixes.flatMap(
+    (prefix) => params[`${prefix}threads`] ?? toThreadCount(params[`${prefix}nJobs`]) ?? [],
+  );
+  const threads = checkThreads(
+    options.threads ?? toThreadCount(options.nJobs) ?? own ?? defaultThreads(),
+  );
   const { lanes, threadsPerLane } = planLanes(threads, trials, estimateBytes(X));
   const { signal } = options;
   return {
@@ -110,40 +111,15 @@ function planTrials(model: AnyEstimator, X: Data, trials: number, options: AnyOp
   };
 }
 
-const gridKeys: OptionKeys<GridOptions, keyof typeof foldAliases> = {
+export const gridKeys: CallKeys<GridOptions> = {
   ...foldKeys,
-  by: true,
   scoring: true,
   budget: true,
   threads: true,
   onResult: true,
 };
 
-const resolveSearchOptions = (method: SearchMethod, options: AnyOptions): AnyOptions =>
-  method === 'grid'
-    ? resolveOptions(
-        'gridSearch',
-        options as GridOptions<Evaluated, unknown>,
-        gridKeys,
-        foldAliases,
-      )
-    : resolveOptions(
-        `${method}Search`,
-        options,
-        { ...gridKeys, trials: true },
-        { ...foldAliases, nIter: 'trials' },
-      );
-
-/** The metric that the options name, if any. @throws ERR_CONFIG */
-function resolveMetric({ by, scoring }: AnyOptions): string | undefined {
-  if (scoring === undefined) return by;
-  if (typeof scoring !== 'string' && typeof scoring !== 'function') {
-    throw configError("scoring must be a metric's name or a function", scoring);
-  }
-  const key = typeof scoring === 'string' ? toMetricKey(scoring) : 'score';
-  if ((by ?? key) === key) return key;
-  throw configError('by and scoring are mutually exclusive: remove one of them', by);
-}
+export const searchKeys: CallKeys<SearchOptions> = { ...gridKeys, nIter: true };
 
 type SearchCall = {
   readonly model: AnyEstimator;
@@ -169,9 +145,13 @@ async function searchRows<Params, Fitted>(
   { model, y, ...call }: SearchCall,
   given: SearchOptions<Fitted, never>,
 ): Promise<SearchResult<Params, Fitted>> {
-  const [X, options] = [call.X as Data, resolveSearchOptions(method, given as AnyOptions)];
-  const { trials, seed = 1, scoring } = options;
-  const by = resolveMetric(options);
+  const X = call.X as Data;
+  const keys = (method === 'grid' ? gridKeys : searchKeys) as typeof searchKeys;
+  const options = resolveCallOptions(`${method}Search`, given as AnyOptions, keys);
+  const { nIter: trials, scoring } = options;
+  const seed = options.randomState ?? 1;
+  // The released option is a key of the metrics as it stands, which a user's estimator may spell in any way.
+  const by = given.by ?? resolveScoring(scoring);
   const info = estimatorInfos.get(model);
   const lists = Object.entries(call.space).map(([name, values]: [string, unknown]) => [
     name,
@@ -189,7 +169,7 @@ async function searchRows<Params, Fitted>(
     ...sampling,
     space,
     by,
-    byOption: scoring === undefined ? 'by' : 'scoring',
+    byOption: 'scoring',
     folds: folds.splits.length,
     lanes,
     async runTrial(params, fold) {
@@ -257,7 +237,7 @@ export function randomSearch<
 /**
  * Successive halving: evaluates all candidates on the first fold, the better half on the second, and so on. Fits the
  * best one to all rows. It needs about two fits per candidate.
- * @example await halvingSearch(new Boosting(), { depth: { min: 2, max: 10 } }, customers, 'churned', { trials: 8 });
+ * @example await halvingSearch(new Boosting(), { depth: { min: 2, max: 10 } }, customers, 'churned', { nIter: 8 });
  * @throws ERR_CONFIG for an invalid range, or a metric that cannot compare all candidates
  */
 export function halvingSearch<

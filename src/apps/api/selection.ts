@@ -107,7 +107,7 @@ export function readRoleColumns(X: unknown, { weights, group }: RoleColumns = {}
   const groups = read(group)?.map((cell, row) => cell ?? `\0${row}`) as string[] | undefined;
   return parseRowValues({
     ...(sampleWeight?.some(Boolean) && { sampleWeight }),
-    ...(groups && { group: groups }),
+    ...(groups && { groups }),
   });
 }
 

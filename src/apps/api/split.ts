@@ -4,12 +4,12 @@ import type { Matrix, Numbers, SparseMatrix } from './matrix.ts';
 import { isMatrix } from './rows.ts';
 import { countRows, readValues, selectRows, type Data, readRowValues } from './selection.ts';
 import { createHoldoutSplit } from '../../models/splits/splitter.ts';
-import { splitAliases, splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
-import { resolveOptions, warnOnce, type OptionKeys } from './resolve-options.ts';
+import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
+import { resolveCallOptions, warnOnce, type CallKeys } from './resolve-options.ts';
 
 /** Options of `trainTestSplit`. */
 export type SplitOptions = SplitRules & {
-  /** Fraction of the rows in the test set, between 0 and 1. With `group` or `time` it is approximate. Default: 0.2. */
+  /** Fraction of the rows in the test set, between 0 and 1. With `groups` or `time` it is approximate. Default: 0.2. */
   readonly testSize?: number;
   /** The same for the training set, in place of `testSize`. */
   readonly trainSize?: number;
@@ -25,7 +25,7 @@ type Subset<X> = X extends readonly (infer Row)[] ? Row[] : X extends SparseMatr
 
 type Splittable = Numbers | readonly unknown[];
 
-const keys: OptionKeys<SplitOptions, keyof typeof splitAliases> = {
+const keys: CallKeys<SplitOptions> = {
   ...splitKeys,
   testSize: true,
   trainSize: true,
@@ -57,7 +57,7 @@ export function trainTestSplit<X extends Splittable>(
 ): { train: Subset<X>; test: Subset<X> };
 /**
  * Splits rows and their labels into a training set and a test set, stratified by class.
- * @example const { XTrain, XTest, yTrain, yTest } = trainTestSplit(X, y, { seed: 7 });
+ * @example const { XTrain, XTest, yTrain, yTest } = trainTestSplit(X, y, { randomState: 7 });
  */
 export function trainTestSplit<X extends Splittable, L>(
   X: X,
@@ -76,7 +76,7 @@ export function trainTestSplit(
     );
   }
   const [y, given] = 'length' in second ? [second, third] : [undefined, second];
-  const options = resolveOptions('trainTestSplit', given, keys, splitAliases);
+  const options = resolveCallOptions('trainTestSplit', given, keys);
   if (!Array.isArray(X) && !isMatrix(X)) {
     throw configError('trainTestSplit needs a list of rows or a matrix', 'a stream or columns');
   }

@@ -7,7 +7,7 @@ import type { FitOptions } from './estimator.ts';
 import { loadInput, type InputData } from './input-data.ts';
 import { rewordError } from './option-names.ts';
 import type { LabelList } from './labels.ts';
-import { resolveOptions, warnOnce } from './resolve-options.ts';
+import { resolveCallOptions, warnOnce } from './resolve-options.ts';
 import { findRowValues, type DependenceOptions, type WeightOptions } from './row-values.ts';
 import { isMatrix } from './rows.ts';
 import { readRoleColumns } from './selection.ts';
@@ -25,28 +25,44 @@ export type LabelledData = {
 export type FitCallOptions = WeightOptions &
   DependenceOptions & {
     /**
-     * A validation set for early stopping of boosting and neural networks: rows with the label column, or `{ X, y }`.
-     * Training stops after `patience` rounds without improvement, and keeps the best round. The model's `history` has
+     * A validation set for early stopping of boosting and neural networks: rows with the label column, `{ X, y }`, or
+     * `[[X, y]]` as in XGBoost, where the last pair counts.
+     * Training stops when the loss no longer improves, and keeps the best round. The model's `history` has
      * both loss curves.
      */
+    readonly evalSet?: LabelledData | object | undefined;
+    /** The same as `evalSet`, without the list of pairs. */
     readonly validation?: LabelledData | object | undefined;
   };
 
 export const fitCallKeys = {
+  evalSet: true,
   validation: true,
   sampleWeight: true,
-  group: true,
+  groups: true,
   time: true,
 } as const;
+
+/** True for `[X, y]`, unlike two rows or two such pairs. */
+function isPair(value: unknown): value is readonly [object, LabelledData['y']] {
+  if (!Array.isArray(value) || value.length !== 2) return false;
+  const [X, y] = value as [ArrayLike<unknown>?, ArrayLike<unknown>?];
+  return typeof X === 'object' && !['object', 'undefined'].includes(typeof y?.[0]);
+}
+
+function readEvalSet(evalSet: object): object {
+  const last: unknown = Array.isArray(evalSet) ? evalSet.at(-1) : undefined;
+  const pair = [evalSet, last].find(isPair);
+  return pair ? { X: pair[0], y: pair[1] } : evalSet;
+}
 
 export function resolveFitOptions(options: FitCallOptions | undefined): FitCallOptions {
   if (isList(options)) {
     warnOnce('fit ignores a list as its third argument: did you mean { sampleWeight }?');
     return {};
   }
-  return {
-    ...resolveOptions('fit', options, fitCallKeys, { groups: 'group' }),
-  };
+  const { evalSet, ...others } = { ...resolveCallOptions('fit', options, fitCallKeys) };
+  return evalSet ? { ...others, validation: others.validation ?? readEvalSet(evalSet) } : others;
 }
 
 /** The validation rows of a call, if it has any. `trainY`: the second argument of `fit`. */

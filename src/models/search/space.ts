@@ -156,7 +156,7 @@ export function listSearchCandidates<Value>(
 ): Candidate<Value>[] {
   const { searchCandidatesMax: max } = limits;
   if (trials !== undefined && !(Number.isInteger(trials) && trials >= 1 && trials <= max)) {
-    throw configError(`trials must be an integer from 1 to ${max}`, trials);
+    throw configError(`the number of trials must be an integer from 1 to ${max}`, trials);
   }
   const combinations = countCombinations(space);
   const halvesGrid = method === 'halving' && trials === undefined && combinations < Infinity;

@@ -21,7 +21,7 @@ type HoldoutOptions = SplitOptions & { readonly share: number };
 
 function checkFolds(folds: number, max: number, unit: string): void {
   if (Number.isInteger(folds) && folds >= 2 && folds <= max) return;
-  const rule = `folds must be an integer from 2 to ${max}, the number of ${unit}`;
+  const rule = `the number of folds must be an integer from 2 to ${max}, the number of ${unit}`;
   throw new SystemError('ERR_CONFIG', `${rule}, got ${folds}`);
 }
 

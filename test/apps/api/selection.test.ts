@@ -161,7 +161,7 @@ longTest(
     );
     assert.match(
       await refused(() => gridSearch(model, { lambda: [1] }, X, y, { by: 'beauty', folds: 2 })),
-      /by must be one of accuracy, .*logLoss.*, got beauty/,
+      /scoring must be one of accuracy, .*logLoss.*, got beauty/,
     );
   },
 );

@@ -1,0 +1,100 @@
+// `gridSearch` and `randomSearch` in scikit-learn's form: a class that holds the search, and runs it in `fit`.
+import { configError } from '../../base/errors.ts';
+import type { Estimator, Evaluated } from './folds.ts';
+import type { LabelList } from './labels.ts';
+import { findAdvice } from './option-advice.ts';
+import { rejectUnknownOptions, type KeyTree } from './resolve-options.ts';
+import type { AnyData } from './rows.ts';
+import {
+  gridKeys,
+  gridSearch,
+  randomSearch,
+  searchKeys,
+  type Grid,
+  type GridOptions,
+  type SearchOptions,
+  type SearchResult,
+  type SearchSpace,
+} from './search.ts';
+import { unfittedPrototype } from './unfitted.ts';
+
+const delegated = ['predict', 'predictProba', 'decisionFunction', 'transform', 'score'] as const;
+
+/** The result of a search, with the best model's methods for predicting and scoring. */
+export type FittedSearch<Params, Fitted> = SearchResult<Params, Fitted> &
+  Pick<Fitted, (typeof delegated)[number] & keyof Fitted>;
+
+type SearchFit<Params, Fitted> = (
+  X: AnyData,
+  y?: string | LabelList,
+  options?: Pick<GridOptions, 'groups' | 'sampleWeight' | 'time'>,
+) => Promise<FittedSearch<Params, Fitted>>;
+
+/** @throws ERR_CONFIG for invalid arguments of the constructor */
+function createFit<Params, Fitted>(
+  { name, search, keys }: { name: string; search: typeof gridSearch; keys: KeyTree },
+  [estimator, space, options]: readonly [{ readonly fit: unknown }, object, object],
+): SearchFit<Params, Fitted> {
+  if (typeof estimator?.fit !== 'function' || typeof space !== 'object' || Array.isArray(space)) {
+    throw configError(
+      `the arguments must be as in new ${name}(estimator, { maxDepth: [4, 8] }, { cv: 5 })`,
+      'others',
+    );
+  }
+  rejectUnknownOptions(name, options, keys, (option) => findAdvice(option, Object.keys(keys)));
+  return async (X, y, call) => {
+    rejectUnknownOptions(`${name}.fit`, call, { groups: true, sampleWeight: true, time: true });
+    const result = await search(estimator as never, space, X as never, y as never, {
+      ...options,
+      ...call,
+    });
+    const best = result.model as unknown as Record<string, (() => unknown) | undefined>;
+    for (const method of delegated) {
+      if (best[method]) Object.defineProperty(result, method, { value: best[method].bind(best) });
+    }
+    return result as never;
+  };
+}
+
+/**
+ * Cross-validates every combination of the listed values, like `gridSearch`.
+ * @example const search = await new GridSearchCV(new RandomForestClassifier(), { maxDepth: [4, 8] }, { cv: 3 }).fit(X, y);
+ */
+export class GridSearchCV<Params extends object, Fitted extends Evaluated> {
+  /** Runs the search, and fits the best candidate to all rows. */
+  readonly fit: SearchFit<Params, Fitted>;
+
+  constructor(
+    estimator: Estimator<Params, Fitted>,
+    paramGrid: Grid<NoInfer<Params>>,
+    options: GridOptions<NoInfer<Fitted>> = {},
+  ) {
+    const kind = { name: 'GridSearchCV', search: gridSearch, keys: gridKeys };
+    this.fit = createFit(kind, [estimator, paramGrid, options]);
+  }
+}
+
+/**
+ * Cross-validates random draws from lists and ranges, like `randomSearch`.
+ * @example const search = await new RandomizedSearchCV(new Ridge(), { alpha: { min: 0.01, max: 100, log: true } }).fit(X, y);
+ */
+export class RandomizedSearchCV<Params extends object, Fitted extends Evaluated> {
+  /** Runs the search, and fits the best candidate to all rows. */
+  readonly fit: SearchFit<Params, Fitted>;
+
+  constructor(
+    estimator: Estimator<Params, Fitted>,
+    paramDistributions: SearchSpace<NoInfer<Params>>,
+    options: SearchOptions<NoInfer<Fitted>> = {},
+  ) {
+    const kind = {
+      name: 'RandomizedSearchCV',
+      search: randomSearch as typeof gridSearch,
+      keys: searchKeys,
+    };
+    this.fit = createFit(kind, [estimator, paramDistributions, options]);
+  }
+}
+
+for (const { prototype } of [GridSearchCV, RandomizedSearchCV])
+  Object.setPrototypeOf(prototype, unfittedPrototype);
