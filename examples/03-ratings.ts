@@ -14,7 +14,7 @@ for (let u = 0; u < 400; u++) {
     set.ratings.push(truth(u, i));
   }
 }
-const model = await new Mf({ rank: 4, lambda: 1e-3, shrinkage: 0.1, passes: 60 }).fit(known);
+const model = await new Mf({ nComponents: 4, lambda: 1e-3, shrinkage: 0.1, passes: 60 }).fit(known);
 const predicted = await model.predict(held);
 const squares = predicted.reduce((sum, r, k) => sum + (r - (held.ratings[k] ?? 0)) ** 2, 0);
 console.log(`ratings: test RMSE ${Math.sqrt(squares / predicted.length).toFixed(2)} stars`);

@@ -20,7 +20,7 @@ export async function selectBestModel(
 ): Promise<LoadedTraining> {
   const { job, host, world, hooks, allHooks } = loaded;
   allHooks.onCanEndEarly?.((by) => host.endEarly?.(by));
-  const { task = 'auto', weights } = job.options;
+  const { task = 'auto', 'sample-weight': weights } = job.options;
   let coded: Promise<TrainingData> | undefined;
   /**
    * Reads the table again for tree models, which take categories and missing cells as they are. All other models
@@ -30,7 +30,10 @@ export async function selectBestModel(
     if (model.coded !== true || request.data.schema === undefined) return loaded;
     const quiet = { ...hooks, onEvent: () => undefined };
     const context = {
-      job: retargetJob(job, model, { task, ...(weights !== undefined && { weights }) }),
+      job: retargetJob(job, model, {
+        task,
+        ...(weights !== undefined && { 'sample-weight': weights }),
+      }),
       hooks: quiet,
       world,
     };

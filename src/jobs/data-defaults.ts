@@ -13,7 +13,8 @@ export function shouldStandardize(
     return name === 'standardize' && defaultValue === false;
   });
   // With an RBF kernel, weights belong to rows, so the penalty does not depend on the columns' units.
-  const hasUnscaledPenalty = given['lambda'] !== undefined && given['kernel'] !== 'rbf';
+  const hasUnscaledPenalty =
+    (given['lambda'] ?? given['alpha']) !== undefined && given['kernel'] !== 'rbf';
   return isSupported && given['standardize'] === undefined && !hasUnscaledPenalty;
 }
 

@@ -160,7 +160,7 @@ function requireLabels({ data: [path] }: EvaluateJob, data: Dataset): void {
   throw new SystemError('ERR_DATA', `${path} has no ${column} to evaluate against: ${remedy}`);
 }
 
-/** @throws ERR_CONFIG if --weights cannot be applied */
+/** @throws ERR_CONFIG if --sample-weight cannot be applied */
 function requireWeights(
   { weights, data: [path] }: EvaluateJob,
   data: Dataset,
@@ -170,11 +170,11 @@ function requireWeights(
   if (isRanking || data.kind !== 'samples') {
     throw new SystemError(
       'ERR_CONFIG',
-      '--weights is not for rankings, ratings or documents: remove it',
+      '--sample-weight is not for rankings, ratings or documents: remove it',
     );
   }
   if (data.weights !== undefined) return;
-  const rule = `--weights must name a column of ${path} with non-negative numbers`;
+  const rule = `--sample-weight must name a column of ${path} with non-negative numbers`;
   throw new SystemError('ERR_CONFIG', `${rule}, got "${weights}"`);
 }
 
@@ -196,7 +196,7 @@ function explainSingleHost(job: EvaluateJob, { model, trained }: AppliedModel): 
   if (model.purpose !== 'patterns' && hasReport(model, trained.facts, { kind: 'samples' }))
     return undefined;
   if (model.whole === true) return `${model.name} compares the rows with each other`;
-  return job.weights && `${model.name} applies --weights by resampling all rows`;
+  return job.weights && `${model.name} applies --sample-weight by resampling all rows`;
 }
 
 export function evaluateJob(job: EvaluateJob, allHooks: JobHooks): Promise<JobDone> {

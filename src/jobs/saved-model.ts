@@ -1,6 +1,7 @@
 // Opens a saved model, and finds the code for its kind of model. Every job that uses a saved model starts here.
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { readCardOptions } from '../models/store/card.ts';
 import { SystemError } from '../base/errors.ts';
 import { collective, type Communicator } from '../base/collective.ts';
 import type { World } from '../base/world.ts';
@@ -114,7 +115,7 @@ export function openWarmStartModel(
   const { rank, size } = world;
   const open = async (): Promise<WarmStartModel> => {
     const { trained, card } = await openModel(directory, arena);
-    return { ...trained, options: card.options };
+    return { ...trained, options: readCardOptions(card) };
   };
   return collective(world, 'first model', async (comm) => {
     const local = rank === 0 ? await open() : undefined;

@@ -31,8 +31,12 @@ async function shouldKeepScale(
 }
 
 /** Warns that a penalty depends on the units of the columns. */
-async function warnOfUnscaledPenalty(session: Session, data: Samples): Promise<void> {
-  const remedy = '--lambda depends on feature scales, which --standardize equalizes';
+async function warnOfUnscaledPenalty(
+  session: Session,
+  data: Samples,
+  option: string,
+): Promise<void> {
+  const remedy = `--${option} depends on feature scales, which --standardize equalizes`;
   warnIfScalesDiffer(session, data, { ...(await computeMeanAndStdDev(session, data)), remedy });
 }
 
@@ -41,13 +45,14 @@ export async function resolveStandardize(
   { session, model, alike, typed }: DefaultsContext<unknown>,
   data: Dataset,
 ): Promise<boolean> {
-  const hasUnscaledPenalty = !alike && typed.includes('lambda') && !typed.includes('standardize');
+  const penalty = typed.find((name) => name === 'lambda' || name === 'alpha');
+  const hasUnscaledPenalty = !alike && penalty !== undefined && !typed.includes('standardize');
   if (!alike && !hasUnscaledPenalty) return false;
   if (data.kind !== 'samples' || data.image !== undefined || data.scale !== 1) return false;
   if (hasUniformScale(data)) return false;
   const { arena } = session.host;
   const mark = arena.mark();
-  if (hasUnscaledPenalty) await warnOfUnscaledPenalty(session, data);
+  if (hasUnscaledPenalty) await warnOfUnscaledPenalty(session, data, penalty);
   const standardize = alike && !(await shouldKeepScale(session, data, model));
   arena.release(mark);
   return standardize;

@@ -1,4 +1,5 @@
 // Makes the estimator classes of the library: they hold options, and have `clone` and `fit`.
+import { listRenamedOptions } from '../../base/compat/options.ts';
 import { runTable } from '../../models/core/run-options.ts';
 import type { OptionTable } from '../../models/core/options.ts';
 import { estimatorInfos, type RoleColumns } from './estimator-info.ts';
@@ -63,14 +64,19 @@ type Implementation = LoadSpec & {
   readonly createMembers: (options: never, check: CallCheck) => Readonly<Record<string, FitMethod>>;
 };
 
-function describeEstimator(model: ModelSpec, spec: ClassSpec, options: RoleColumns) {
+function describeEstimator(
+  model: ModelSpec,
+  spec: ClassSpec,
+  options: RoleColumns & { readonly sampleWeight?: string },
+) {
   const table: OptionTable = { ...runTable, ...model.table, ...spec.options };
-  const { weights, group = spec.task === 'ranking' ? 'qid' : undefined } = options;
+  const { sampleWeight: weights, group = spec.task === 'ranking' ? 'qid' : undefined } = options;
   return {
     prefixes: [''],
     positiveOption: model.more?.['positive'] && 'positive',
-    findOption: (name: string) => table[name],
-    columns: { ...('weights' in table && { weights }), ...('group' in table && { group }) },
+    findOption: (name: string) =>
+      table[name] ?? table[listRenamedOptions(model.name)[name] ?? name],
+    columns: { ...('sampleWeight' in table && { weights }), ...('group' in table && { group }) },
   };
 }
 

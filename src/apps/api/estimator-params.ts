@@ -1,4 +1,5 @@
 // The options of an estimator class: how they are checked, translated for the model, merged and restored.
+import { downgradeParams, upgradeParams, upgradeRunParams } from '../../base/compat/options.ts';
 import { checkOptions } from '../../models/core/check-option.ts';
 import {
   camelCase,
@@ -60,7 +61,7 @@ function readSavedParams({ options, training, facts }: Fitted): Params {
   const point = facts['operatingPoint'] as OperatingPoint | undefined;
   return {
     ...Object.fromEntries(named.filter(([name]) => name !== 'task')),
-    ...(seed !== undefined && { seed }),
+    ...(seed !== undefined && { randomState: seed }),
     ...(point && { positive: point.label, threshold: point.threshold }),
   };
 }
@@ -78,12 +79,13 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
     has,
     /** The options for the model. @throws ERR_CONFIG */
     resolve(params: object): Params {
+      const upgraded = isStrict ? upgradeRunParams(params) : upgradeParams(model.name, params);
       const advise = (name: string) => findAdvice(name, Object.keys(keys));
       if (isStrict) rejectUnknownOptions(spec.name, params, keys, advise);
-      else checkKeys(model.name, params, keys, advise);
+      else checkKeys(model.name, upgraded, keys, advise);
       const values = toOptionValues(
         toOptionSpecs(filterKeys(table, (name) => !raw.includes(name))),
-        params,
+        upgraded,
       );
       checkOptions(toOptionSpecs(own), toModelOptions(own, values));
       return copyOptions(params, {
@@ -94,7 +96,8 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
     merge: (params: object, changes: object): object => ({ ...params, ...changes }),
     restore(fitted: Fitted): object {
       const saved = readSavedParams(fitted);
-      return filterKeys({ ...(spec.fromModelOptions?.(saved, fitted) ?? saved) }, has);
+      const params = filterKeys({ ...(spec.fromModelOptions?.(saved, fitted) ?? saved) }, has);
+      return isStrict ? params : downgradeParams(model.name, params);
     },
   };
 }

@@ -28,10 +28,16 @@ export type FitOptions = {
   /** Number of worker threads. Default: up to one per core. */
   readonly threads?: number;
   /** Random seed. Default: 1. */
+  readonly randomState?: number;
+  /** @deprecated Use `randomState`. */
   readonly seed?: number;
   /** Maximum number of epochs or iterations. The default depends on the model. */
+  readonly maxIter?: number;
+  /** @deprecated Use `maxIter`. */
   readonly passes?: number;
   /** Convergence tolerance. Its meaning and default depend on the model. */
+  readonly tol?: number;
+  /** @deprecated Use `tol`. */
   readonly tolerance?: number;
   /** Consistency model of the parameter server; `'bsp'` gives bit-identical results on any machine. Default: `'essp'`. */
   readonly consistency?: Consistency;
@@ -74,8 +80,11 @@ export const tableOptionKeys: OptionKeys<TableOptions> = {
 
 export const fitOptionKeys: OptionKeys<FitOptions> = {
   threads: true,
+  randomState: true,
   seed: true,
+  maxIter: true,
   passes: true,
+  tol: true,
   tolerance: true,
   consistency: true,
   staleness: true,

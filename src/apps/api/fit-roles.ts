@@ -17,7 +17,7 @@ export const toColumnOptions = ({
   sampleWeight,
   groups,
 }: WeightOptions & DependenceOptions = {}) => ({
-  ...(typeof sampleWeight === 'string' && { weights: sampleWeight }),
+  ...(typeof sampleWeight === 'string' && { sampleWeight }),
   ...(typeof groups === 'string' && { group: groups }),
 });
 
@@ -55,7 +55,7 @@ export function resolveRoles(
     columns: {
       ...selectRowColumns(model, {
         ...options,
-        weights: pickColumn(call.sampleWeight, options['weights'], weights),
+        'sample-weight': pickColumn(call.sampleWeight, options['sample-weight'], weights),
       }),
       group,
       ...(query === undefined && { groupRole: 'split' as const }),

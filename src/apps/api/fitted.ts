@@ -1,5 +1,6 @@
 // A trained model outside any host: plain data, which is copied into a host for predictions and into a folder to
 // save it. The command line reads and writes the same folders.
+import { readCardOptions } from '../../models/store/card.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
 import { tensorSize, type TensorValues } from '../../models/store/tensors.ts';
@@ -102,7 +103,7 @@ export function extractFitted(
     facts: schema === undefined ? facts : { ...facts, schema },
     options,
     summary: createSummary(outcome, notes),
-    training: { seed: fit.seed ?? 1, threads: host.threads, ...outcome.policy },
+    training: { seed: fit.randomState ?? 1, threads: host.threads, ...outcome.policy },
   };
 }
 
@@ -248,7 +249,13 @@ export function createTrainRequest(
   host: JobHost,
   options: FitOptions,
 ): Omit<TrainRequest<never>, 'data' | 'options'> {
-  const { seed = 1, passes, tolerance, consistency, staleness } = options;
+  const {
+    randomState: seed = 1,
+    maxIter: passes,
+    tol: tolerance,
+    consistency,
+    staleness,
+  } = options;
   checkOptions(runOptions, options);
   return {
     test: undefined,
@@ -304,7 +311,8 @@ export function loadFitted(
 ): Promise<Fitted> {
   return runOnSharedHost('predict', {}, undefined, async (host) => {
     const { trained, card, model: code } = await open(directory, host.arena);
-    const { options, training } = card;
+    const { training } = card;
+    const options = readCardOptions(card);
     // Models that the command line has saved have no notes.
     const summary = training as unknown as Omit<FitSummary, 'notes'> & Partial<FitSummary>;
     return {

@@ -4,6 +4,7 @@
 //     const model = await run('./ridge.mjs', { data: rows, target: 'price' });  // on all cores
 //     model.tables.w[0];  model.sums.loss;  await model.predict(others);
 import { fileURLToPath } from 'node:url';
+import { upgradeRunParams } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import { evaluateModel, predictRows } from '../../models/core/evaluate.ts';
 import { loadModel } from '../../models/store/saved.ts';
@@ -239,7 +240,7 @@ export async function run(program: ProgramOrModule, runOptions: RunOptions): Pro
     options: true,
     from: true,
   });
-  const fit = { ...others, ...(from !== undefined && { warmStart: from }) };
+  const fit = { ...upgradeRunParams(others), ...(from !== undefined && { warmStart: from }) };
   const call = { options: fit, input: captureProgramInput({ data, target }, fit) };
   const runnable = await createRunnable(program);
   const { model } = runnable;

@@ -1,4 +1,5 @@
 // Checks the options of `train`, and converts them to the job that the command line would make.
+import { impliesEarlyStopping, upgradeRunParams, upgradeSpace } from '../../base/compat/options.ts';
 import { configError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { parseBudget } from '../../base/seconds.ts';
@@ -61,11 +62,16 @@ const omitUndefined = <T extends object>(fields: T) =>
   };
 
 /** Converts the options of a request to their names on the command line. */
-function normalizeOptions({ model: name, options = {} }: TrainFilesOptions) {
+function normalizeOptions({ model: name, options: given = {}, search }: TrainFilesOptions) {
   const model = catalogue.find((candidate) => candidate.name === name);
   // Users' programs check their options themselves.
-  if (model === undefined) return { specs: [], options };
+  if (model === undefined) return { specs: [], options: given };
   const specs = model.options;
+  const names = [...listGivenOptions(given), ...Object.keys(search?.space ?? {})];
+  const options: typeof given = {
+    ...upgradeSpace(name, given, camelCase),
+    ...(impliesEarlyStopping(name, names) && { earlyStopping: 'auto' }),
+  };
   const named = Object.entries(options).map(([key, value]) => {
     const spec = specs.find(
       (candidate) => candidate.name === key || camelCase(candidate.name) === key,
@@ -148,7 +154,7 @@ async function createSearch({
     (await (await import('../../jobs/user-program.ts')).loadUserModel(name));
   return createSearchSpec(model, {
     space: Object.fromEntries(
-      Object.entries(space).map(([key, values]) => [kebabCase(key), values]),
+      Object.entries(upgradeSpace(name, space)).map(([key, values]) => [kebabCase(key), values]),
     ),
     method,
     trials,
@@ -160,7 +166,7 @@ async function createSearch({
 
 /** @throws ERR_CONFIG for an invalid option */
 export async function createTrainJob(request: TrainFilesOptions): Promise<TrainJob> {
-  checkOptions([...runOptions, ...rules], request);
+  checkOptions([...runOptions, ...rules], upgradeRunParams(request));
   const { specs, options } = normalizeOptions(request);
   const search = await createSearch(request);
   const searched = listSearchedValues(search);

@@ -124,7 +124,7 @@ function resolveSearch(search: TrainSearchOptions): TrainSearchOptions {
 function addWeights({ model, options = {}, sampleWeight }: TrainFilesOptions) {
   if (sampleWeight === undefined) return options;
   const specs = catalogue.find(({ name }) => name === model)?.options ?? [];
-  if (isString(sampleWeight) && specs.some(({ name }) => name === 'weights'))
+  if (isString(sampleWeight) && specs.some(({ name }) => name === 'sample-weight'))
     return { weights: sampleWeight, ...options };
   warnOnce(
     'train ignores sampleWeight: it must name a column, and the model must support sample weights',

@@ -117,7 +117,7 @@ export async function loadValidationSet(
   { fit: { table }, labels, options, data, validation }: ValidationSource,
 ): Promise<Samples | undefined> {
   const group = groupBy?.(options);
-  const weights = options['weights'] as string | undefined;
+  const weights = options['sample-weight'] as string | undefined;
   const isTable = validation === undefined || !isMatrix(validation.X);
   const loadOptions = {
     labels,

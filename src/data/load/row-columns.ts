@@ -1,6 +1,6 @@
 // Takes sample weights and exposures out of a training set as it is loaded, so that no model can learn from them.
 //
-//   --weights COLUMN    → Samples.weights; rows of weight 0 are dropped. A table with a header loses the column. Data
+//   --sample-weight COLUMN    → Samples.weights; rows of weight 0 are dropped. A table with a header loses the column. Data
 //                         whose columns go by position keeps it, zeroed: Samples.weightColumn.
 //   --exposure COLUMN   → Samples.offsets, its logarithm. The column stays, zeroed: predictions read it in later data.
 import { SystemError } from '../../base/errors.ts';
@@ -78,7 +78,7 @@ export async function checkWeights(
   }
   const positive = sumBy(hosts, (host) => host.rows);
   if (positive === 0) {
-    throw new SystemError('ERR_DATA', `--weights ${name}: ${allZeroRule}`);
+    throw new SystemError('ERR_DATA', `--sample-weight ${name}: ${allZeroRule}`);
   }
   const warnings = message === undefined ? [] : [`${message}, and such rows are dropped`];
   return { rows, dropped: data.rows - positive, warnings };
@@ -152,7 +152,7 @@ export async function takeTestWeights(
   if (listOffsets(like!).some((shifted) => shifted.column === column)) {
     throw new SystemError(
       'ERR_CONFIG',
-      `--weights ${name} is a feature that the model shifts: copy it to a column of its own`,
+      `--sample-weight ${name} is a feature that the model shifts: copy it to a column of its own`,
     );
   }
   await checkWeights(context, data, { rowColumns });

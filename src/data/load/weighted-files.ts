@@ -135,7 +135,7 @@ const refuseSpill = (policy: SpillPolicy): SpillPolicy => ({
   ...policy,
   async choose(estimate) {
     if ((await policy.choose(estimate)) === undefined) return undefined;
-    throw new SystemError('ERR_CONFIG', '--weights needs the rows in memory');
+    throw new SystemError('ERR_CONFIG', '--sample-weight needs the rows in memory');
   },
 });
 

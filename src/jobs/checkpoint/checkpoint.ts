@@ -180,7 +180,7 @@ export function loadResumeInfo(
       states,
       identity: localStates[0]?.identity,
       defaults,
-      legacyWeights: (await lacks('weightsAtLoad')) && job.options['weights'] !== undefined,
+      legacyWeights: (await lacks('weightsAtLoad')) && job.options['sample-weight'] !== undefined,
       legacySplits: await lacks('innerSplits'),
       hasOffsets: !(await lacks('offsets')),
       hasManyCategories: !(await lacks('manyCategories')),

@@ -1,6 +1,12 @@
 // Identity of a training: options, data and kernels. A state fits only a training with the same identity.
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import {
+  downgradeJob,
+  toStoredOptions,
+  upgradeJob,
+  upgradeSpace,
+} from '../../base/compat/options.ts';
 import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import { isProgramPath } from '../../base/program-path.ts';
@@ -96,7 +102,8 @@ async function describeJob(
   kernels: string,
   access: Access,
 ): Promise<Omit<Identity, 'data'>> {
-  const fields = Object.entries(toPortableJob(job)).filter(([name]) => !ignoredFields.has(name));
+  const stored = downgradeJob(toPortableJob(job));
+  const fields = Object.entries(stored).filter(([name]) => !ignoredFields.has(name));
   const validation = listValidationFiles(job.options);
   const named = [...listOptionPaths(job)].filter(([, path]) => !validation.includes(path));
   const hashes = await hashFiles(
@@ -105,8 +112,9 @@ async function describeJob(
   );
   return {
     job: normalizeJson(Object.fromEntries(fields)) as Identity['job'],
-    ...(job.typed && { given: job.typed }),
-    ...(job.options['weights'] !== undefined && !job.legacyWeights && { weightsAtLoad: true }),
+    ...(stored.typed && { given: stored.typed }),
+    ...(job.options['sample-weight'] !== undefined &&
+      !job.legacyWeights && { weightsAtLoad: true }),
     ...(!job.legacySplits && { innerSplits: true }),
     ...(job.needsOrigin === undefined && { offsets: true }),
     ...(job.fewCategories === undefined && { manyCategories: true }),
@@ -176,9 +184,16 @@ function listChanges(before: object, now: object): readonly string[] {
 function normalizeJob({ job }: Identity, isHashed: (option: string) => boolean): Identity['job'] {
   const specs = catalogue.find(({ name }) => name === job['model'])?.options ?? [];
   const model = isProgramPath(String(job['model'])) ? 'program' : job['model'];
-  const options = { ...listDefaults(specs), ...(job['options'] as ModelOptions) };
+  const options = {
+    ...toStoredOptions(String(model), listDefaults(specs)),
+    ...(job['options'] as ModelOptions),
+  };
+  const { passes: maxIter, tolerance: tol, seed: randomState, ...fields } = job;
   const normalized = {
-    ...job,
+    ...fields,
+    maxIter,
+    tol,
+    randomState,
     // `alike` is not compared: its effect, `standardize`, is already in `options`.
     alike: undefined,
     // Earlier releases recorded --memory.
@@ -186,7 +201,9 @@ function normalizeJob({ job }: Identity, isHashed: (option: string) => boolean):
     model,
     options,
   } as unknown as TrainJob;
-  return mapJobPaths(normalized, (path, option = '') => (isHashed(option) ? '' : basename(path)));
+  return mapJobPaths(upgradeJob(normalized), (path, option = '') =>
+    isHashed(option) ? '' : basename(path),
+  );
 }
 
 /**
@@ -200,9 +217,10 @@ export function extractDefaults({ job, given }: Identity): Readonly<Record<strin
     name === 'standardize' ||
     (job['model'] === 'boosting' &&
       (name === 'lambda' || (name === 'loss' && value === 'squared')));
-  return Object.fromEntries(
-    options.filter(([name, value]) => (given ? !given.includes(name) : isOld(name, value))),
+  const defaults = options.filter(([name, value]) =>
+    given ? !given.includes(name) : isOld(name, value),
   );
+  return upgradeSpace(String(job['model']), Object.fromEntries(defaults));
 }
 
 /** Describes the differences; empty if `now` can resume from a state of `before`. */

@@ -448,7 +448,7 @@ export class LauncherMachine {
   #deadlineVerdict(): Verdict {
     const seconds = (this.#config.deadlineMs ?? 0) / 1000;
     const what = `--deadline ${seconds} s passed ${this.#describeRun()}`;
-    const remedy = this.#config.activity === undefined ? 'decrease --passes' : 'add hosts';
+    const remedy = this.#config.activity === undefined ? 'decrease --max-iter' : 'add hosts';
     return createVerdict({
       code: 'ERR_DEADLINE',
       message: `${what}\nincrease --deadline, or ${remedy}`,

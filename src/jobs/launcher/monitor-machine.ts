@@ -271,7 +271,7 @@ export class MonitorMachine {
     const seconds = (this.#config.deadlineMs ?? 0) / 1000;
     const what = `--deadline ${seconds} s passed ${this.#describeProgress()}${this.#modelStatus()}`;
     const next = this.#progress
-      ? 'increase --deadline, or decrease --passes'
+      ? 'increase --deadline, or decrease --max-iter'
       : 'increase --deadline or --threads';
     return createVerdict({ code: 'ERR_DEADLINE', message: `${what}\n${next}` });
   }

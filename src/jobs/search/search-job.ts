@@ -2,6 +2,7 @@
 //
 //   every host   reads all the data once, and runs the trials that rank 0 hands it
 //   rank 0       trains the best candidate on all rows, as a single host would
+import { upgradeRunName } from '../../base/compat/options.ts';
 import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { World } from '../../base/world.ts';
@@ -49,14 +50,18 @@ export type SearchContext = {
   train(loaded: LoadedTraining): Promise<TrainDone>;
 };
 
-/** The job with a candidate's values. `passes` and `tolerance` are fields of the job, not options of the model. */
-function applyCandidate(job: TrainJob, { passes, tolerance, ...options }: ModelOptions): TrainJob {
-  return {
-    ...job,
-    options: { ...job.options, ...options },
-    ...(passes !== undefined && { passes: Number(passes) }),
-    ...(tolerance !== undefined && { tolerance: Number(tolerance) }),
-  };
+/** The job with a candidate's values. --max-iter and --tol are fields of the job, unless the model has such options. */
+function applyCandidate(
+  job: TrainJob,
+  model: Pick<Model<never>, 'options'>,
+  candidate: ModelOptions,
+): TrainJob {
+  const [options, limits] = [{ ...job.options }, { passes: job.passes, tolerance: job.tolerance }];
+  for (const [name, value] of Object.entries(candidate)) {
+    if (model.options.some((option) => option.name === name)) options[name] = value;
+    else limits[upgradeRunName(name) === 'tol' ? 'tolerance' : 'passes'] = Number(value);
+  }
+  return { ...job, ...limits, options };
 }
 
 /** @throws ERR_CONFIG for options that a search cannot honour */
@@ -71,7 +76,7 @@ function checkSearchJob({ job, model }: SearchContext, candidates: readonly Mode
     );
   }
   const readings = candidates.map((candidate) => {
-    const { options } = applyCandidate(job, candidate);
+    const { options } = applyCandidate(job, model, candidate);
     return JSON.stringify([selectTableOptions(model, options), model.takesPairs?.(options)]);
   });
   const other = readings.findIndex((reading) => reading !== readings[0]);
@@ -134,7 +139,7 @@ async function searchLoaded(
   const { by = isImplicit ? 'ndcg10' : undefined } = search;
   const run = ({ candidate, fold }: Trial, lane: number, signal: AbortSignal) =>
     lanes.run(lane, async (laneSession) => {
-      const request = createRequest({ ...loaded, job: applyCandidate(job, candidate) });
+      const request = createRequest({ ...loaded, job: applyCandidate(job, model, candidate) });
       const take = (rows: ArrayLike<number>) =>
         createDivision(laneSession.host.arena, data).take(rows);
       const split = { ...splits[fold]!, take };
@@ -169,17 +174,17 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
   const candidates = listSearchCandidates(job.search.space, { ...job.search, seed: job.seed });
   checkSearchJob(context, candidates);
   const needsOrigin = candidates
-    .map((candidate) => explainOrigin(model, applyCandidate(job, candidate).options))
+    .map((candidate) => explainOrigin(model, applyCandidate(job, model, candidate).options))
     .find((reason) => reason !== undefined);
   const takesMany = candidates.every((candidate) =>
-    model.takesManyCategories?.(applyCandidate(job, candidate).options),
+    model.takesManyCategories?.(applyCandidate(job, model, candidate).options),
   );
   const reading = { needsOrigin, ...(!takesMany && { fewCategories: true as const }) };
   const workAlone = <T>(body: () => Promise<T>) =>
     world.size === 1 ? body() : host.workAlone!(body);
   const [loaded, checkpoint] = await collective(world, 'search data', async () => {
     const read = await workAlone(() =>
-      load({ ...applyCandidate(job, candidates[0]!), ...reading }),
+      load({ ...applyCandidate(job, model, candidates[0]!), ...reading }),
     );
     return [
       read,
@@ -195,7 +200,7 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
       // The shares of the time would describe the refit alone.
       const { timeShares: _, ...done } = await train({
         ...loaded,
-        job: applyCandidate(loaded.job, summary!.params),
+        job: applyCandidate(loaded.job, model, summary!.params),
       });
       return { ...done, search: summary! };
     };

@@ -1,4 +1,5 @@
 // The hyperparameter search of a train job, as plain data, and its checks.
+import { upgradeRunName } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import { didYouMean } from '../../base/suggest.ts';
 import { checkOptions } from '../../models/core/check-option.ts';
@@ -24,7 +25,17 @@ export type SearchSpec = Omit<Sampling, 'seed'> & {
 export const defaultSearchFolds = 5;
 
 /** Options that name a file or a column, or decide what the labels are. The data is read once, so they are fixed. */
-const fixedOptions = ['task', 'group', 'weights', 'exposure', 'validation', 'centers', 'page'];
+const fixedOptions = [
+  'task',
+  'group',
+  'sample-weight',
+  'exposure',
+  'validation',
+  'centers',
+  'page',
+];
+
+const searchableRunOptions = ['max-iter', 'tol'];
 
 type SearchedModel = { readonly name: string; readonly options: readonly OptionSpec[] };
 
@@ -36,10 +47,14 @@ export function findSearchableOption(model: SearchedModel, name: string): Option
   }
   const searchable = [
     ...model.options.filter((option) => !fixedOptions.includes(option.name)),
-    ...runOptions.filter((option) => ['passes', 'tolerance'].includes(option.name)),
+    ...runOptions.filter((option) => searchableRunOptions.includes(option.name)),
   ];
-  const found = searchable.find((option) => option.name === name);
-  if (found !== undefined) return found;
+  // The space of a custom program is not translated, so it may have the released names of the run options.
+  const standard = upgradeRunName(name);
+  const found =
+    searchable.find((option) => option.name === name) ??
+    searchable.findLast((option) => option.name === standard);
+  if (found !== undefined) return { ...found, name };
   const names = searchable.map((option) => option.name);
   const rule = `--search cannot vary "${name}" of ${model.name}${didYouMean(name, names)}`;
   throw new SystemError('ERR_CONFIG', `${rule}\nit can vary ${names.join(', ')}`);

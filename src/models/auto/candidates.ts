@@ -44,8 +44,8 @@ function listLinearCandidates(data: Samples): Candidate[] {
   const rows = weightOf(data);
   if (data.labels === 'number') {
     return [
-      { model: elasticNet, options: withStandardize(data, { folds: 5 }) },
-      { model: svr, options: withStandardize(data, { loss: 'hinge' }) },
+      { model: elasticNet, options: withStandardize(data, { cv: 5 }) },
+      { model: svr, options: withStandardize(data, { loss: 'epsilon_insensitive' }) },
     ];
   }
   const model = classes.length === 2 ? logistic : mlr;
@@ -86,7 +86,10 @@ export const capFolds = ({ options }: Candidate, rows: number): ModelOptions =>
   Object.fromEntries(
     Object.entries(options).map(([name, value]) => {
       const maxFolds = rows > 1 ? rows : 0;
-      return [name, name.endsWith('folds') ? Math.min(Number(value), maxFolds) : value];
+      return [
+        name,
+        ['cv', 'calibration-folds'].includes(name) ? Math.min(Number(value), maxFolds) : value,
+      ];
     }),
   );
 

@@ -45,12 +45,12 @@ const table = {
     'classification',
     'regression',
   ]),
-  folds: integer('number of cross-validation folds', {
+  cv: integer('number of cross-validation folds', {
     default: 5,
     min: 2,
     max: 100,
   }),
-  by: dataDependent(
+  scoring: dataDependent(
     choice('metric used for model selection', metricNames),
     'log-loss; rmse for regression',
   ),
@@ -254,10 +254,10 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
   checkRequest(session, request);
   const {
     budget = '60s',
-    folds: requestedFolds,
-    by: requestedMetric,
+    cv: requestedFolds,
+    scoring: requestedMetric,
     task: kind,
-    weights,
+    sampleWeight,
   } = resolveOptions(table, request.options);
   const task = resolveTask(data, kind);
   const by = requestedMetric ?? (task === 'classification' ? 'log-loss' : 'rmse');
@@ -267,7 +267,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
   const search: Search = {
     session,
     request,
-    by: resolveMetricKey('by', by, { task }),
+    by: resolveMetricKey('scoring', by, { task }),
     metricLabel: by.replaceAll('-', ' '),
     // If the job is asked to end, no time is left for trials.
     secondsLeft: () =>
@@ -298,7 +298,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
     model,
     options: {
       ...capFolds(best.candidate, rows.rows),
-      ...(weights !== undefined && { weights }),
+      ...(sampleWeight !== undefined && { 'sample-weight': sampleWeight }),
     },
     data: rows,
     metrics: Object.fromEntries(holdoutMetrics),
@@ -316,7 +316,7 @@ export const auto: Chooser = {
   name: 'auto',
   summary: 'automatic model selection: start here',
   purpose: 'column',
-  everyday: ['budget', 'by', 'task'],
+  everyday: ['budget', 'scoring', 'task'],
   input: 'samples',
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options: toOptionSpecs(table),

@@ -14,7 +14,7 @@ import { assignWorkBytes, maxCentreGroups, packedCentreBytes } from '../core/wor
 import { sumCluster } from './sparse-sums.ts';
 
 export type LloydOptions = {
-  readonly seeding: 'parallel' | 'kmeans++';
+  readonly init: 'parallel' | 'k-means++';
   readonly restarts: number;
   readonly tolerance: number;
   readonly clusters: number;
@@ -81,9 +81,9 @@ const countGroups = ({ groups }: AssignmentShape, { first }: AssignArgs) =>
 export const seedingRounds = 5;
 
 function computeShape({ data, options }: Setup<LloydOptions> & { readonly data: Samples }) {
-  const { clusters, seeding, places } = options;
+  const { clusters, init, places } = options;
   const plan = planAssignment(data, options);
-  const draws = seeding === 'kmeans++' ? 2 * clusters : seedingRounds * Math.ceil(clusters / 2);
+  const draws = init === 'k-means++' ? 2 * clusters : seedingRounds * Math.ceil(clusters / 2);
   return {
     ...plan,
     clusters,

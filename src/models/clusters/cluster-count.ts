@@ -1,4 +1,4 @@
-// --clusters auto: tries several numbers of clusters, and takes the number with the largest index of Caliński and
+// --n-clusters auto: tries several numbers of clusters, and takes the number with the largest index of Caliński and
 // Harabasz (1974):
 //
 //   ((T − W_k) / (k − 1)) / (W_k / (n − k))        W_k: the inertia of k clusters, T: the inertia of a single cluster

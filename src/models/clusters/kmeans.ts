@@ -53,13 +53,13 @@ const defaultLimits = { passes: 300, tolerance: 1e-5 };
 export const [minTextColumns, textRestarts] = [1000, 5];
 
 const options = {
-  clusters: orAuto(integer('number of clusters', { default: 8, min: 1, max: 100_000 })),
-  centers: text('table of initial centers, instead of --clusters', { placeholder: 'FILE' }),
-  seeding: choice(
-    'initialization; parallel: k-means‖, which samples many centers at once; kmeans++: one at a time',
-    ['parallel', 'kmeans++'],
+  nClusters: orAuto(integer('number of clusters', { default: 8, min: 1, max: 100_000 })),
+  centers: text('table of initial centers, instead of --n-clusters', { placeholder: 'FILE' }),
+  init: choice(
+    'initialization; parallel: k-means‖, which samples many centers at once; k-means++: one at a time',
+    ['parallel', 'k-means++'],
   ),
-  restarts: integer('number of runs with different initial centers; the best is kept', {
+  nInit: integer('number of runs with different initial centers; the best is kept', {
     min: 1,
     max: 999,
     defaultText: '1; 5 for text',
@@ -124,10 +124,10 @@ async function readCentres(session: Session, { columns }: Samples, path: string)
 
 /** The number of clusters, and the address of the initial centres (0 if they are to be drawn). */
 async function loadInitialCentres(session: Session, { data, from, options: values }: Request) {
-  const { clusters, centers } = values;
+  const { nClusters: clusters, centers } = values;
   if (centers !== undefined) return readCentres(session, data, centers);
   if (from === undefined) return { clusters, centres: 0 };
-  checkShape(from, 'clusters', clusters);
+  checkShape(from, 'clusters', clusters, 'n-clusters');
   return { clusters, centres: tensorAddress(from, 'centres') };
 }
 
@@ -140,9 +140,9 @@ const autoRestarts = 3;
 async function trainAuto(session: Session, request: Request): Promise<ClusterFitResult> {
   const { data, options: values } = request;
   const { host } = session;
-  const { restarts = Math.max(autoRestarts, defaultRestarts(data)) } = values;
+  const { nInit = Math.max(autoRestarts, defaultRestarts(data)) } = values;
   const train = (clusters: number) =>
-    trainClusters(session, { ...request, options: { ...values, restarts, clusters } });
+    trainClusters(session, { ...request, options: { ...values, nInit, nClusters: clusters } });
   const tried = await chooseClusterCount(data.rows, async (clusters) => {
     if (clusters > 2 && (await hasEndedEarly(session))) return undefined;
     const mark = host.arena.mark();
@@ -159,7 +159,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
   const { clusters, centres } = await loadInitialCentres(session, request);
   if (clusters === 'auto') return trainAuto(session, request);
   if (clusters > data.rows && request.from === undefined) {
-    const rule = `--clusters must be at most the number of rows, ${data.rows}`;
+    const rule = `--n-clusters must be at most the number of rows, ${data.rows}`;
     throw new SystemError('ERR_CONFIG', `${rule}, got ${clusters}`);
   }
   const [scales, means, density] = await computeScales(
@@ -169,7 +169,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
     request.from,
   );
   const addresses = [scales, means, centres] as const;
-  const restarts = values.restarts ?? defaultRestarts(data);
+  const restarts = values.nInit ?? defaultRestarts(data);
   const lloydOptions = { ...values, clusters, restarts, ...limits, density, places: addresses };
   const stepNs = (countEntries(data) * clusters) / 8;
   const runRequest = { data, seed, partitions, options: lloydOptions, stepNs };
@@ -199,7 +199,7 @@ export const kmeans = defineModel({
     'c_k: centers; s = 1, or 1/std of numeric features with --standardize; w_i: sample weight',
   ].join('\n'),
   purpose: 'patterns',
-  everyday: ['clusters', 'standardize', 'weights', 'restarts'],
+  everyday: ['nClusters', 'standardize', 'sampleWeight', 'nInit'],
   ...({
     input: 'samples',
     labels: 'none',
@@ -210,20 +210,20 @@ export const kmeans = defineModel({
   tolerance: improvementTolerance(defaultLimits.tolerance),
   unused: ({ centers }) => {
     const reason = centers !== undefined && 'with --centers';
-    return { ...lockStepUnusedOptions, clusters: reason, seeding: reason, restarts: reason };
+    return { ...lockStepUnusedOptions, nClusters: reason, init: reason, nInit: reason };
   },
-  startsAnew({ clusters, centers }) {
+  startsAnew({ nClusters: clusters, centers }) {
     if (centers !== undefined) return '--centers sets the initial centers';
     return clusters === 'auto' ? 'the number of clusters depends on the data' : undefined;
   },
-  mustNotSpill({ batchSize, weights }) {
-    if (weights !== undefined) return weightsInMemory;
+  mustNotSpill({ batchSize, sampleWeight }) {
+    if (sampleWeight !== undefined) return weightsInMemory;
     return batchSize > 0 ? '--batch-size keeps rows' : undefined;
   },
   countPartitions: countRowPartitions,
   cutBy: chooseRowPartitions,
   needs(estimate, values) {
-    const clusters = values.clusters === 'auto' ? maxAutoClusters : values.clusters;
+    const clusters = values.nClusters === 'auto' ? maxAutoClusters : values.nClusters;
     const options = {
       ...values,
       clusters,

@@ -124,7 +124,7 @@ function* drawSequentially(ctx: Driver, weights: RowMasses, prng: Prng): Steps<v
 /** `weights`: the sums of the rows' sample weights. */
 export function* drawSeeds(ctx: Driver, weights: RowMasses, prng: Prng): Steps<void> {
   const { columns, clusters, drawn } = ctx.shape;
-  if (ctx.options.seeding === 'kmeans++') yield* drawSequentially(ctx, weights, prng);
+  if (ctx.options.init === 'k-means++') yield* drawSequentially(ctx, weights, prng);
   else yield* drawInRounds(ctx, weights);
   yield* countMembers(ctx);
   const members = ctx.buffers.sums;

@@ -1,6 +1,6 @@
 // Checks the values of options by the same rules for the command line and the library.
 import { formatExcerpt, SystemError } from '../../base/errors.ts';
-import { camelCase, type ModelOptions, type OptionSpec } from './options.ts';
+import { camelCase, kebabCase, type ModelOptions, type OptionSpec } from './options.ts';
 
 type Range = Pick<OptionSpec, 'minimum' | 'maximum' | 'exclusive' | 'or'> & {
   readonly type: string;
@@ -42,12 +42,12 @@ export function isInRange(option: Range, value: number): boolean {
 
 /** The rule that an option's value violates; undefined if it is valid. */
 function findViolatedRule(option: OptionSpec, value: unknown): string | undefined {
+  if (value === 'auto' && option.or === 'auto') return undefined;
   switch (option.type) {
     case 'number':
     case 'integer': {
-      const isWord = value === 'auto' && option.or === 'auto';
       const isNumber = typeof value === 'number' && isInRange(option, value);
-      return isWord || isNumber ? undefined : describeRange(option);
+      return isNumber ? undefined : describeRange(option);
     }
     case 'boolean':
       return typeof value === 'boolean' ? undefined : 'true or false';
@@ -64,7 +64,7 @@ function findViolatedRule(option: OptionSpec, value: unknown): string | undefine
 /** Checks the options listed in `specs`, and ignores others. @throws ERR_CONFIG for the first invalid value */
 export function checkOptions(specs: readonly OptionSpec[], options: object): void {
   for (const [name, value] of Object.entries(options as Partial<ModelOptions>)) {
-    const spec = specs.find((option) => option.name === name);
+    const spec = specs.find((option) => option.name === name || option.name === kebabCase(name));
     if (spec === undefined || value === undefined) continue;
     const rule = findViolatedRule(spec, value);
     if (rule === undefined) continue;

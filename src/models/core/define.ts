@@ -68,7 +68,7 @@ type ModelDefinition<
 > & {
   readonly input: Kind;
   readonly options: O;
-  readonly everyday: readonly (keyof NoInfer<O> | 'passes')[];
+  readonly everyday: readonly (keyof NoInfer<O> | 'maxIter')[];
   /** `train` learns several targets together; otherwise each target gets a model of its own. */
   readonly multiTarget?: boolean;
   /** `train` overwrites its data. Any other model restores its data however the training ends. */
@@ -308,7 +308,7 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
       model.takesManyCategories?.(options) === true ||
       model.coded === true ||
       (perColumn !== undefined && perColumn.keepsAll?.(resolveOptions(table, options)) !== true),
-    ...(table['weights'] === weightsOption.weights && { weightRules: sampleWeights }),
+    ...(table['sampleWeight'] === weightsOption.sampleWeight && { weightRules: sampleWeights }),
     // The cast is needed because TypeScript cannot infer the data type from `Kind`.
     input: input as DataOf<Kind>['kind'],
     async train(outer, rawRequest) {

@@ -86,7 +86,7 @@ export function warnOfCopiesInFolds({ host, world, warn }: Session, data: Sample
   if (copies.same === 0 || !areSignificant(copies, groups.length)) return;
   warn(
     `${copies.same} of ${groups.length} rows are duplicates, so cross-validation tests on training rows and may ` +
-      'choose too small a λ: merge them and pass their counts as --weights, or set --lambda',
+      'choose too small a λ: merge them and pass their counts as --sample-weight, or set --alpha',
   );
 }
 

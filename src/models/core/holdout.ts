@@ -27,15 +27,17 @@ export const validationOption = {
   }),
 };
 
-export const stopByOption = {
-  stopBy: choice('validation metric for early stopping', ['loss', ...metricNames]),
+export const evalMetricOption = {
+  evalMetric: choice('validation metric for early stopping', ['loss', ...metricNames]),
 };
 
 /** The metric's key in evaluations, or undefined for the loss. @throws ERR_CONFIG if it does not fit the task */
-export const stopMetric = (stopBy: MetricName | 'loss', task: string) =>
-  stopBy === 'loss' ? undefined : resolveMetricKey('stop-by', stopBy, { task, more: ['loss'] });
+export const stopMetric = (evalMetric: MetricName | 'loss', task: string) =>
+  evalMetric === 'loss'
+    ? undefined
+    : resolveMetricKey('eval-metric', evalMetric, { task, more: ['loss'] });
 
-/** True if the rows count by their weights in --stop-by. Class weights alone, which have no unit, do not change a metric. */
+/** True if the rows count by their weights in --eval-metric. Class weights alone, which have no unit, do not change a metric. */
 export const weighsStopMetric = ({ weights, legacySplits }: Samples): boolean =>
   weights?.unit !== undefined && !legacySplits;
 
@@ -92,7 +94,7 @@ function joinGroups({ groups: train }: Samples, { groups: more }: Samples): Int3
 /**
  * Appends the rows of a validation file to the data. On several hosts each appends its share to its own rows, and
  * all validation rows must have known labels.
- * @throws ERR_CONFIG if --held-out is also given; ERR_DATA if no validation row has a known label
+ * @throws ERR_CONFIG if --validation-fraction is also given; ERR_DATA if no validation row has a known label
  */
 export function joinValidation(
   arena: Arena,
@@ -104,7 +106,7 @@ export function joinValidation(
 ): { readonly data: Samples } & Holdout {
   if (validation === undefined) return { data, held: heldOut, heldFrom: undefined };
   if (heldOut > 0) {
-    const rule = '--validation and --held-out are mutually exclusive';
+    const rule = '--validation and --validation-fraction are mutually exclusive';
     throw new SystemError('ERR_CONFIG', `${rule}: remove one of them`);
   }
   const labelled = keepKnownLabels(arena, validation);

@@ -136,7 +136,7 @@ export function withPreservedWeights<Values>(
     if (from === undefined) return train(session, request);
     const { arena } = session.host;
     const before = viewLinearModel(arena, from);
-    const hasIntercept = (options as { readonly intercept?: boolean }).intercept !== false;
+    const hasIntercept = (options as { readonly fitIntercept?: boolean }).fitIntercept !== false;
     const batch = await measureBatch(session, data, hasIntercept);
     const features = hasIntercept ? findPartialFeatures(data, batch.means) : [];
     if (batch.constants.length === 0 && features.length === 0) return train(session, request);

@@ -59,10 +59,10 @@ function applyScalings(arena: Arena, data: Samples, { label, targets }: Scalings
 
 /** The offset of a training that cannot choose one, and the option that causes it. */
 function findFixedOffset({ keeping }: Session, { options, from }: TrainRequest<Samples>) {
-  const { loss, intercept, task } = options;
+  const { loss, task } = options;
   // These models depend on where 0 is.
   if (hasLogLink(loss)) return { offset: 0, cause: `--loss ${String(loss)}` };
-  if (intercept === false) return { offset: 0, cause: '--no-intercept' };
+  if (options['fit-intercept'] === false) return { offset: 0, cause: '--no-fit-intercept' };
   if (task === 'ranking') return { offset: 0, cause: '--task ranking' };
   if (from !== undefined) return { offset: getLabelOffset(from.facts), cause: '--warm-start' };
   return keeping?.hasRawLabels === true ? { offset: 0, cause: 'this --checkpoint' } : undefined;

@@ -1,4 +1,4 @@
-// The metric names that --stop-by and auto's --by accept, and their keys in evaluations.
+// The metric names that --eval-metric and auto's --scoring accept, and their keys in evaluations.
 import { SystemError } from '../../base/errors.ts';
 import type { MergeableName } from '../metrics/mergeable.ts';
 

@@ -369,7 +369,7 @@ export type Model<Data extends Dataset> = {
   readonly options: readonly OptionSpec[];
   /** Default number of passes in help: a number, or a text with the number for each solver. */
   readonly defaultPasses: number | string;
-  /** Meaning of --tolerance, and its default; absent if the model ignores the option. */
+  /** Meaning of --tol, and its default; absent if the model ignores the option. */
   readonly tolerance?: Option<number>;
   train(session: Session, request: TrainRequest<Data>): Promise<TrainOutcome>;
   evaluate(session: Session, trained: TrainedModel, data: Data): Promise<Metrics>;

@@ -1,4 +1,7 @@
 // Options, metrics and λ paths of models as data, for the command line, the library and jobs.
+import { camelCase, kebabCase } from '../../base/name-case.ts';
+
+export { camelCase, kebabCase };
 
 /** The hyperparameters of a model, by name. */
 export type ModelOptions = Readonly<Record<string, number | string | boolean>>;
@@ -79,8 +82,10 @@ function numeric(type: 'integer' | 'number') {
 export const integer = numeric('integer');
 export const number = numeric('number');
 
-/** A number, or `auto`: the training chooses it. */
-export const orAuto = <T extends number | undefined>(option: Option<T>): Option<T | 'auto'> => ({
+/** A number or a flag, or `auto`: the training chooses it. */
+export const orAuto = <T extends number | boolean | undefined>(
+  option: Option<T>,
+): Option<T | 'auto'> => ({
   ...option,
   or: 'auto',
 });
@@ -124,34 +129,21 @@ export function text(
   return { type: 'text', help, default: undefined, ...helpFields };
 }
 
-/** The --tolerance of a model that ends when passes hardly lower the objective.  */
+/** The --tol of a model that ends when passes hardly lower the objective.  */
 export const improvementTolerance = (defaultValue: number) =>
   number('stop when the relative decrease of the objective in one iteration is at most this', {
     default: defaultValue,
     min: 0,
   });
 
-/** The --tolerance of a model that computes a duality gap, a bound on its distance from the optimum. */
+/** The --tol of a model that computes a duality gap, a bound on its distance from the optimum. */
 export const dualityGapTolerance = (defaultValue: number) =>
   number('stop when the duality gap, relative to the objective, is at most this', {
     default: defaultValue,
     min: 0,
   });
 
-/** The options of a model as the TypeScript API takes them: camelCase, all optional. */
-export type Settings<M extends { readonly table: OptionTable }> = {
-  readonly [Name in keyof M['table']]?: NonNullable<M['table'][Name]['default']>;
-};
-
-/** Converts `learningRate` to its name on the command line, `learning-rate`. */
-export const kebabCase = (name: string) =>
-  name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-
-/** Converts `learning-rate` to its name in programs, `learningRate`. */
-export const camelCase = (name: string) =>
-  name.replace(/-([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
-
-/** Options as a command line, such as `--lambda 0.01 --no-intercept`. */
+/** Options as a command line, such as `--lambda 0.01 --no-fit-intercept`. */
 export function formatOptionFlags(options: ModelOptions): string {
   const flags = Object.entries(options).map(([name, value]) =>
     typeof value === 'boolean' ? `--${value ? '' : 'no-'}${name}` : `--${name} ${value}`,

@@ -6,6 +6,6 @@ export const explainOrigin = (
   { needsOrigin }: Pick<LooseModel, 'needsOrigin'>,
   options: Readonly<Record<string, unknown>>,
 ): string | undefined =>
-  options['intercept'] === false || options['bias'] === false
+  options['fit-intercept'] === false || options['bias'] === false
     ? 'a model without an intercept is not shift-invariant'
     : needsOrigin;

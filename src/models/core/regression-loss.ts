@@ -7,7 +7,14 @@ import { choice, number, text } from './options.ts';
 import { readLabels } from './read-labels.ts';
 
 export const lossOptions = {
-  loss: choice('regression loss', ['squared', 'poisson', 'gamma', 'tweedie', 'huber', 'quantile']),
+  loss: choice('regression loss', [
+    'squared_error',
+    'poisson',
+    'gamma',
+    'tweedie',
+    'huber',
+    'quantile',
+  ]),
   power: number(
     'with --loss tweedie: variance power; near 1 for mostly zeros, near 2 for few zeros',
     {
@@ -54,7 +61,7 @@ export function checkInterval({
 }
 
 type LossOptions = {
-  readonly loss: RegressionLoss['kind'] | 'squared';
+  readonly loss: RegressionLoss['kind'] | 'squared_error';
   readonly exposure: string | undefined;
 };
 

@@ -7,16 +7,16 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import { countLocalRows } from './parallel/rows.ts';
 
 /** Options that name such a column. */
-const options = ['weights', 'exposure'] as const;
+const options = { weights: 'sample-weight', exposure: 'exposure' };
 
 /** The reading options for the columns that a model's options name; none if the model takes no sample weights. */
 export function selectRowColumns(
   { weightRules }: Pick<SamplesOptions, 'weightRules'>,
   settings: Readonly<Record<string, unknown>>,
 ): Pick<SamplesOptions, 'rowColumns' | 'weightRules'> {
-  const named = options.flatMap((option) => {
+  const named = Object.entries(options).flatMap(([role, option]) => {
     const name = settings[option];
-    return typeof name === 'string' ? [[option, name] as const] : [];
+    return typeof name === 'string' ? [[role, name] as const] : [];
   });
   if (weightRules === undefined || named.length === 0) return {};
   return { rowColumns: Object.fromEntries(named), weightRules };

@@ -12,15 +12,15 @@ export const runTable = {
     min: 0,
     defaultText: '1; 8 with auto and on two hosts, less on more; 0 with bsp',
   }),
-  passes: integer('maximum number of epochs or iterations', {
+  maxIter: integer('maximum number of epochs or iterations', {
     min: 1,
     defaultText: 'depends on the model',
   }),
-  tolerance: number('convergence tolerance', {
+  tol: number('convergence tolerance', {
     min: 0,
     defaultText: 'depends on the model',
   }),
-  seed: integer('random seed', { default: 1, min: 0, max: 2 ** 32 - 1 }),
+  randomState: integer('random seed', { default: 1, min: 0, max: 2 ** 32 - 1 }),
 };
 
 export const runOptions: readonly OptionSpec[] = toOptionSpecs(runTable);

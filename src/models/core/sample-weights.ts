@@ -1,7 +1,7 @@
 // Hands sample weights to a model in the scale that its objective needs. They were taken out of the data when it was
 // loaded (data/load/row-columns.ts). `defineModel` applies this to every model; kernels read Samples.weights.
 //
-//   --weights COLUMN   a row of weight 2 counts like two rows
+//   --sample-weight COLUMN   a row of weight 2 counts like two rows
 //   --class-weight     balanced: each class has the same total weight
 import { SystemError } from '../../base/errors.ts';
 import { collective } from '../../base/collective.ts';
@@ -15,7 +15,7 @@ import { choice, text } from './options.ts';
 import { readLabels } from './read-labels.ts';
 
 export const weightsOption = {
-  weights: text('sample weight column', { placeholder: 'COLUMN' }),
+  sampleWeight: text('sample weight column', { placeholder: 'COLUMN' }),
 };
 export const classWeightOption = {
   classWeight: choice('balanced: weight classes inversely to their frequency', [
@@ -24,8 +24,8 @@ export const classWeightOption = {
   ]),
 };
 
-/** The reason that `mustNotSpill` gives with --weights. */
-export const weightsInMemory = '--weights keeps rows';
+/** The reason that `mustNotSpill` gives with --sample-weight. */
+export const weightsInMemory = '--sample-weight keeps rows';
 
 /** Sums each number over all hosts. */
 async function sumOverHosts(

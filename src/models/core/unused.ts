@@ -3,10 +3,10 @@ import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { ModelOptions } from './options.ts';
 
 /** Options that every training accepts, and some models ignore. */
-export const runSettings = ['consistency', 'staleness', 'tolerance', 'passes', 'audit'] as const;
+export const runSettings = ['consistency', 'staleness', 'tol', 'maxIter', 'audit'] as const;
 
 /**
- * Maps options to the reason why they have no effect, worded to follow "lasso ignores --folds". `false` means that the
+ * Maps options to the reason why they have no effect, worded to follow "lasso ignores --cv". `false` means that the
  * option has an effect.
  */
 export type Unused<Names extends PropertyKey> = {

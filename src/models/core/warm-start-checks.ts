@@ -35,11 +35,12 @@ export function checkShape(
   { facts }: Pick<TrainedModel, 'facts'>,
   name: string,
   requested: number | boolean | string,
+  flag = name,
 ): void {
   const saved = facts[name];
   if (saved === requested) return;
   const option =
-    typeof saved === 'boolean' ? (saved ? '' : 'no-') + name : `${name} ${String(saved)}`;
+    typeof saved === 'boolean' ? (saved ? '' : 'no-') + flag : `${flag} ${String(saved)}`;
   throwWarmStartError(
     `the model has --${option}, but this run has ${requested}`,
     `use --${option}`,

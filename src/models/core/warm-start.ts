@@ -96,7 +96,7 @@ async function warnOfAbsentCategories(session: Session, axes: Axes, data: Sample
 }
 
 /** Options that change what the rows mean, or what the model predicts. A warm start does not inherit them. */
-const significantOptions = ['weights', 'exposure', 'interval'];
+const significantOptions = ['sample-weight', 'exposure', 'interval'];
 
 function warnOfOmittedOptions({ warn }: Session, { from, options }: TrainRequest<Samples>): void {
   for (const name of significantOptions) {

@@ -58,7 +58,7 @@ export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> =
   readonly name?: string;
   /** Hyperparameters: `rate: { default: 0.1, help: 'learning rate' }` defines a flag and `ctx.options.rate`. */
   readonly options?: O;
-  /** Default of `--passes`, the largest number of passes over the data: 10, or 100 with `stop`. */
+  /** Default of `--max-iter`, the largest number of passes over the data: 10, or 100 with `stop`. */
   readonly passes?: number;
   /** Rows that a push visits; default: all rows of its partition. After each push, others see its changes. */
   readonly batch?: number | ((setup: TypedSetup<ProgramOptions<O>, Data>) => number);

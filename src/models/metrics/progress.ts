@@ -48,7 +48,7 @@ const stepUnits = new Map([
   ...['dnn', 'cnn', 'mlr', 'mf', 'fm'].map((model) => [model, 'epoch'] as const),
 ]);
 
-/** What one of a model's `--passes` is called. */
+/** What one of a model's `--max-iter` is called. */
 export const getStepUnit = (model = ''): string => stepUnits.get(model) ?? 'iteration';
 
 /** `37 rounds` */

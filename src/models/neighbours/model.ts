@@ -1,6 +1,6 @@
 // Nearest neighbours: predicts a row by the most similar rows of the training data (Fix and Hodges 1951).
 //
-//   ŷ(x) = Σ_i w_i y_i / Σ_i w_i          w_i = 1 − d_i / d_(k+1), or 1 with --votes equal; times the row's --weights
+//   ŷ(x) = Σ_i w_i y_i / Σ_i w_i          w_i = 1 − d_i / d_(k+1), or 1 with --weights uniform; times the row's --sample-weight
 //
 // i: the k rows with the least distance d_i² = Σ_j s_j² (x_j − x_ij)². For numbers, s_j is 1 / standard deviation, or
 // 1 for all of them. If categories or truth values differ, they add 2 to d_i²; a column of sparse data adds 1. In
@@ -35,7 +35,7 @@ import {
   shouldStandardize,
   type NeighboursMetadata,
 } from './search.ts';
-import { votes } from './votes.ts';
+import type { Votes } from './votes.ts';
 
 const options = {
   task: choice('task type; auto: inferred from the labels', [
@@ -43,12 +43,12 @@ const options = {
     'classification',
     'regression',
   ]),
-  neighbours: integer('number of neighbours', {
+  nNeighbors: integer('number of neighbours', {
     min: 1,
     max: 1000,
     defaultText: 'tuned on the data, 1 to 60',
   }),
-  votes: choice('neighbour weighting; nearer: by distance; equal: uniform', votes),
+  weights: choice('neighbour weighting', ['triangular', 'uniform']),
   standardize: dataDependent(
     flag('standardize numeric features to unit variance', true),
     'tuned on the data',
@@ -144,7 +144,8 @@ async function storeRows(
   const repeated = repeatRows(session, allData);
   const data = repeated ? takeUnweighted(session.host.arena, allData, repeated) : allData;
   const task = resolveTask(data, values.task);
-  const { neighbours: k, votes: kind } = values;
+  const k = values.nNeighbors;
+  const kind: Votes = values.weights === 'uniform' ? 'equal' : 'nearer';
   const search = { choices: k === undefined ? candidateKs : [k], votes: kind };
   const isNew = from === undefined && values.standardize === undefined;
   const standardize = isNew
@@ -175,7 +176,7 @@ export const neighbours = defineModel({
   name: 'neighbours',
   summary: 'k-nearest neighbours',
   purpose: 'column',
-  everyday: ['neighbours', 'task', 'weights'],
+  everyday: ['nNeighbors', 'task', 'sampleWeight'],
   ...({ input: 'samples', whole: true, ids: true } as const),
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options,
@@ -186,8 +187,8 @@ export const neighbours = defineModel({
       consistency: reason,
       staleness: reason,
       audit: reason,
-      tolerance: reason,
-      passes: reason,
+      tol: reason,
+      maxIter: reason,
     };
   },
   needs: neighboursBytes,

@@ -1,6 +1,5 @@
 // Weights of the neighbours' votes: see model.ts.
-export const votes = ['nearer', 'equal'] as const;
-export type Votes = (typeof votes)[number];
+export type Votes = 'nearer' | 'equal';
 
 /** Smoothing for `nearer`: an extra fraction of a vote, which all classes share. */
 export const sharedVotes = 0.2;

@@ -71,7 +71,7 @@ export const cnn = defineModel({
   summary: 'convolutional neural network for images',
   formula,
   purpose: 'media',
-  everyday: ['layers', 'task', 'passes', 'flip', 'dropout'],
+  everyday: ['layers', 'task', 'maxIter', 'flip', 'dropout'],
   input: 'samples',
   options: cnnOptions,
   unused: listUnusedOptions,

@@ -12,51 +12,48 @@ import { hasSeveralWorkerGroups } from './worker-group.ts';
 import { parseLayers, type LayerDescription } from './description.ts';
 import { readLayersOption } from './read-layers.ts';
 import { trainNet, estimateNetMemory, chooseNetPartitions, type NetDesign } from './train.ts';
-import {
-  dnnOptions,
-  formula,
-  likelyTask,
-  mustNotSpill,
-  listUnusedOptions,
-  type NetOptionValues,
-} from './options.ts';
+import { dnnOptions, formula, likelyTask, mustNotSpill, listUnusedOptions } from './options.ts';
 import { evaluateNet, predictNet } from './predict.ts';
 import { describeCodes, restoreNet } from './restore.ts';
 import { netState } from './stored.ts';
 
+type DnnValues = OptionValues<typeof dnnOptions>;
+
 const dnnLayerKinds = new Set<LayerDescription['kind']>(['dense', 'dropout', 'own']);
 
 /** The hidden layers: as numbers of units if they have no other settings, else as text. @throws ERR_CONFIG */
-function parseHiddenLayers({ layers, task }: NetOptionValues): NetDesign['shape'] {
-  const line = readLayersOption(layers ?? (task === 'autoencoder' ? '64,8,64' : '128,64'));
+function parseHiddenLayers({ hiddenLayerSizes, task }: DnnValues): NetDesign['shape'] {
+  const line = readLayersOption(
+    hiddenLayerSizes ?? (task === 'autoencoder' ? '64,8,64' : '128,64'),
+  );
   const items = parseLayers(line);
   if (/^[\d, ]+$/.test(line)) return { hidden: line.split(',').map(Number) };
   if (task === 'autoencoder') {
-    const rule = '--layers of an autoencoder must be layer sizes, as in 64,8,64';
+    const rule = '--hidden-layer-sizes of an autoencoder must be layer sizes, as in 64,8,64';
     throw new SystemError('ERR_CONFIG', `${rule}; got "${line}"`);
   }
   if (items.every(({ kind }) => dnnLayerKinds.has(kind))) return { hidden: [], layers: line };
   const rule =
-    '--layers of dnn must be layer sizes, dropout or own layers, as in 512,256; use cnn for images';
+    '--hidden-layer-sizes of dnn must be layer sizes, dropout or own layers, as in 512,256; use cnn for images';
   throw new SystemError('ERR_CONFIG', `${rule}; got "${line}"`);
 }
 
 const minPasses = { codes: 100, others: 40 };
 
-const createDesign = (options: NetOptionValues): NetDesign => ({
+const createDesign = (options: DnnValues): NetDesign => ({
   name: 'dnn',
   shape: parseHiddenLayers(options),
   minPasses: minPasses[options.task === 'autoencoder' ? 'codes' : 'others'],
 });
 
-type Request = TrainRequest<Samples, OptionValues<typeof dnnOptions>>;
+type Request = TrainRequest<Samples, DnnValues>;
 
 export const dnn = defineModel({
   name: 'dnn',
   summary: 'multilayer perceptron or autoencoder',
   formula,
   purpose: 'column',
-  everyday: ['layers', 'task', 'passes', 'learningRate', 'batchSize', 'dropout'],
+  everyday: ['hiddenLayerSizes', 'task', 'maxIter', 'learningRate', 'batchSize', 'dropout'],
   ...({ input: 'samples', multiTarget: true } as const),
   options: dnnOptions,
   unused: listUnusedOptions,

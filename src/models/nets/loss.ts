@@ -12,10 +12,8 @@ export type MultiTargets = {
   readonly scales: readonly { readonly mean: number; readonly deviation: number }[];
 };
 
-export const losses = ['softmax', 'logistic', 'squared', 'huber'] as const;
-
 export type Loss = {
-  readonly kind: (typeof losses)[number];
+  readonly kind: 'softmax' | 'logistic' | 'squared' | 'huber';
   /**
    * The target of the outputs: the class, the number, the input columns (autoencoder), or several targets, given by
    * their addresses.

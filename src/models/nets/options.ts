@@ -2,10 +2,9 @@
 import { SystemError } from '../../base/errors.ts';
 import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
 import { choice, flag, integer, number, text, type OptionValues } from '../core/options.ts';
-import { losses } from './loss.ts';
 import { optimizers, schedules } from './optimizer.ts';
 import type { TrainRequest } from '../core/model.ts';
-import { stopByOption, validationOption } from '../core/holdout.ts';
+import { evalMetricOption, validationOption } from '../core/holdout.ts';
 import { classWeightOption, weightsInMemory, weightsOption } from '../core/sample-weights.ts';
 import type { Unused } from '../core/unused.ts';
 
@@ -20,9 +19,9 @@ const trainingOptions = {
   }),
   activation: choice('activation function of hidden units', ['relu', 'gelu', 'tanh', 'sigmoid']),
   loss: choice(
-    'auto: softmax for classification, squared for regression; logistic: binary; huber: ' +
+    'auto: softmax for classification, squared_error for regression; logistic: binary; huber: ' +
       'robust to outliers',
-    ['auto', ...losses],
+    ['auto', 'softmax', 'logistic', 'squared_error', 'huber'],
   ),
   optimizer: choice(
     'momentum: SGD with momentum; adarevision: compensates for stale reads on several hosts',
@@ -49,7 +48,7 @@ const trainingOptions = {
     max: 1e9,
     defaultText: '16 to 128, by the number of rows; at most 64 for an autoencoder',
   }),
-  lambda: number('L2 regularization strength (weight decay): λ in λ/2 ‖W‖²', {
+  weightDecay: number('L2 regularization strength (weight decay): λ in λ/2 ‖W‖²', {
     default: 1e-5,
     min: 0,
     max: 1e6,
@@ -61,13 +60,13 @@ const trainingOptions = {
   }),
   standardize: flag('standardize features to unit variance', true),
   ...validationOption,
-  ...stopByOption,
-  heldOut: number('validation fraction, used to choose the best epoch', {
+  ...evalMetricOption,
+  validationFraction: number('validation fraction, used to choose the best epoch', {
     min: 0,
     max: 0.9,
     defaultText: '0.1 with 1000 rows or more; else 0.2 in a trial run, then 0',
   }),
-  patience: integer(
+  nIterNoChange: integer(
     'epochs without improvement before the learning rate decays and training stops; 0: keep ' +
       'the last epoch',
     {
@@ -85,7 +84,7 @@ export const dnnOptions = {
     'task type; auto: inferred from the labels; autoencoder: learn a low-dimensional code',
     [...tasks, 'autoencoder'],
   ),
-  layers: text('hidden layer sizes; or a layer description, inline or in FILE.txt', {
+  hiddenLayerSizes: text('hidden layer sizes; or a layer description, inline or in FILE.txt', {
     placeholder: 'N,N,…',
     defaultText: '128,64; 64,8,64 for an autoencoder',
   }),
@@ -118,7 +117,10 @@ type DnnOptionValues = OptionValues<typeof dnnOptions>;
 type CnnOptionValues = OptionValues<typeof cnnOptions>;
 
 /** The options, once the labels have determined the task. */
-export type NetOptionValues = Omit<DnnOptionValues, 'task' | 'weights'> & {
+export type NetOptionValues = Omit<
+  DnnOptionValues,
+  'task' | 'sampleWeight' | 'hiddenLayerSizes'
+> & {
   readonly task: Exclude<DnnOptionValues['task'], 'auto'>;
 };
 
@@ -174,7 +176,7 @@ export function choosePassCount(
   const defaultPasses = Math.max(minPasses, Math.ceil(minSteps / stepsPerPass));
   const passes = requested ?? defaultPasses;
   if (passes <= maxPasses) return passes;
-  throw new SystemError('ERR_CONFIG', `--passes must be at most ${maxPasses}, got ${passes}`);
+  throw new SystemError('ERR_CONFIG', `--max-iter must be at most ${maxPasses}, got ${passes}`);
 }
 
 export const minHoldoutRows = 1000;
@@ -182,8 +184,8 @@ export const minHoldoutRows = 1000;
 /** Held-out share of the rows, unless there is a validation file. */
 export const chooseHoldoutShare = (
   { rows }: Samples,
-  { heldOut, patience }: NetOptionValues,
-): number => (patience === 0 ? 0 : (heldOut ?? (rows >= minHoldoutRows ? 0.1 : 0)));
+  { validationFraction, nIterNoChange }: NetOptionValues,
+): number => (nIterNoChange === 0 ? 0 : (validationFraction ?? (rows >= minHoldoutRows ? 0.1 : 0)));
 
 /** Share of the rows held out in the trial run that finds the number of passes. */
 export const trialHoldoutShare = 0.2;
@@ -193,24 +195,25 @@ export const minTrialRows = 50;
 export function needsTrialRun({
   data,
   validation,
-  options: { heldOut, patience, task },
+  options: { validationFraction, nIterNoChange, task },
   passes,
   from,
 }: TrainRequest<Samples, NetOptionValues>): boolean {
-  const isUnspecified = (heldOut ?? validation ?? passes) === undefined && patience > 0;
+  const isUnspecified =
+    (validationFraction ?? validation ?? passes) === undefined && nIterNoChange > 0;
   const isSmall = data.rows >= minTrialRows && data.rows < minHoldoutRows;
   return isUnspecified && isSmall && task !== 'autoencoder' && from === undefined;
 }
 
 export function listUnusedOptions({
   optimizer,
-  patience,
-}: Pick<DnnOptionValues, 'optimizer' | 'patience'>) {
+  nIterNoChange,
+}: Pick<DnnOptionValues, 'optimizer' | 'nIterNoChange'>) {
   return {
-    tolerance: 'because it stops after its epochs, or by --patience',
+    tol: 'because it stops after its epochs, or by --n-iter-no-change',
     momentum: optimizer !== 'momentum' && 'without --optimizer momentum',
-    heldOut: patience === 0 && 'with --patience 0',
-    stopBy: patience === 0 && 'with --patience 0',
+    validationFraction: nIterNoChange === 0 && 'with --n-iter-no-change 0',
+    evalMetric: nIterNoChange === 0 && 'with --n-iter-no-change 0',
   } satisfies Unused<keyof DnnOptionValues>;
 }
 
@@ -221,11 +224,13 @@ export const likelyTask = <T extends string>(
 ) => (task !== 'auto' ? task : labels === 'number' ? 'regression' : 'classification');
 
 export function mustNotSpill({
-  weights,
+  sampleWeight,
   validation,
-  stopBy = 'loss',
-}: Partial<Pick<DnnOptionValues, 'weights' | 'validation' | 'stopBy'>>): string | undefined {
-  if (stopBy !== 'loss') return '--stop-by keeps rows';
+  evalMetric = 'loss',
+}: Partial<Pick<DnnOptionValues, 'sampleWeight' | 'validation' | 'evalMetric'>>):
+  | string
+  | undefined {
+  if (evalMetric !== 'loss') return '--eval-metric keeps rows';
   if (validation !== undefined) return '--validation keeps rows';
-  return weights === undefined ? undefined : weightsInMemory;
+  return sampleWeight === undefined ? undefined : weightsInMemory;
 }

@@ -6,7 +6,7 @@
 //   2 s + 1            forward and backward pass over its rows of the batch; buffers keep activations and gradients
 //   2 s + 2            updates its rows of the weights: in place, or by inc(step(aᵀ D))
 //   two a window       for rows in a file (spill.ts): reads its part of the window, and shuffles it
-//   last               computes the loss of its held-out rows; with --stop-by there is another phase, for the metric
+//   last               computes the loss of its held-out rows; with --eval-metric there is another phase, for the metric
 //
 // Several hosts take local steps, and a clock has many phases as its stages (rounds.ts). On one host it has several steps.
 // With --partitions and with AdaRevision each phase is a clock. A gradient is bit-identical for any number of threads: each

@@ -1,4 +1,4 @@
-// --stop-by: a metric, instead of the loss, decides which pass was the best. Members of a worker group write the
+// --eval-metric: a metric, instead of the loss, decides which pass was the best. Members of a worker group write the
 // outputs of the evaluated rows to a buffer; in another phase the first member computes the metric and records 1 −
 // metric as the loss of the pass.
 import type { Samples } from '../../engine/dataset/dataset.ts';

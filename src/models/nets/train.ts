@@ -122,7 +122,8 @@ function deriveShapeFacts(
   shape: NetDesign['shape'],
 ) {
   const defaultLoss = task === 'classification' ? 'softmax' : 'squared';
-  const kind = loss === 'auto' ? defaultLoss : loss;
+  const kind: NetFacts['loss'] =
+    loss === 'auto' ? defaultLoss : loss === 'squared_error' ? 'squared' : loss;
   const outputs = {
     classification: kind === 'logistic' ? 1 : classes.length,
     regression: targets.length === 0 ? 1 : countAllOutputs(targets),
@@ -164,7 +165,12 @@ async function createFacts(
   const formatImageSize = ({ image }: NetDesign['shape']) =>
     image ? `${image.width}x${image.height}x${image.channels}` : 'none';
   checkShape({ facts: { image: formatImageSize(saved) } }, 'image', formatImageSize(facts));
-  checkShape({ facts: { layers: formatLayers(saved) } }, 'layers', formatLayers(facts));
+  checkShape(
+    { facts: { layers: formatLayers(saved) } },
+    'layers',
+    formatLayers(facts),
+    from.model === 'dnn' ? 'hidden-layer-sizes' : 'layers',
+  );
   checkShape(from, 'activation', facts.activation);
   // Another loss can change the number of outputs: for two classes, the logistic loss has one and softmax has two.
   if (saved.outputs !== facts.outputs) checkShape(from, 'loss', facts.loss);
@@ -230,7 +236,14 @@ function resolveNetOptions(
   facts: NetFacts,
   design: NetDesign,
 ) {
-  const { dropout, batchNorm, optimizer, learningRate, lambda, patience } = modelOptions;
+  const {
+    dropout,
+    batchNorm,
+    optimizer,
+    learningRate,
+    weightDecay: lambda,
+    nIterNoChange: patience,
+  } = modelOptions;
   const net = withWinograd(netFromFacts(facts, { normed: batchNorm, keep: 1 - dropout }));
   const batchSize = chooseBatchSize(
     heldFrom ?? data.rows,
@@ -246,7 +259,7 @@ function resolveNetOptions(
     optimizer,
     lambda,
     patience,
-    stopBy: patience === 0 ? undefined : stopMetric(modelOptions.stopBy, modelOptions.task),
+    stopBy: patience === 0 ? undefined : stopMetric(modelOptions.evalMetric, modelOptions.task),
     momentum: modelOptions.momentum,
     schedule: modelOptions.schedule,
     warmUp: modelOptions.warmUp,
@@ -294,7 +307,7 @@ export function chooseNetPartitions(
   design: NetDesign,
 ): 1 | undefined {
   // Several hosts refuse these options, whatever the size of the data.
-  if (hosts === 1 || options.stopBy !== 'loss' || options.validation !== undefined)
+  if (hosts === 1 || options.evalMetric !== 'loss' || options.validation !== undefined)
     return undefined;
   const net = netFromFacts(deriveShapeFacts(data, options, design.shape));
   // AdaRevision sends every mini-batch. A sparse first layer is charged alike: a batch touches few of the weights sent.
@@ -373,18 +386,21 @@ function estimateWork(options: NetOptions, rows: number) {
  */
 function selectHoldout({ host, world }: Session, request: Request) {
   const { data, validation, partitions, options } = request;
-  if (data.targets !== undefined && (validation !== undefined || options.stopBy !== 'loss')) {
-    const rule = '--validation and --stop-by support only one target';
+  if (data.targets !== undefined && (validation !== undefined || options.evalMetric !== 'loss')) {
+    const rule = '--validation and --eval-metric support only one target';
     throw new SystemError('ERR_CONFIG', `${rule}: remove them, or choose one with --label`);
   }
-  if (validation === undefined || options.patience === 0) {
+  if (validation === undefined || options.nIterNoChange === 0) {
     return { data, held: chooseHoldoutShare(data, options), heldFrom: undefined };
   }
   if (world.size > 1 || partitions !== undefined) {
     const rule = '--validation is for one host without --partitions';
-    throw new SystemError('ERR_CONFIG', `${rule}: use --held-out, a validation fraction`);
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${rule}: use --validation-fraction, a validation fraction`,
+    );
   }
-  return joinValidation(host.arena, data, { validation, heldOut: options.heldOut });
+  return joinValidation(host.arena, data, { validation, heldOut: options.validationFraction });
 }
 
 /** Chooses the rows that a run holds out. */
@@ -424,7 +440,7 @@ async function prepareScaling(
 async function chooseBetterModel(
   session: Session,
   trained: TrainedModel,
-  { data, options: { lambda }, from }: Request,
+  { data, options: { weightDecay: lambda }, from }: Request,
 ) {
   const { facts, tensors } = trained;
   const fitted = await computeObjective(session, trained, data, lambda);
@@ -450,8 +466,8 @@ export async function trainNet(
   const facts = await createFacts(session, request, design);
   const scaling = await prepareScaling(session, request, design, facts.sparse);
   const isPartitioned = session.world.size > 1 || request.partitions !== undefined;
-  if (isPartitioned && modelOptions.stopBy !== 'loss') {
-    const rule = '--stop-by is for one host without --partitions';
+  if (isPartitioned && modelOptions.evalMetric !== 'loss') {
+    const rule = '--eval-metric is for one host without --partitions';
     throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
   }
   const split = selectHoldout(session, request);
@@ -496,7 +512,7 @@ export async function trainNet(
       ...(await splitByTarget(session, trained, {
         data,
         multiTargets,
-        lambda: modelOptions.lambda,
+        lambda: modelOptions.weightDecay,
       })),
     };
   }

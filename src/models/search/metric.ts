@@ -15,8 +15,8 @@ const definingOptions: Readonly<Record<string, readonly string[]>> = {
   meanDistance: ['standardize'],
   distance: ['standardize'],
   loss: ['loss', 'standardize'],
-  objective: ['lambda', 'margin'],
-  meanObjective: ['lambda', 'margin'],
+  objective: ['alpha', 'lambda', 'margin'],
+  meanObjective: ['alpha', 'lambda', 'margin'],
 };
 
 /** Default metrics of rankers and topic models, which have none of the primary ones. */

@@ -1,6 +1,7 @@
 // model.json, the card of a saved model: its metadata (`facts`) and how it was trained. A checksum covers the whole card, and
 // `modelHash` covers the weights. Cards saved by older versions have no checksum.
 import { createHash } from 'node:crypto';
+import { toStoredOptions, upgradeOptions } from '../../base/compat/options.ts';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
@@ -69,9 +70,15 @@ function computeChecksum(card: object): string {
 }
 
 export function serializeCard(card: Omit<ModelCard, 'format'>): string {
-  const versioned = { format: chooseFormatVersion(card), ...card };
+  const options =
+    'program' in card.facts ? card.options : toStoredOptions(card.model, card.options);
+  const versioned = { format: chooseFormatVersion(card), ...card, options };
   return JSON.stringify({ ...versioned, checksum: computeChecksum(versioned) }, null, 2) + '\n';
 }
+
+/** The options of a card, by their standard names. */
+export const readCardOptions = ({ model, facts, options = {} }: ModelCard): ModelCard['options'] =>
+  'program' in facts ? options : upgradeOptions(model, options);
 
 /** The facts of a card. For data without names, earlier releases recorded the weight column only as an option. */
 export function readCardMetadata({ facts, options }: ModelCard): Metadata {

@@ -72,8 +72,6 @@ type TableOptions = {
   readonly heldFrom?: number | undefined;
   /** Converts the sample weights to the weights used in training. */
   readonly weigh?: (weights: Float32Array) => Float32Array;
-  /** True if all classes get the same total weight. `classWeight: 'balanced'` means the same. */
-  readonly balanced: boolean;
   readonly classWeight: 'none' | 'balanced';
 };
 
@@ -81,20 +79,12 @@ type TableOptions = {
 export async function buildBinnedTable(
   session: Session,
   data: Samples,
-  {
-    width,
-    sparse,
-    levels,
-    heldFrom,
-    weigh = (weights) => weights,
-    balanced,
-    classWeight,
-  }: TableOptions,
+  { width, sparse, levels, heldFrom, weigh = (weights) => weights, classWeight }: TableOptions,
 ) {
   const counts = countWeights(session.host.arena, data);
   const rowWeights = counts && Float32Array.from(counts);
   const features = data.schema?.features ?? [];
-  const isBalanced = balanced || classWeight === 'balanced';
+  const isBalanced = classWeight === 'balanced';
   const choices = await collective(session.world, 'sparse', (comm) => comm.allGather(sparse));
   const binned = await binRows(session, data, {
     width,

@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
+import { downgradeJob } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { DataFile } from '../../data/data-files.ts';
 import { redactSecrets } from '../../base/files/address.ts';
@@ -33,7 +34,7 @@ export type RunCard = {
   /** The command line; absent for a job started through the library. */
   readonly command?: readonly string[];
   readonly folder: string;
-  /** The job, with absolute paths. */
+  /** The job, with absolute paths and the released names of options. */
   readonly job: TrainJob;
   readonly hosts: readonly { readonly rank: number; readonly host: string }[];
   /** Options of `launch`, if it started the hosts. */
@@ -61,13 +62,15 @@ export function createRunCard({ job, ...info }: RunInfo): RunCard {
     processor: cpus()[0]?.model.trim() ?? 'unknown',
     cores: availableParallelism(),
     folder: process.cwd(),
-    job: toPortableJob(job),
+    job: downgradeJob(toPortableJob(job)),
     files: [],
   };
 }
 
 export function createRunStartLine({ job, hosts, startedAt, ...info }: RunInfo): RunStartLine {
-  const { model, data, options, seed, threads, consistency, staleness } = redactJob(job);
+  const { model, data, options, seed, threads, consistency, staleness } = downgradeJob(
+    redactJob(job),
+  );
   return {
     at: 0,
     kind: 'begin',

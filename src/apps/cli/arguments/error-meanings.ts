@@ -36,7 +36,7 @@ export const errorMeanings: Readonly<Record<ErrorCode, Meaning>> = {
   },
   ERR_NOT_FINITE: {
     when: 'training diverged; the message gives table, row and clock',
-    remedy: 'decrease --learning-rate, or increase --lambda',
+    remedy: 'decrease --learning-rate, or regularize more',
   },
   ERR_STALENESS: {
     when: '--audit found a read that exceeded its staleness bound: an internal error',
@@ -54,7 +54,7 @@ export const errorMeanings: Readonly<Record<ErrorCode, Meaning>> = {
   },
   ERR_DEADLINE: {
     when: '--deadline expired before there was a result',
-    remedy: 'increase --deadline, or decrease --passes',
+    remedy: 'increase --deadline, or decrease --max-iter',
   },
   ERR_ABORTED: {
     when: 'stopped by a signal, or by the AbortSignal of a call',

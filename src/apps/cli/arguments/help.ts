@@ -25,7 +25,7 @@ const isLongList = (choices: readonly string[]) => choices.join('|').length > ch
 
 const integerPlaceholders = { none: 'N', auto: 'N|auto', share: 'N|P%' } as const;
 
-/** An option with its value: `--trees N`. */
+/** An option with its value: `--n-estimators N`. */
 export function formatOptionSyntax(option: CommandOption): string {
   const { name, type, short, placeholder, choices = [] } = option;
   const long = `${short === undefined ? '' : `-${short}, `}--${name}`;
@@ -57,11 +57,11 @@ export function formatDefault(option: CommandOption): string | undefined {
   return isSmall ? defaultValue.toExponential() : String(defaultValue);
 }
 
-/** Adapts a common training option (--passes, --tolerance) to a model's own help text and default. */
+/** Adapts a common training option (--max-iter, --tol) to a model's own help text and default. */
 export function specializeOption(model: ModelInfo, option: CommandOption): CommandOption {
   const { defaultPasses, tolerance } = model;
-  if (option.name === 'passes') return { ...option, defaultText: String(defaultPasses) };
-  if (option.name !== 'tolerance' || tolerance === undefined) return option;
+  if (option.name === 'max-iter') return { ...option, defaultText: String(defaultPasses) };
+  if (option.name !== 'tol' || tolerance === undefined) return option;
   return { name: option.name, ...tolerance };
 }
 

@@ -115,7 +115,7 @@ export const launch = defineWrapperCommand({
   examples: [
     'launch --local 2 -- train mlr a9a.gz --out model',
     'launch --local 2 -- predict model today/ --as csv --out scores/',
-    'launch -H a:8,b:8 --dry-run -- train mf ratings.csv --passes 20',
+    'launch -H a:8,b:8 --dry-run -- train mf ratings.csv --max-iter 20',
     'launch --hosts hosts.txt --ssh "ssh -p 2222" -- train mlr data.csv',
   ],
   options,

@@ -32,7 +32,7 @@ export const doctor = defineCommand({
   },
 });
 
-const { threads, passes, seed, deadline, json } = trainOptions;
+const { threads, maxIter, randomState, deadline, json } = trainOptions;
 
 export const demo = defineCommand({
   name: 'demo',
@@ -42,8 +42,8 @@ export const demo = defineCommand({
   options: {
     out: text('folder to save the model in', { placeholder: 'DIR', defaultText: './model' }),
     threads,
-    passes,
-    seed,
+    maxIter,
+    randomState,
     deadline,
     json,
   },

@@ -1,9 +1,9 @@
 // Training options for a hyperparameter search, and the syntax of its values:
 //
-//   --search depth=4,6,8             a list
-//   --search 'layers=64|64,32'       a list of values that contain commas
-//   --search trees=50..400           a range, of integers if the option takes integers
-//   --search lambda=1e-4..1:log      a logarithmic range
+//   --search max-depth=4,6,8             a list
+//   --search 'hidden-layer-sizes=64|64,32'       a list of values that contain commas
+//   --search n-estimators=50..400           a range, of integers if the option takes integers
+//   --search alpha=1e-4..1:log      a logarithmic range
 import { limits } from '../../../base/limits.ts';
 import { parseSeconds } from '../../../base/seconds.ts';
 import {
@@ -29,7 +29,7 @@ import { readArguments, usageError } from './values.ts';
 export const searchOptions = {
   search: repeatable(
     text(
-      'tune this option of the model over a list (depth=4,6,8) or a range (trees=50..400, lambda=1e-4..1:log); may be repeated',
+      'tune this option of the model over a list (max-depth=4,6,8) or a range (n-estimators=50..400, alpha=1e-4..1:log); may be repeated',
       { placeholder: 'NAME=VALUES' },
     ),
   ),
@@ -57,7 +57,7 @@ export const searchOptions = {
   }),
 };
 
-const example = 'for example --search depth=4,6,8 or --search lambda=1e-4..1:log';
+const example = 'for example --search max-depth=4,6,8 or --search alpha=1e-4..1:log';
 
 const booleans: Readonly<Record<string, boolean>> = {
   true: true,
@@ -69,7 +69,7 @@ const booleans: Readonly<Record<string, boolean>> = {
 /** Reads one value as the command line reads that of the option. */
 function parseValue(option: OptionSpec, word: string, context: string) {
   const { name } = option;
-  if (option.type !== 'boolean') {
+  if (option.type !== 'boolean' || word === option.or) {
     const { given } = readArguments([`--${name}=${word}`], { options: [option], context });
     return given[name] as string | number;
   }

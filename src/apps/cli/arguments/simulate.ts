@@ -99,7 +99,7 @@ export const simulate = defineWrapperCommand({
   examples: [
     'simulate --predict --bandwidth 1gbit --latency 200us -- train logistic a9a.gz',
     'simulate --hosts 16 --straggler 3x --latency 1ms -- train mlr a9a.gz --solver sgd',
-    'simulate --straggler transient:4clocks:50% --only essp:4 -- train mlr a9a.gz --solver sgd --passes 4',
+    'simulate --straggler transient:4clocks:50% --only essp:4 -- train mlr a9a.gz --solver sgd --max-iter 4',
   ],
   options: {
     hosts: integer('simulated hosts', { default: 4, min: 2, max: limits.workersMax }),

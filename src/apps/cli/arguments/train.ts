@@ -1,5 +1,7 @@
 // perpetuum train. Its options depend on MODEL, but options may come before MODEL. So a first pass finds MODEL, using
 // the options of all models. A second pass parses the line with that model's options.
+import { kebabCase } from '../../../models/core/options.ts';
+import { upgradeModelFlags } from './released-options.ts';
 import { assert } from '../../../base/assert.ts';
 import { quoteForShell } from '../../../base/format.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
@@ -51,7 +53,12 @@ const noWeightsReasons: Readonly<Record<string, string>> = {
 
 /** Remedies for options that only other commands or programs have. */
 const listUnsupportedOptions = ({ name, input = 'samples' }: ModelInfo) => ({
-  weights: noWeightsReasons[name] ?? noWeightsReasons[input]!,
+  ...Object.fromEntries(
+    ['sample-weight', 'weights'].map((flag) => [
+      flag,
+      noWeightsReasons[name] ?? noWeightsReasons[input]!,
+    ]),
+  ),
   page: pageHint,
   ignore: dropHint,
   exclude: dropHint,
@@ -74,7 +81,13 @@ export const generalTrainOptions: readonly CommandOption[] = groups.flatMap(
 );
 
 /** Options that custom algorithms could declare before `train` had them. The algorithm's own meaning prevails. */
-export const overridableOptions: readonly string[] = ['rebalance', 'time-gap'];
+export const overridableOptions: readonly string[] = [
+  'rebalance',
+  'time-gap',
+  'max-iter',
+  'tol',
+  'random-state',
+];
 
 /** Options of a training that a model may replace by its own. */
 const replaceable = new Set(['group', 'cost', ...overridableOptions]);
@@ -107,7 +120,8 @@ function findModelName(args: readonly string[], models: readonly ModelInfo[]): s
   const [first] = args;
   if (first !== undefined && !isOption(first)) return first;
   const options = [...generalTrainOptions, ...commonOptions, ...models.flatMap(listModelOptions)];
-  return args[findFirstPositional(args, { options, context: 'perpetuum train' })];
+  const upgraded = models.reduce((line, { name }) => upgradeModelFlags(name, line), args);
+  return upgraded[findFirstPositional(upgraded, { options, context: 'perpetuum train' })];
 }
 
 /** Names of models in other libraries, with the nearest model here. */
@@ -139,7 +153,7 @@ type TrainOptions = OptionValues<typeof trainOptions>;
 function listExplicitOptions({ options }: ModelInfo, flags: Flags): readonly string[] {
   const reading = Object.values(readingOptions).flat();
   const specific = options.map(({ name }) => name);
-  const names = new Set([...runSettings, ...specific, ...reading, 'group']);
+  const names = new Set([...runSettings.map(kebabCase), ...specific, ...reading, 'group']);
   return [...names].filter((name) => flags[name] !== undefined);
 }
 
@@ -205,16 +219,29 @@ const tuningOptions = {
  */
 function usesDefaults({ name, model, given }: TrainArguments): boolean {
   if (isProgramPath(name)) return false;
-  const names = [...model!.options.map((option) => option.name), ...Object.keys(tuningOptions)];
+  const names = [
+    ...model!.options.map((option) => option.name),
+    ...Object.keys(tuningOptions).map(kebabCase),
+  ];
   // The steps of dnn's default layers on a small file are too short to share, however many epochs there are.
   return names.every(
-    (option) => given[option] === undefined || (name === 'dnn' && option === 'passes'),
+    (option) => given[option] === undefined || (name === 'dnn' && option === 'max-iter'),
   );
 }
 
 function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
   const { name, model, data, given, search } = args;
-  const { out, outElse, partitions, passes, tolerance, seed, audit, spill, record } = options;
+  const {
+    out,
+    outElse,
+    partitions,
+    maxIter: passes,
+    tol: tolerance,
+    randomState: seed,
+    audit,
+    spill,
+    record,
+  } = options;
   const { warmStart, checkpoint, every = '5m', fresh, linkRate } = options;
   checkSaving(options, name);
   const hasCostOption = model?.options.some((option) => option.name === 'cost') === true;
@@ -271,7 +298,7 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
   const isCustom = isProgramPath(name);
   const model = isCustom ? models.find((each) => each.name === name) : findModel(name, models);
   const context = `perpetuum train ${name}`;
-  const { words, given } = readArguments(args, {
+  const { words, given } = readArguments(upgradeModelFlags(name, args), {
     options: listTrainOptions(model),
     context,
     ...(model && { missing: listUnsupportedOptions(model) }),

@@ -1,5 +1,6 @@
 // Parses arguments by a table of options: names, rules and values, but not their meaning. Every error is
 // ERR_CONFIG; its first line names option, rule and value, its second line the remedy.
+import { upgradeRunName } from '../../../base/compat/options.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import { isInRange, describeRange } from '../../../models/core/check-option.ts';
@@ -66,7 +67,9 @@ function parseChoice(option: CommandOption, text: string, grammar: Grammar): str
 type OptionMatch = { readonly option: CommandOption; readonly negated: boolean };
 
 function findOption(name: string, options: readonly CommandOption[]): OptionMatch | undefined {
-  const exact = options.find((option) => option.name === name);
+  const exact =
+    options.find((option) => option.name === name) ??
+    options.find((option) => option.name === upgradeRunName(name));
   if (exact) return { option: exact, negated: false };
   const plain = name.startsWith('no-') ? name.slice(3) : undefined;
   const toggled = options.find(
@@ -105,6 +108,8 @@ function readOption(args: readonly string[], at: number, grammar: Grammar) {
   const match = findOption(name, grammar.options);
   if (!match) throw unknownOptionError(name, grammar);
   const { option, negated } = match;
+  if (attached === 'auto' && option.or === 'auto' && !negated)
+    return { option, value: attached, text: attached, next: at + 1 };
   if (option.type === 'switch' || option.type === 'boolean') {
     if (attached !== undefined) {
       const instead = option.type === 'boolean' ? `--${option.name} or --no-${option.name}` : '';

@@ -63,7 +63,7 @@ function checkDemoOutput(out: string): void {
 
 /** Arguments of the demo's training. @throws ERR_DATA without its data */
 function demoArguments(out: string, extra: readonly string[]): readonly string[] {
-  const model = ['--topics', '20', '--optimize-interval', '10'];
+  const model = ['--n-components', '20', '--optimize-interval', '10'];
   const shown = ['--title', title, '--page', page];
   return ['train', 'lda', findExampleData(speeches), ...model, ...shown, '--out', out, ...extra];
 }

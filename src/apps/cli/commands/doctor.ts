@@ -177,7 +177,7 @@ const trialMs = 60_000;
  * Returns a description of the training. @throws the error that `train` would report
  */
 async function runTrialTraining({ models, startHost, streams }: Environment): Promise<string> {
-  const line = ['train', 'mlr', findExampleData('digits.csv.gz'), '--passes', '5'];
+  const line = ['train', 'mlr', findExampleData('digits.csv.gz'), '--max-iter', '5'];
   const request = parseCommandLine(line, models);
   let summary: string | undefined;
   let fault: Fault = toFault('the host process exited without a result');

@@ -1,4 +1,5 @@
 // perpetuum rerun: repeats the job of a logged run, and checks whether the model is the same.
+import { upgradeJob } from '../../../base/compat/options.ts';
 import type { TrainDone } from '../../../jobs/job.ts';
 import type { JoinOptions } from '../../../jobs/launcher/join.ts';
 import { fingerprintFiles } from '../../../data/data-files.ts';
@@ -57,7 +58,7 @@ function createRerunRequest(
   const train: TrainingRequest = {
     kind: 'job',
     // Drop `outElse`: that folder may hold the first run's model.
-    job: { ...job, out, outElse: undefined },
+    job: { ...upgradeJob(job), out, outElse: undefined },
     threads,
     deadlineMs,
     view,

@@ -49,8 +49,8 @@ function formatEarlyStop(done: TrainDone): string {
 
 /** Messages for a solver that stalled or diverged, so that more passes would not help. */
 const stalls: Readonly<Record<StallReason, string>> = {
-  rounding: 'the objective no longer decreases; increase --tolerance',
-  divergence: 'the solver diverged, so more --passes will not help',
+  rounding: 'the objective no longer decreases; increase --tol',
+  divergence: 'the solver diverged, so more --max-iter will not help',
 };
 
 /** Says whether the training has converged; if not, also why, and what to do. */
@@ -75,7 +75,7 @@ function formatRemedy({
   stalled,
 }: Pick<TrainDone, 'gap'> & { stalled: StallReason | undefined }) {
   if (stalled !== undefined) return stalls[stalled];
-  return gap === null ? 'increase --passes' : 'increase --passes or --tolerance';
+  return gap === null ? 'increase --max-iter' : 'increase --max-iter or --tol';
 }
 
 /** `0: 62.1 %, 1: 37.9 % of reads`; lags of 5 and more are combined. */

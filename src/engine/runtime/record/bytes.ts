@@ -4,7 +4,7 @@ import { limits } from '../../../base/limits.ts';
 
 export function recordingFullError(what: string): SystemError {
   const rule = `a record has room for ${limits.recordBytes} ${what} of a host`;
-  return new SystemError('ERR_LIMIT', `${rule}: record fewer --passes, or a larger --batch-size`);
+  return new SystemError('ERR_LIMIT', `${rule}: record fewer --max-iter, or a larger --batch-size`);
 }
 
 export function divergedError(where: string, what: string): SystemError {

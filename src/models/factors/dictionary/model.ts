@@ -34,28 +34,31 @@ import { countRowPartitions, estimateRowPartitions } from '../../core/parallel/p
 const defaultLimits = { passes: 50, tolerance: 1e-3 };
 
 const options = {
-  atoms: integer('number of dictionary atoms', {
+  nComponents: integer('number of dictionary atoms', {
     default: 100,
     min: 1,
     max: 1000,
   }),
-  lambda: number('L1 regularization strength λ of the codes: larger values give sparser codes', {
+  alpha: number('L1 regularization strength λ of the codes: larger values give sparser codes', {
     default: 1,
     min: 0,
     max: 1e9,
   }),
   nonNegative: flag('constrain atoms and codes to be non-negative', false),
   batchSize: integer('mini-batch size; 0: full batch', { default: 0, min: 0, max: 1e9 }),
-  transform: choice(
+  transformAlgorithm: choice(
     'encoding of new rows; lasso: as in training; omp: orthogonal matching pursuit; ' +
       'threshold: dot products with the atoms, thresholded at λ',
     ['lasso', 'omp', 'threshold'],
   ),
-  nonzeros: integer('with --transform omp: maximum number of nonzero coefficients per row', {
-    min: 1,
-    max: 1000,
-    defaultText: 'a tenth of the atoms',
-  }),
+  transformNNonzeroCoefs: integer(
+    'with --transform-algorithm omp: maximum number of nonzero coefficients per row',
+    {
+      min: 1,
+      max: 1000,
+      defaultText: 'a tenth of the atoms',
+    },
+  ),
   ...weightsOption,
 };
 
@@ -95,14 +98,20 @@ type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 async function trainRows(session: Session, request: Request): Promise<FitResult> {
   const { data, options: modelOptions, seed, from } = request;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
-  const { atoms, lambda, nonNegative, batchSize, transform } = modelOptions;
-  if (from !== undefined) checkShape(from, 'atoms', atoms);
+  const {
+    nComponents: atoms,
+    alpha: lambda,
+    nonNegative,
+    batchSize,
+    transformAlgorithm: transform,
+  } = modelOptions;
+  if (from !== undefined) checkShape(from, 'atoms', atoms, 'n-components');
   if (data.storage === 'f32') {
     const { deviations } = await computeMeanAndStdDev(session, data);
     const remedy = 'the atoms will mostly fit the largest features; rescale them in the data';
     warnIfScalesDiffer(session, data, { deviations, remedy });
   }
-  const nonzeros = Math.min(atoms, modelOptions.nonzeros ?? Math.ceil(atoms / 10));
+  const nonzeros = Math.min(atoms, modelOptions.transformNNonzeroCoefs ?? Math.ceil(atoms / 10));
   const facts = { atoms, lambda, nonNegative, transform, nonzeros };
   const initialFactors = from === undefined ? 0 : tensorAddress(from, 'dictionary');
   const trainOptions = {
@@ -148,21 +157,21 @@ export const sparseCoding = defineModel({
     '‖d_t‖ ≤ 1 for each atom; with --non-negative C, D ≥ 0; w_i: sample weight',
   ].join('\n'),
   purpose: 'patterns',
-  everyday: ['atoms', 'lambda', 'nonNegative', 'weights'],
+  everyday: ['nComponents', 'alpha', 'nonNegative', 'sampleWeight'],
   ...({ input: 'samples', labels: 'none' } as const),
   options,
   defaultPasses: defaultLimits.passes,
   tolerance: improvementTolerance(defaultLimits.tolerance),
-  unused: ({ transform }) => ({
+  unused: ({ transformAlgorithm }) => ({
     ...lockStepUnusedOptions,
-    nonzeros: transform !== 'omp' && 'without --transform omp',
+    transformNNonzeroCoefs: transformAlgorithm !== 'omp' && 'without --transform-algorithm omp',
   }),
-  mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
+  mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
   // A mini-batch is a contiguous slice of each partition.
   shuffles: (flags) => Number(flags['batch-size'] ?? 0) > 0,
   countPartitions: countRowPartitions,
   cutBy: chooseRowPartitions,
-  needs(sizeEstimate, { atoms: rank }) {
+  needs(sizeEstimate, { nComponents: rank }) {
     const partitions = estimateRowPartitions(sizeEstimate);
     const options = { rank, atoms: true, coder: 'lasso', first: 0 };
     return estimateBufferBytes(factorizeRows, sizeEstimate, { options, partitions });

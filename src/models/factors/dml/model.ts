@@ -2,7 +2,7 @@
 //
 //   objective   `formula` below
 //
-// L has `--rank` rows. A warm start begins with the model's L.
+// L has `--n-components` rows. A warm start begins with the model's L.
 import { throwConfigError } from '../../../base/errors.ts';
 import { singleHostWorld } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -43,7 +43,7 @@ import { minPartitions } from '../../../base/world.ts';
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
 const options = {
-  rank: integer('output dimension', {
+  nComponents: integer('output dimension', {
     min: 1,
     max: 1000,
     defaultText: '100, or the number of features',
@@ -247,7 +247,7 @@ export const dml = defineModel({
     'S: similar pairs, D: dissimilar pairs; s = 1, or 1/std of numeric features with --standardize',
   ].join('\n'),
   purpose: 'patterns',
-  everyday: ['rank', 'similar', 'dissimilar', 'standardize'],
+  everyday: ['nComponents', 'similar', 'dissimilar', 'standardize'],
   ...({ input: 'samples', whole: true } as const),
   countPartitions: () => minPartitions,
   options,
@@ -265,9 +265,13 @@ export const dml = defineModel({
   async train(session, request) {
     const { data, options: modelOptions, seed, from } = request;
     const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
-    const requested = modelOptions.rank ?? (from?.facts['rank'] as number | undefined);
-    const rank = resolveDirectionCount(data, { option: 'rank', requested, usual: defaultRank });
-    if (from !== undefined) checkShape(from, 'rank', rank);
+    const requested = modelOptions.nComponents ?? (from?.facts['rank'] as number | undefined);
+    const rank = resolveDirectionCount(data, {
+      option: 'n-components',
+      requested,
+      usual: defaultRank,
+    });
+    if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
     const { similar, dissimilar, lambda, margin, pairs: count } = modelOptions;
     if ((similar === undefined) !== (dissimilar === undefined)) {
       throwConfigError('--similar and --dissimilar must be used together');

@@ -27,8 +27,11 @@ import { trainFm } from './train.ts';
 
 function declareAxes({ facts }: TrainedModel, options: FmOptions): Axes {
   const { classes, rank } = facts as FmFacts;
-  if (rank !== options.rank)
-    throwWarmStartError(`the model has rank ${rank}, not ${options.rank}`, `pass --rank ${rank}`);
+  if (rank !== options.nComponents)
+    throwWarmStartError(
+      `the model has rank ${rank}, not ${options.nComponents}`,
+      `pass --n-components ${rank}`,
+    );
   const scaling = { centres: { column: 0 }, scales: { column: 0, initial: 1 } };
   return classes.length > 2
     ? { tensors: { ...scaling, embeddings: { column: 0, class: 1 }, intercept: { class: 0 } } }
@@ -58,13 +61,13 @@ export const fm = defineModel({
     'reported as the mean over the last epoch, without the regularization term',
   ].join('\n'),
   purpose: 'column',
-  everyday: ['rank', 'lambda', 'passes', 'task', 'weights'],
+  everyday: ['nComponents', 'lambda', 'maxIter', 'task', 'sampleWeight'],
   input: 'samples',
   rebalancing: 'exact',
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options: fmOptions,
   defaultPasses,
-  unused: () => ({ tolerance: 'because it stops by the validation loss' }),
+  unused: () => ({ tol: 'because it stops by the validation loss' }),
   takesManyCategories: () => true,
   prefersPartitionPerWorker: true,
   defaultStalenessMax: 1,
@@ -75,8 +78,8 @@ export const fm = defineModel({
     (await hasRandomOrder(session, data)),
   cutBy: (data, options) => (trainsSerially(data, options) ? 1 : undefined),
   spreads: ({ storage }) => storage === 'csr',
-  mustNotSpill({ weights, validation }) {
-    if (weights !== undefined) return weightsInMemory;
+  mustNotSpill({ sampleWeight, validation }) {
+    if (sampleWeight !== undefined) return weightsInMemory;
     return validation === undefined ? undefined : '--validation keeps rows';
   },
   needs: estimateBytes,

@@ -28,7 +28,7 @@ export const fmOptions = {
     'classification',
     'regression',
   ]),
-  rank: integer('number of factors per feature', { default: 16, min: 1, max: 1024 }),
+  nComponents: integer('number of factors per feature', { default: 16, min: 1, max: 1024 }),
   lambda: number('L2 regularization strength: larger values give a simpler model', {
     default: 1,
     min: 0,
@@ -53,10 +53,10 @@ export const fmOptions = {
     'on, except for large data whose labels are in random order',
   ),
   ...validationOption,
-  heldOut: number('validation fraction, used to choose the number of epochs', {
+  validationFraction: number('validation fraction, used to choose the number of epochs', {
     min: 0,
     max: 0.9,
-    defaultText: `0.1; 0 with --passes or fewer than ${minFmHoldoutRows} rows`,
+    defaultText: `0.1; 0 with --max-iter or fewer than ${minFmHoldoutRows} rows`,
   }),
   cacheRows: integer(
     "shard the table over the hosts, and cache this many of the others' features",
@@ -79,8 +79,8 @@ export const chooseBatchSize = ({ rows }: Samples, { batchSize }: FmOptions): nu
 export const countBatchEntries = (data: Samples, options: FmOptions): number =>
   Math.ceil((chooseBatchSize(data, options) * countEntries(data)) / data.rows);
 
-export const countRowBytes = (data: Samples, { rank }: FmOptions): number =>
-  align(4 * countOutputs(data) * (rank + 1), 16);
+export const countRowBytes = (data: Samples, { nComponents }: FmOptions): number =>
+  align(4 * countOutputs(data) * (nComponents + 1), 16);
 
 /** A row takes about 100 ns, and 1 ns for each byte of its embeddings. */
 export function countUsefulWorkers(data: Samples, options: FmOptions, threads: number): number {
@@ -95,7 +95,7 @@ export const trainsSerially = (data: Samples, options: FmOptions): boolean =>
   countUsefulWorkers(data, options, 2) === 1;
 
 export const chooseHeldOut = ({ data, passes, validation, options }: FmRequest): number =>
-  options.heldOut ??
+  options.validationFraction ??
   ((passes ?? validation) === undefined && data.rows >= minFmHoldoutRows ? 0.1 : 0);
 
 type Execution = Readonly<Record<'hosts' | 'staleness', number>>;

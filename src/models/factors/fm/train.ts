@@ -34,7 +34,7 @@ async function chooseSettings(
   { counts, squaredNorm }: FeatureCounts,
 ): Promise<FmSettings> {
   const { data, options, policy, from, passes = defaultPasses } = request;
-  const { rank, lambda, learningRate } = options;
+  const { nComponents: rank, lambda, learningRate } = options;
   const norm = Math.sqrt(squaredNorm);
   // The weights have a mean of 1 here, but a row of weight 2 is as much evidence as two rows.
   const meanWeight = weightOf(data) / data.rows;

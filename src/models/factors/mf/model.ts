@@ -178,7 +178,7 @@ async function train(session: Session, request: MfRequest): Promise<FitResult> {
   const { data, test, from } = request;
   if (from === undefined) return trainBatch(session, request);
   const { rank, bias, implicit } = resolveSolverConfig(request).options;
-  checkShape(from, 'rank', rank);
+  checkShape(from, 'rank', rank, 'n-components');
   checkShape(from, 'bias', bias);
   const { copyRatings, planUpdate } = await import('./update.ts');
   const merge = await planUpdate(session, from, data);
@@ -259,7 +259,7 @@ export const mf = defineModel({
     'r_ui: ratings; μ: their mean; b: biases; p, q: factors of users and items',
   ].join('\n'),
   purpose: 'media',
-  everyday: ['rank', 'lambda', 'implicit', 'passes'],
+  everyday: ['nComponents', 'lambda', 'implicit', 'maxIter'],
   input: 'ratings',
   takesPairs: ({ implicit }) => implicit,
   defaultPasses: `${defaultPasses.sgd} (sgd; up to 40 with few ratings), ${defaultPasses.als} (als, ccd)`,

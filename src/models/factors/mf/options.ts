@@ -30,7 +30,7 @@ const defaultShrinkage = 5;
 const defaultLambda = { sgd: 0.02, als: 0.05, ccd: 0.05, implicit: 0.02 } as const;
 
 export const options = {
-  rank: integer('number of latent factors', {
+  nComponents: integer('number of latent factors', {
     min: 1,
     max: 4096,
     defaultText: '32; implicit: 4 to 32, fewer for few items',
@@ -134,7 +134,7 @@ function defaultPassCount(solver: ResolvedOptions['solver'], { count }: Ratings)
 /** Options that all solvers share. */
 function createCommonOptions(request: MfRequest, values: ResolvedOptions): MfOptions {
   return {
-    rank: values.rank ?? defaultRank(request, values.implicit),
+    rank: values.nComponents ?? defaultRank(request, values.implicit),
     lambda: values.lambda ?? defaultLambda[values.implicit ? 'implicit' : values.solver],
     relative: {
       lambda: values.lambda === undefined && !values.implicit,
@@ -202,7 +202,7 @@ export function listUnusedOptions(
       ...lockStepOnly,
       subspace: reason,
       continuation: reason,
-      tolerance: reason,
+      tol: reason,
       confidence,
       schedule: 'without --solver ccd',
     };

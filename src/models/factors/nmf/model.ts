@@ -2,7 +2,7 @@
 //
 //   objective   `formula` below
 //
-// With --weights, a row of weight w counts like w rows, in D and in the penalty of W.
+// With --sample-weight, a row of weight w counts like w rows, in D and in the penalty of W.
 //
 // The initial parts are random, or come from NNDSVD: the positive and negative sections of singular vectors (Boutsidis
 // and Gallopoulos 2008). Both sections of each vector are used, so half as many vectors suffice (Atif et al. 2019). A
@@ -37,24 +37,24 @@ import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 500, tolerance: 1e-5 };
 /**
- * Without --tolerance, training also stops when a pass gains at most this share of Σ x²/2. If the parts fit nearly all
+ * Without --tol, training also stops when a pass gains at most this share of Σ x²/2. If the parts fit nearly all
  * of the data, the objective is tiny, and its relative decrease would stay large for hundreds of passes. On six public
  * tables, stopping at ten times this share raised the relative error ‖X − Y‖ / ‖X‖ by at most 0.0002.
  */
 const defaultGain = 1e-8;
 
 const options = {
-  rank: integer('number of components', { default: 10, min: 1, max: 1000 }),
-  loss: choice(
+  nComponents: integer('number of components', { default: 10, min: 1, max: 1000 }),
+  betaLoss: choice(
     'frobenius: half the squared error between X and W H; kullback-leibler: for counts',
     ['frobenius', 'kullback-leibler'],
   ),
   solver: choice(
-    'coordinate: coordinate descent; multiplicative: slower, always used with --loss ' +
+    'coordinate: coordinate descent; multiplicative: slower, always used with --beta-loss ' +
       'kullback-leibler',
     ['coordinate', 'multiplicative'],
   ),
-  start: choice('initialization; nndsvd: non-negative double SVD', ['nndsvd', 'random']),
+  init: choice('initialization; nndsvd: non-negative double SVD', ['nndsvd', 'random']),
   lambda: number('regularization strength λ', { default: 0, min: 0, max: 1e9 }),
   l1Ratio: number('L1 fraction α of the regularization; L1 gives sparse factors', {
     default: 0,
@@ -177,13 +177,13 @@ async function trainRows(session: Session, request: Request): Promise<FitResult>
   const { data, options: modelOptions, seed, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
-  const { rank, loss, lambda, l1Ratio, solver } = modelOptions;
-  if (from !== undefined) checkShape(from, 'rank', rank);
+  const { nComponents: rank, betaLoss: loss, lambda, l1Ratio, solver } = modelOptions;
+  if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
   const fresh = from === undefined;
   let first = fresh ? 0 : tensorAddress(from, 'parts');
   if (!fresh && (solver === 'multiplicative' || loss === 'kullback-leibler'))
     first = seedNewColumns(session, first, { rank, columns: data.columns });
-  if (fresh && modelOptions.start === 'nndsvd')
+  if (fresh && modelOptions.init === 'nndsvd')
     first = await initializeNndsvd(session, data, { rank, seed, partitions });
   const usesDefaultStop = request.tolerance === undefined && loss === 'frobenius';
   const leastGain = usesDefaultStop ? defaultGain : 0;
@@ -217,27 +217,27 @@ export const nmf = defineModel({
   rebalancing: 'exact',
   formula: [
     'D(X, Y) + λ (α (Σ w + Σ h) + (1 − α)/2 (‖W‖² + ‖H‖²))',
-    'Y = W H; W, H ≥ 0; D = ½ ‖X − Y‖², or with --loss kullback-leibler Σ x log(x / y) − x + y',
+    'Y = W H; W, H ≥ 0; D = ½ ‖X − Y‖², or with --beta-loss kullback-leibler Σ x log(x / y) − x + y',
   ].join('\n'),
   purpose: 'patterns',
-  everyday: ['rank', 'lambda', 'weights'],
+  everyday: ['nComponents', 'lambda', 'sampleWeight'],
   ...({ input: 'samples', labels: 'none', coded: 'numbers' } as const),
   options,
   defaultPasses: defaultLimits.passes,
   tolerance: improvementTolerance(defaultLimits.tolerance),
-  unused: ({ lambda, loss }) => ({
+  unused: ({ lambda, betaLoss }) => ({
     ...lockStepUnusedOptions,
     l1Ratio: lambda === 0 && 'without --lambda',
-    solver: loss === 'kullback-leibler' && 'with --loss kullback-leibler',
+    solver: betaLoss === 'kullback-leibler' && 'with --beta-loss kullback-leibler',
   }),
-  mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
+  mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
   countPartitions: countRowPartitions,
   cutBy: chooseFactorPartitions,
-  needs(sizeEstimate, { rank, loss, solver, start }) {
+  needs(sizeEstimate, { nComponents: rank, betaLoss: loss, solver, init }) {
     const partitions = estimatePartitions(sizeEstimate);
     const options = { ...nmfOptions, rank, loss, solver, first: 1 };
     const initBytes =
-      start === 'random'
+      init === 'random'
         ? 0
         : lanczosBytes(sizeEstimate, { components: Math.floor(rank / 2) + 1, partitions });
     return initBytes + estimateBufferBytes(factorizeRows, sizeEstimate, { options, partitions });

@@ -47,7 +47,7 @@ import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
 const options = {
-  components: orShare(
+  nComponents: orShare(
     integer('number of components, or the fraction of variance to explain', {
       min: 1,
       max: maxComponents,
@@ -137,12 +137,12 @@ async function train(session: Session, request: Request): Promise<FitResult> {
   const { data, options: modelOptions, seed, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
-  const requested = modelOptions.components ?? (from?.facts['components'] as number | undefined);
+  const requested = modelOptions.nComponents ?? (from?.facts['components'] as number | undefined);
   const isShare = requested !== undefined && requested < 1;
   const componentCount = isShare
     ? 0
-    : resolveDirectionCount(data, { option: 'components', requested, usual: defaultComponents });
-  if (from !== undefined) checkShape(from, 'components', componentCount);
+    : resolveDirectionCount(data, { option: 'n-components', requested, usual: defaultComponents });
+  if (from !== undefined) checkShape(from, 'components', componentCount, 'n-components');
   const {
     total,
     columnVariances,
@@ -239,7 +239,7 @@ export const pca = defineModel({
     'w_i: sample weight, with mean 1',
   ].join('\n'),
   purpose: 'patterns',
-  everyday: ['components', 'standardize', 'weights'],
+  everyday: ['nComponents', 'standardize', 'sampleWeight'],
   ...({ input: 'samples', labels: 'none' } as const),
   options,
   defaultPasses: defaultLimits.passes,
@@ -248,12 +248,12 @@ export const pca = defineModel({
     min: 0,
   }),
   unused: () => lockStepUnusedOptions,
-  mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
-  startsAnew: ({ components = 1 }) =>
-    components < 1 ? 'the number of --components depends on the data' : undefined,
+  mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
+  startsAnew: ({ nComponents = 1 }) =>
+    nComponents < 1 ? 'the number of components depends on the data' : undefined,
   countPartitions: countRowPartitions,
   cutBy: chooseFactorPartitions,
-  needs(sizeEstimate, { components: requested = defaultComponents }) {
+  needs(sizeEstimate, { nComponents: requested = defaultComponents }) {
     const components =
       requested < 1 ? Math.min(assumedComponents, sizeEstimate.data.columns) : requested;
     const partitions = estimatePartitions(sizeEstimate);

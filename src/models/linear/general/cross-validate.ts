@@ -25,11 +25,11 @@ const listLambdaRatios = ({ path, pathRatio }: Values): readonly number[] => {
   return Array.from({ length: count }, (_, i) => pathRatio ** (i / (count - 1)));
 };
 
-const singleLambdaOptions = (options: Values, lambdaRatio: number): Values => ({
+const singleLambdaOptions = (options: Values, alphaRatio: number): Values => ({
   ...options,
-  lambdaRatio,
+  alphaRatio,
   path: 0,
-  folds: 0,
+  cv: 0,
 });
 
 function summarizeLosses(ratio: number, losses: readonly number[]): CvScore {
@@ -59,8 +59,8 @@ export async function trainWithCrossValidation(
   { loss, train }: { readonly loss: RegressionLoss; readonly train: Train<Values> },
 ): Promise<FitResult> {
   const { data, options, seed } = request;
-  const { folds, oneStandardError } = options;
-  checkCanSplit(session, data, `--folds with --loss ${options.loss}`);
+  const { cv: folds, oneStandardError } = options;
+  checkCanSplit(session, data, `--cv with --loss ${options.loss}`);
   const splits = createInnerSplits(session.host.arena, data, { folds, seed });
   const weights = countWeights(session.host.arena, data);
   const scores: CvScore[] = [];

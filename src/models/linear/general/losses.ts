@@ -11,7 +11,7 @@ export const generalLossOptions = {
   loss: choice(
     'loss function; poisson: counts; gamma: positive amounts; tweedie: amounts with many ' +
       'zeros; huber: robust to outliers',
-    ['squared', 'poisson', 'gamma', 'tweedie', 'huber'],
+    ['squared_error', 'poisson', 'gamma', 'tweedie', 'huber'],
   ),
 };
 

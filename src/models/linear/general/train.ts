@@ -32,32 +32,34 @@ const defaultTolerance = 1e-6;
 const defaultPasses = 10_000;
 
 /** @throws ERR_CONFIG for options that only the squared loss has */
-function checkOptions({ loss, folds, updates, lambda, l1Ratio, path }: Values): void {
+function checkOptions({ loss, cv, updates, alpha, l1Ratio, path }: Values): void {
   if (updates === 'independent')
-    throwConfigError(`--updates independent is for --loss squared, got ${loss}`);
-  if ((path > 0 || folds > 0) && lambda !== undefined) {
-    throwConfigError('--lambda sets a single value, but --path and --folds choose their own');
+    throwConfigError(`--updates independent is for --loss squared_error, got ${loss}`);
+  if ((path > 0 || cv > 0) && alpha !== undefined) {
+    throwConfigError('--alpha sets a single value, but --path and --cv choose their own');
   }
-  if (l1Ratio === 0 && lambda === undefined) {
+  if (l1Ratio === 0 && alpha === undefined) {
     throwConfigError(
-      '--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --lambda',
+      '--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --alpha',
     );
   }
 }
 
 async function solve(session: Session, request: Request, loss: RegressionLoss): Promise<FitResult> {
   const { data, options, from, tolerance = defaultTolerance, passes = defaultPasses } = request;
-  const { l1Ratio, lambdaRatio = defaultLambdaRatio, intercept } = options;
+  const { l1Ratio, alphaRatio = defaultLambdaRatio, fitIntercept: intercept } = options;
   // With a log link, the coefficients do not grow with the labels.
   const isBalanced =
-    loss.kind === 'huber' && options.lambda === undefined && session.keeping?.hasRawLabels !== true;
+    loss.kind === 'huber' && options.alpha === undefined && session.keeping?.hasRawLabels !== true;
   const alpha = isBalanced ? balancePenalties(l1Ratio, estimateDeviation(data)) : l1Ratio;
   const gapScale = loss.kind === 'huber' ? await computeInlierFraction(session, data) : 1;
   const solved = await solveLinear(session, request, {
     ...options,
     loss: encodeLoss(loss),
+    lambda: options.alpha,
     alpha,
-    lambdaRatio,
+    lambdaRatio: alphaRatio,
+    intercept,
     tolerance: tolerance * gapScale,
     passes,
     ...(from && { from: loadWarmStartWeights(session, from) }),
@@ -88,7 +90,7 @@ export async function trainGeneralLoss(session: Session, request: Request): Prom
     () => 1,
   );
   const trainOnce = storeInterceptAsMetadata(train);
-  if (options.folds === 0) return trainOnce(session, request);
+  if (options.cv === 0) return trainOnce(session, request);
   return (await import('./cross-validate.ts')).trainWithCrossValidation(session, request, {
     loss,
     train: trainOnce,

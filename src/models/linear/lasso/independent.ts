@@ -36,7 +36,7 @@ export async function solveScheduled(
     const rule =
       '--updates independent does not support cross-validation, because all folds would share ' +
       'one schedule';
-    throw new SystemError('ERR_CONFIG', `${rule}: remove --folds, or use --updates joint`);
+    throw new SystemError('ERR_CONFIG', `${rule}: remove --cv, or use --updates joint`);
   }
   const problem = { loss: 'square', alpha, lambda, lambdaRatio, tolerance } as const;
   const solved = await solveIndependent(session, request, {

@@ -3,7 +3,7 @@
 //   objective   `formula` below
 //   gap         objective − dual: the objective exceeds the optimum by at most the gap; converged when it
 //               is at most tolerance · ‖y − ȳ‖²/2n
-//   α           without --lambda, --l1-ratio refers to labels of standard deviation 1; α is the equivalent
+//   α           without --alpha, --l1-ratio refers to labels of standard deviation 1; α is the equivalent
 //               ratio for the unscaled labels
 //   solver      ../solvers/working-set/program.ts; lasso is α = 1. Other losses of elastic-net: ../general/train.ts
 //   warm start  the coefficients, for one λ; a path begins at its first λ, where all are 0
@@ -98,20 +98,20 @@ function checkOptions(
   if (data.rows === 0) throw new SystemError('ERR_DATA', `${kind} needs at least 1 row, got 0`);
   const { folds, path, alpha, lambda } = options;
   if (folds === 1 || folds > data.rows) {
-    throwConfigError(`--folds must be 0, or 2 to the number of rows, ${data.rows}; got ${folds}`);
+    throwConfigError(`--cv must be 0, or 2 to the number of rows, ${data.rows}; got ${folds}`);
   }
   if (path > 0 && lambda !== undefined) {
     throwConfigError(
-      '--lambda sets a single value, but --path and --folds choose their own: remove one of them',
+      '--alpha sets a single value, but --path and --cv choose their own: remove one of them',
     );
   }
   if (alpha === 0 && lambda === undefined) {
     throwConfigError(
-      '--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --lambda',
+      '--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --alpha',
     );
   }
   if (lambda === 0 && updates === 'independent')
-    throwConfigError('--updates independent needs --lambda > 0: use --updates joint');
+    throwConfigError('--updates independent needs --alpha > 0: use --updates joint');
 }
 
 /** Folds, scaled columns and other schedules of an L1 penalty exist only in the working-set solver. */
@@ -206,10 +206,10 @@ async function solveJointly(
   if (nonzeros < readCell(result.columns))
     warnAboutUnits(session, runResult, { ...request, nonzeros });
   const maxGap = options.tolerance * readCell(result.scale);
-  // Without --folds the user has not asked for a path, so the warning would not help.
-  if (request.options.folds > 0) warnIfBestIsLast(session, values, options);
+  // Without --cv the user has not asked for a path, so the warning would not help.
+  if (request.options.cv > 0) warnIfBestIsLast(session, values, options);
   const hasUnconvergedFold = options.folds > 0 && readCell(result.foldGap) > 1;
-  if (hasUnconvergedFold) session.warn('not all folds converged: increase --passes or --tolerance');
+  if (hasUnconvergedFold) session.warn('not all folds converged: increase --max-iter or --tol');
   return {
     run: runResult,
     values,
@@ -289,7 +289,7 @@ async function train(kind: Kind, session: Session, request: Request): Promise<Fi
     alpha: await balanceAlpha(session, data, baseOptions),
     ...(from !== undefined && { from: tensorAddress(from, 'weights') }),
   };
-  const hasPath = request.options.path > 0 || request.options.folds > 0;
+  const hasPath = request.options.path > 0 || request.options.cv > 0;
   if (from !== undefined && hasPath) session.warn(pathIgnoresWarmStart);
   const isIndependent = resolved.updates === 'independent';
   if (isIndependent) rejectSampleWeights(data);
@@ -323,8 +323,8 @@ const singleHostRanges = (threads: number) => [{ first: 0, last: threads }];
 /** Bytes needed besides the rows. Returns 0 (no estimate) for other losses and for --updates independent. */
 function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: string }): number {
   const { data, threads, hosts = 1 } = estimate;
-  const { loss = 'squared', updates } = values;
-  if (loss !== 'squared' || updates === 'independent') return 0;
+  const { loss = 'squared_error', updates } = values;
+  if (loss !== 'squared_error' || updates === 'independent') return 0;
   const limits = { tolerance: defaultTolerance, passes: defaultPasses };
   const options = toLassoSolverOptions(applyDefaultFolds(values, data), limits);
   if (usesNewton(data, options, hosts))
@@ -361,11 +361,11 @@ function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: st
 }
 
 function mustNotSpill(values: LassoValues & { readonly loss?: string }): string | undefined {
-  const { weights, interval, updates, loss = 'squared' } = values;
-  if (weights !== undefined) return weightsInMemory;
+  const { sampleWeight, interval, updates, loss = 'squared_error' } = values;
+  if (sampleWeight !== undefined) return weightsInMemory;
   if (interval !== undefined) return '--interval keeps rows';
   if (updates === 'independent') return '--updates independent keeps rows';
-  return loss === 'squared' ? undefined : `--loss ${loss} keeps rows`;
+  return loss === 'squared_error' ? undefined : `--loss ${loss} keeps rows`;
 }
 
 /** For `cutBy`. A step sums the gradient of all columns, then takes many short iterations on the working set. */
@@ -374,10 +374,10 @@ function choosePartitions(
   values: LassoValues & { readonly loss?: string },
   hosts: number,
 ): number | undefined {
-  const { path, folds, updates, loss = 'squared' } = applyDefaultFolds(values, data);
-  if (hosts === 1 || updates !== 'joint' || loss !== 'squared') return undefined;
+  const { path, cv, updates, loss = 'squared_error' } = applyDefaultFolds(values, data);
+  if (hosts === 1 || updates !== 'joint' || loss !== 'squared_error') return undefined;
   return preferSingleHost(data, hosts, {
-    steps: 10 * Math.max(1, path) * (1 + folds),
+    steps: 10 * Math.max(1, path) * (1 + cv),
     computeNs: 4 * countEntries(data),
     roundTrips: 30,
     bytes: 8 * data.columns,
@@ -393,8 +393,8 @@ const commonDefinition = {
   rebalancing: 'rounded' as const,
   writes: estimateColumnFileBytes,
   formula: [
-    '1/(2n) ‖y − Xβ − b‖² + λ (α ‖β‖₁ + (1 − α)/2 ‖β‖²)',
-    'b is not regularized; lasso: α = 1',
+    '1/(2n) ‖y − Xβ − b‖² + λ (ρ ‖β‖₁ + (1 − ρ)/2 ‖β‖²)',
+    'λ: --alpha; ρ: the L1 ratio, 1 for lasso; b is not regularized',
   ].join('\n'),
   defaultPasses,
   tolerance: number('stop when, for every λ, the gap is at most this times ‖y − ȳ‖² / 2n', {
@@ -408,7 +408,7 @@ export const lasso = defineModel({
   name: 'lasso',
   summary: 'linear regression with L1 regularization',
   purpose: 'column',
-  everyday: ['standardize', 'weights', 'interval', 'lambda', 'folds'],
+  everyday: ['standardize', 'sampleWeight', 'interval', 'alpha', 'cv'],
   ...commonDefinition,
   options: lassoOptions,
   perColumn: {},
@@ -423,7 +423,7 @@ type ElasticNetRequest = TrainRequest<Samples, OptionValues<typeof elasticNetOpt
 /** Trains with the loss that the options name. */
 async function trainElasticNet(session: Session, request: ElasticNetRequest): Promise<FitResult> {
   checkExposure(request.options);
-  if (request.options.loss === 'squared') return train('elastic-net', session, request);
+  if (request.options.loss === 'squared_error') return train('elastic-net', session, request);
   const { trainGeneralLoss } = await import('../general/train.ts');
   return trainGeneralLoss(session, request);
 }
@@ -436,11 +436,11 @@ export const elasticNet = defineModel({
     'standardize',
     'loss',
     'exposure',
-    'weights',
+    'sampleWeight',
     'interval',
-    'lambda',
+    'alpha',
     'l1Ratio',
-    'folds',
+    'cv',
   ],
   ...commonDefinition,
   options: elasticNetOptions,

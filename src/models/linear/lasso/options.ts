@@ -20,19 +20,19 @@ const defaultFolds = 5;
 export const maxAutoCvCells = 1e7;
 
 export const lassoOptions = {
-  lambda: number('regularization strength: larger values select fewer features; 0: none', {
+  alpha: number('regularization strength λ: larger values select fewer features; 0: none', {
     min: 0,
     max: maxAllowedLambda,
-    defaultText: 'by --lambda-ratio',
+    defaultText: 'by --alpha-ratio',
   }),
-  lambdaRatio: number('λ as a fraction of λmax, the smallest λ at which all coefficients are 0', {
+  alphaRatio: number('λ as a fraction of λmax, the smallest λ at which all coefficients are 0', {
     defaultText: `${defaultLambdaRatio}; less if the residuals are small`,
     above: 0,
     max: 1e6,
   }),
   ...pathOptions,
-  folds: integer(
-    'cross-validation folds for tuning --lambda; 0: 5 for small data without a given λ, else none',
+  cv: integer(
+    'cross-validation folds for tuning --alpha; 0: 5 for small data without a given λ, else none',
     {
       default: 0,
       min: 0,
@@ -40,10 +40,10 @@ export const lassoOptions = {
     },
   ),
   oneStandardError: flag(
-    'with --folds: choose the largest λ within one standard error of the best',
+    'with --cv: choose the largest λ within one standard error of the best',
     false,
   ),
-  intercept: flag('fit an intercept, which is not regularized', true),
+  fitIntercept: flag('fit an intercept, which is not regularized', true),
   ...standardizeOption,
   ...weightsOption,
   ...intervalOption,
@@ -74,14 +74,14 @@ export type LassoValues = OptionValues<typeof lassoOptions> & { readonly l1Ratio
  * decides, unless it would take too long: then λ is the default fraction of λmax.
  */
 export function chooseLambdaMethod(
-  { lambda, lambdaRatio, path, folds, l1Ratio, updates }: LassoValues,
+  { alpha, alphaRatio, path, cv, l1Ratio, updates }: LassoValues,
   {
     rows,
     columns: used,
     allColumns: columns = used,
   }: Pick<Samples, 'rows' | 'columns' | 'allColumns'>,
 ): 'options' | 'errors' | 'folds' {
-  if (lambda !== undefined || lambdaRatio !== undefined || path > 0 || folds > 0) return 'options';
+  if (alpha !== undefined || alphaRatio !== undefined || path > 0 || cv > 0) return 'options';
   if (rows >= minRowsPerColumn * columns) return 'errors';
   const isQuick = rows >= 2 * defaultFolds && rows * columns <= maxAutoCvCells;
   return isQuick && l1Ratio !== 0 && updates === 'joint' ? 'folds' : 'options';
@@ -92,7 +92,7 @@ export const applyDefaultFolds = <Values extends LassoValues>(
   options: Values,
   data: Samples,
 ): Values =>
-  chooseLambdaMethod(options, data) === 'folds' ? { ...options, folds: defaultFolds } : options;
+  chooseLambdaMethod(options, data) === 'folds' ? { ...options, cv: defaultFolds } : options;
 
 /** Default number of λ values that cross-validation compares. */
 const defaultCvPathLength = 100;
@@ -102,25 +102,37 @@ export function toLassoSolverOptions(
   options: LassoValues,
   { tolerance, passes }: { tolerance: number; passes: number },
 ): LassoOptions {
-  const { l1Ratio: alpha = 1, lambdaRatio = defaultLambdaRatio, path, workingSet: slots } = options;
-  const values = options.folds > 0 && path === 0 ? defaultCvPathLength : path;
-  return { ...options, alpha, lambdaRatio, path: values, slots, tolerance, passes };
+  const { alpha, l1Ratio = 1, alphaRatio = defaultLambdaRatio, path, cv } = options;
+  const values = cv > 0 && path === 0 ? defaultCvPathLength : path;
+  return {
+    ...options,
+    // The solvers use glmnet's symbols: λ is the strength, and α the L1 fraction.
+    lambda: alpha,
+    alpha: l1Ratio,
+    lambdaRatio: alphaRatio,
+    path: values,
+    folds: cv,
+    intercept: options.fitIntercept,
+    slots: options.workingSet,
+    tolerance,
+    passes,
+  };
 }
 
 export function listUnusedLassoOptions({
-  lambda,
+  alpha,
   path,
-  folds,
+  cv,
   updates,
 }: LassoValues): Unused<keyof LassoValues> {
-  const hasPath = path > 0 || folds > 0;
-  const reason = lambda === undefined ? 'with --path or --folds' : 'with --lambda';
+  const hasPath = path > 0 || cv > 0;
+  const reason = alpha === undefined ? 'with --path or --cv' : 'with --alpha';
   return {
     ...lockStepOnly,
     ...(updates === 'joint' ? unusedIfJoint : { workingSet: 'with --updates independent' }),
-    lambdaRatio: (hasPath || lambda !== undefined) && reason,
-    pathRatio: !hasPath && 'without --path or --folds',
-    oneStandardError: folds === 0 && 'without --folds',
+    alphaRatio: (hasPath || alpha !== undefined) && reason,
+    pathRatio: !hasPath && 'without --path or --cv',
+    oneStandardError: cv === 0 && 'without --cv',
   };
 }
 
@@ -130,7 +142,7 @@ export function listUnusedElasticNetOptions(
   const { loss } = options;
   return {
     ...listUnusedLassoOptions(options),
-    ...(loss !== 'squared' && { workingSet: `with --loss ${loss}` }),
+    ...(loss !== 'squared_error' && { workingSet: `with --loss ${loss}` }),
     ...listUnusedLossOptions(options),
   };
 }

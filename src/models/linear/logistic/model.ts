@@ -80,7 +80,7 @@ async function solve(session: Session, request: Request): Promise<LinearSolution
       alpha: options.l1Ratio,
       ...resolveLambdas(options, data),
       schedule: options.schedule,
-      intercept: options.intercept,
+      intercept: options.fitIntercept,
       tolerance: request.tolerance ?? defaultTolerance,
       passes: request.passes ?? defaultPasses,
       ...warmStartOptions(request),
@@ -114,12 +114,12 @@ async function trainScheduled(session: Session, request: Request): Promise<FitRe
   const solved = await solveIndependent(session, request, problem);
   const { found, coefficients, metrics, passes, converged, path: values } = solved;
   const { objective, gap, diverged, nonzeros } = found;
-  const facts = { intercept: options.intercept };
+  const facts = { intercept: options.fitIntercept };
   const tensors = splitWeights(coefficients, data);
   const trainAccuracy = await computeLinearAccuracy(session, data, {
     ...tensors,
     width: 1,
-    hasIntercept: options.intercept,
+    hasIntercept: options.fitIntercept,
   });
   return {
     run: solved.run,
@@ -152,14 +152,14 @@ async function train(session: Session, request: Request): Promise<FitResult> {
   }
   const { at, wrong, values, ...solution } = await solve(session, request);
   const tensors = splitWeights(at, data);
-  const model = { ...tensors, width: 1, hasIntercept: options.intercept };
+  const model = { ...tensors, width: 1, hasIntercept: options.fitIntercept };
   const { path, lambda } = resolveLambdas(options, data);
   const chosen = values.length - 1;
   return {
     ...solution,
     tensors,
     tolerance: request.tolerance ?? defaultTolerance,
-    facts: { intercept: options.intercept, ...(path > 1 && { path: values }) },
+    facts: { intercept: options.fitIntercept, ...(path > 1 && { path: values }) },
     ...(path > 1 && { path: { values, chosen } }),
     metrics: {
       ...(lambda === undefined && { lambda: values[chosen]?.lambda ?? NaN }),
@@ -178,7 +178,7 @@ export const logistic = defineModel({
     'c_i: sample weight times class weight',
   ].join('\n'),
   purpose: 'column',
-  everyday: ['standardize', 'classWeight', 'weights', 'lambda', 'l1Ratio'],
+  everyday: ['standardize', 'classWeight', 'sampleWeight', 'lambda', 'l1Ratio'],
   input: 'samples',
   rebalancing: 'exact',
   weighsWords: true,
@@ -190,8 +190,8 @@ export const logistic = defineModel({
     ...(updates === 'joint' && unusedIfJoint),
     pathRatio: path === 0 && 'without --path',
   }),
-  mustNotSpill({ updates, weights }) {
-    if (weights !== undefined) return weightsInMemory;
+  mustNotSpill({ updates, sampleWeight }) {
+    if (sampleWeight !== undefined) return weightsInMemory;
     return updates === 'independent' ? '--updates independent keeps rows' : undefined;
   },
   needs: (estimate, options) =>

@@ -22,7 +22,7 @@ export const logisticOptions = {
     min: 0,
     max: 1,
   }),
-  intercept: flag('fit an intercept, which is not regularized', true),
+  fitIntercept: flag('fit an intercept, which is not regularized', true),
   ...standardizeOption,
   ...classWeightOptions,
   ...weightsOption,

@@ -67,7 +67,7 @@ const describeObjective = ({ classes }: Samples, method: Values['method']): Obje
 
 async function trainBatch(session: Session, request: Request): Promise<FitResult> {
   const { data, from, tolerance = defaultTolerance, passes = batchPasses } = request;
-  const { lambda, intercept, method } = request.options;
+  const { lambda, fitIntercept: intercept, method } = request.options;
   if (!(lambda > 0)) {
     const rule = '--solver batch needs --lambda > 0';
     throw new SystemError(
@@ -138,7 +138,7 @@ function createInitialRows({ host }: Session, from: TrainedModel, data: Samples)
 
 async function trainSgd(session: Session, request: Request): Promise<FitResult> {
   const { data, seed, audit, policy, passes = sgdPasses, from } = request;
-  const { lambda, intercept } = request.options;
+  const { lambda, fitIntercept: intercept } = request.options;
   const batchSize = Math.min(request.options.batchSize, data.rows);
   const { learningRate } = request.options;
   const steps = await planSteps(session, data, { lambda, intercept, batchSize, learningRate });
@@ -218,7 +218,7 @@ export const mlr = defineModel({
     'b is not regularized; c_i: sample weight times class weight',
   ].join('\n'),
   purpose: 'column',
-  everyday: ['standardize', 'classWeight', 'weights', 'lambda'],
+  everyday: ['standardize', 'classWeight', 'sampleWeight', 'lambda'],
   input: 'samples',
   rebalancing: 'exact',
   weighsWords: true,
@@ -226,7 +226,7 @@ export const mlr = defineModel({
   tolerance: dualityGapTolerance(defaultTolerance),
   options: mlrOptions,
   unused: ({ solver }) => {
-    if (solver === 'sgd') return { method: 'with --solver sgd', tolerance: 'with --solver sgd' };
+    if (solver === 'sgd') return { method: 'with --solver sgd', tol: 'with --solver sgd' };
     const reason = 'without --solver sgd';
     return { learningRate: reason, batchSize: reason, consistency: reason, staleness: reason };
   },
@@ -235,7 +235,7 @@ export const mlr = defineModel({
     solver === 'batch' && method === 'auto'
       ? chooseLinearPartitions(data, describeObjective(data, method), hosts)
       : undefined,
-  mustNotSpill: ({ weights }) => (weights === undefined ? undefined : weightsInMemory),
+  mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
   needs(estimate, options) {
     const { data } = estimate;
     if (options.solver === 'batch')

@@ -19,7 +19,7 @@ export const mlrOptions = {
       "Newton's method, for other data",
     ['auto', 'ascent', 'descent'],
   ),
-  intercept: flag('fit an intercept per class, which is not regularized', true),
+  fitIntercept: flag('fit an intercept per class, which is not regularized', true),
   ...standardizeOption,
   ...classWeightOption,
   ...weightsOption,

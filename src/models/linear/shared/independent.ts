@@ -88,7 +88,7 @@ type IndependentProblem = Pick<
 
 /** The model's options that this solver reads. */
 type Values = OptionValues<typeof independentOptions> & {
-  readonly intercept: boolean;
+  readonly fitIntercept: boolean;
   readonly standardize: boolean;
   readonly schedule: PhaseSchedule['kind'];
 };
@@ -101,7 +101,7 @@ function toSolverOptions(
 ): PhasesOptions {
   return {
     ...problem,
-    intercept: options.intercept,
+    intercept: options.fitIntercept,
     standardize: options.standardize,
     passes,
     certifyEvery: 0.5,
@@ -137,7 +137,7 @@ export type IndependentSolution = {
 export function rejectSampleWeights({ weights }: Samples): void {
   if (weights === undefined) return;
   const rule = '--updates independent does not support sample weights';
-  throw new SystemError('ERR_CONFIG', `${rule}: remove --weights, or use --updates joint`);
+  throw new SystemError('ERR_CONFIG', `${rule}: remove --sample-weight, or use --updates joint`);
 }
 
 /** Trains the model by phases of independent updates. */

@@ -25,7 +25,7 @@ export const standardizeOption = {
 
 type Options = {
   readonly standardize: boolean;
-  readonly intercept: boolean;
+  readonly fitIntercept: boolean;
   /** As the lasso does: categories and words are scaled too, and without an intercept by their root mean square. */
   readonly scalesAll?: boolean;
 };
@@ -52,7 +52,7 @@ async function fitFactors(
   centres: Scaling['centres'],
 ) {
   const { means, deviations } = await computeMeanAndStdDev(session, data);
-  if (options.scalesAll && !options.intercept)
+  if (options.scalesAll && !options.fitIntercept)
     deviations.set(deviations.map((x, j) => Math.hypot(x, means[j]!)));
   const scales = options.scalesAll
     ? deviations.map((x) => 1 / x)
@@ -89,7 +89,7 @@ async function fitScaling(
   // Bytes become floats, which take four times the memory.
   const isAffordable = options.standardize || data.storage !== 'u8' || isSmallEnoughToCopy(data);
   const centres =
-    options.intercept && isAffordable && session.keeping?.hasRawColumns !== true
+    options.fitIntercept && isAffordable && session.keeping?.hasRawColumns !== true
       ? await findFarColumns(session, data, { distance, constants: from !== undefined })
       : new Map<number, number>();
   if (options.standardize) return { ...(await fitFactors(session, request, centres)), centres };

@@ -55,10 +55,10 @@ const resolveLoss = ({
   kernel,
   multiClass,
 }: Pick<Request['options'], 'loss' | 'kernel' | 'multiClass'>) =>
-  loss ?? (kernel === 'linear' && multiClass !== 'crammer-singer' ? 'squared' : 'hinge');
+  loss ?? (kernel === 'linear' && multiClass !== 'crammer-singer' ? 'squared_hinge' : 'hinge');
 
 function describeObjective(options: Request['options']): Objective {
-  const kind = resolveLoss(options) === 'squared' ? 'squared-hinge' : 'hinge';
+  const kind = resolveLoss(options) === 'squared_hinge' ? 'squared-hinge' : 'hinge';
   return {
     loss: { kind: options.multiClass === 'crammer-singer' ? 'crammer-singer' : kind },
     alpha: 0,
@@ -71,12 +71,17 @@ const countWeightColumns = (data: Samples, options: Request['options']): number 
 async function train(session: Session, request: Request): Promise<FitResult> {
   await checkData(session, request);
   const { data, options, from } = request;
-  const { lambda = 1 / weightOf(data), multiClass, intercept, calibrationFolds: folds } = options;
+  const {
+    lambda = 1 / weightOf(data),
+    multiClass,
+    fitIntercept: intercept,
+    calibrationFolds: folds,
+  } = options;
   const loss = resolveLoss(options);
   const isCrammerSinger = multiClass === 'crammer-singer';
-  if (isCrammerSinger && loss === 'squared') {
+  if (isCrammerSinger && loss === 'squared_hinge') {
     const rule = '--multi-class crammer-singer has no squared loss';
-    throw new SystemError('ERR_CONFIG', `${rule}: remove --loss squared`);
+    throw new SystemError('ERR_CONFIG', `${rule}: remove --loss squared_hinge`);
   }
   const problem = { loss: describeObjective(options).loss, lambda, intercept };
   const classWeights = resolveClassWeights(options, data.classes.length);
@@ -124,7 +129,7 @@ function trainSvm(session: Session, request: Request): Promise<FitResult> {
       computeLinearAccuracy(innerSession, rows, {
         ...(tensors as WeightAddresses),
         width,
-        hasIntercept: options.intercept,
+        hasIntercept: options.fitIntercept,
       }),
   });
 }
@@ -137,7 +142,7 @@ export const svm = defineModel({
     'z = w·x + b, b is not regularized; c_i: sample weight times class weight',
   ].join('\n'),
   purpose: 'column',
-  everyday: ['kernel', 'standardize', 'classWeight', 'weights', 'lambda', 'calibrationFolds'],
+  everyday: ['kernel', 'standardize', 'classWeight', 'sampleWeight', 'lambda', 'calibrationFolds'],
   input: 'samples',
   rebalancing: 'exact',
   defaultPasses,
@@ -155,8 +160,8 @@ export const svm = defineModel({
     options.kernel === 'linear'
       ? chooseLinearPartitions(data, describeObjective(options), hosts)
       : undefined,
-  mustNotSpill({ kernel, weights }) {
-    if (weights !== undefined) return weightsInMemory;
+  mustNotSpill({ kernel, sampleWeight }) {
+    if (sampleWeight !== undefined) return weightsInMemory;
     return kernel === 'linear' ? undefined : '--kernel rbf keeps rows';
   },
   needs: (estimate, options) =>

@@ -6,7 +6,7 @@ import { classWeightOptions } from '../shared/class-weights.ts';
 import { maxAllowedLambda } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 
-const intercept = flag('fit an intercept, which is not regularized', true);
+const fitIntercept = flag('fit an intercept, which is not regularized', true);
 /** More folds would have too few rows each. */
 const maxFolds = 100;
 
@@ -21,8 +21,8 @@ export const svmOptions = {
     defaultText: '1 / rows; with --kernel rbf, tuned downward on the data',
   }),
   loss: dataDependent(
-    choice('hinge: max(0, 1 − y z); squared: its square', ['hinge', 'squared']),
-    'squared; with --kernel rbf or --multi-class crammer-singer hinge',
+    choice('hinge: max(0, 1 − y z); squared_hinge: its square', ['hinge', 'squared_hinge']),
+    'squared_hinge; with --kernel rbf or --multi-class crammer-singer hinge',
   ),
   multiClass: choice(
     'multiclass strategy; coupled: one-vs-rest with scores made comparable; one-vs-rest: ' +
@@ -46,7 +46,7 @@ export const svmOptions = {
       defaultText: 'tuned on the data',
     },
   ),
-  intercept,
+  fitIntercept,
   ...standardizeOption,
   ...classWeightOptions,
   ...weightsOption,
@@ -60,18 +60,22 @@ export const svrOptions = {
   lambda: number('L2 regularization strength: larger values give a simpler model', {
     above: 0,
     max: maxAllowedLambda,
-    defaultText: '1 / rows; with the hinge loss also divided by the robust deviation of the labels',
+    defaultText:
+      '1 / rows; with --loss epsilon_insensitive also divided by the robust deviation of the labels',
   }),
   loss: dataDependent(
-    choice('hinge: max(0, |y − z| − ε); squared: its square', ['hinge', 'squared']),
-    'squared, or hinge with --epsilon',
+    choice('max(0, |y − z| − ε), or its square', [
+      'epsilon_insensitive',
+      'squared_epsilon_insensitive',
+    ]),
+    'the square, unless --epsilon is given',
   ),
   epsilon: number('width of the ε-insensitive zone: smaller errors have no loss', {
     min: 0,
     max: 1e30,
-    defaultText: '0; with --loss hinge a tenth of the robust deviation of the labels',
+    defaultText: '0; with --loss epsilon_insensitive a tenth of the robust deviation of the labels',
   }),
-  intercept,
+  fitIntercept,
   ...standardizeOption,
   ...weightsOption,
   ...intervalOption,

@@ -1,6 +1,6 @@
 // svr: linear regression that ignores small errors, dense and sparse.
 //
-//   objective   `formula` below; with --loss hinge max(…) itself, not its square
+//   objective   `formula` below; with --loss epsilon_insensitive max(…) itself, not its square
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
 //   solver      ../solvers/choose.ts
 //   warm start  weights and intercepts
@@ -37,7 +37,7 @@ const epsilonFraction = 0.1;
 
 /** By default errors are squared, which predicts the mean. With a given ε, errors up to ε cost nothing. */
 const isSquared = ({ loss, epsilon }: Pick<Request['options'], 'loss' | 'epsilon'>): boolean =>
-  (loss ?? (epsilon === undefined ? 'squared' : 'hinge')) === 'squared';
+  loss === undefined ? epsilon === undefined : loss === 'squared_epsilon_insensitive';
 
 const describeLoss = (options: Request['options'], parameter = options.epsilon ?? 0): Loss => ({
   kind: isSquared(options) ? 'squared-epsilon-insensitive' : 'epsilon-insensitive',
@@ -72,7 +72,7 @@ async function solve(session: Session, request: Request): Promise<FitResult> {
     {
       loss: describeLoss(options, epsilon),
       lambda,
-      intercept: options.intercept,
+      intercept: options.fitIntercept,
       ...(from && { from: loadWarmStartWeights(session, from) }),
     },
   );
@@ -81,7 +81,7 @@ async function solve(session: Session, request: Request): Promise<FitResult> {
   // Compute the RMSE here: with --standardize, the weights match the scaled `data` only until they are converted back.
   const { rmse = 0 } = await evaluateRegression(session, { ...tensors, intercept }, data);
   const metrics = { trainRmse: rmse };
-  const facts = { intercept: options.intercept, lambda, epsilon, path: [] };
+  const facts = { intercept: options.fitIntercept, lambda, epsilon, path: [] };
   return { ...found, tolerance, ...(gapScale < 1 && { gapScale }), facts, tensors, metrics };
 }
 
@@ -102,7 +102,7 @@ export const svr = defineModel({
     'z = w·x + b, b is not regularized; c_i: sample weight',
   ].join('\n'),
   purpose: 'column',
-  everyday: ['standardize', 'weights', 'interval', 'lambda', 'epsilon'],
+  everyday: ['standardize', 'sampleWeight', 'interval', 'lambda', 'epsilon'],
   defaultPasses,
   tolerance: dualityGapTolerance(defaultTolerance),
   options: svrOptions,
@@ -110,8 +110,8 @@ export const svr = defineModel({
   countPartitions: countRowPartitions,
   cutBy: (data, options, hosts) =>
     chooseLinearPartitions(data, { loss: describeLoss(options), alpha: 0 }, hosts),
-  mustNotSpill({ weights, interval }) {
-    if (weights !== undefined) return weightsInMemory;
+  mustNotSpill({ sampleWeight, interval }) {
+    if (sampleWeight !== undefined) return weightsInMemory;
     return interval === undefined ? undefined : '--interval keeps rows';
   },
   needs: (estimate, options) =>

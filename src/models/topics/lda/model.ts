@@ -63,7 +63,7 @@ const minTopics = 2;
 const coherenceTolerance = 0.01;
 
 /**
- * For --topics auto: tries several numbers of topics, and takes the number whose topics are the most coherent: words of
+ * For --n-components auto: tries several numbers of topics, and takes the number whose topics are the most coherent: words of
  * a topic occur together in documents (NPMI, see ../shared/coherence.ts). `trainAndScore` trains `topics` topics and
  * measures them; undefined if the training was asked to end.
  */
@@ -97,17 +97,17 @@ function checkHasTokens({ data }: Pick<LdaRequest, 'data'>): void {
   throw new SystemError('ERR_DATA', 'the documents have no words');
 }
 
-/** Each trial of --topics auto runs this fraction of the passes. */
+/** Each trial of --n-components auto runs this fraction of the passes. */
 const trialPassShare = 0.5;
 
-/** Trains a model; with --topics auto it first finds the number of topics. */
+/** Trains a model; with --n-components auto it first finds the number of topics. */
 async function train(session: Session, request: UnresolvedLdaRequest): Promise<FitResult> {
   const { data, options, passes = defaultPasses } = request;
   const withTopics = (topics: number): LdaRequest => ({
     ...request,
-    options: { ...options, topics },
+    options: { ...options, nComponents: topics },
   });
-  if (options.topics !== 'auto') return trainTopics(session, withTopics(options.topics));
+  if (options.nComponents !== 'auto') return trainTopics(session, withTopics(options.nComponents));
   const { arena } = session.host;
   const tried = await chooseTopicCount(data.documents, async (topics) => {
     if (await hasEndedEarly(session)) return undefined;
@@ -188,8 +188,8 @@ async function mergeWithSaved(
   const facts = {
     ...batch.facts,
     tokens: tokens + (batch.facts as LdaFacts).tokens,
-    ...(keepsPriors && options.alpha === undefined && { alpha }),
-    ...(keepsPriors && options.beta === defaultBeta && { beta }),
+    ...(keepsPriors && options.docTopicPrior === undefined && { alpha }),
+    ...(keepsPriors && options.topicWordPrior === defaultBeta && { beta }),
   };
   const merged = addSavedCounts(session.host.arena, { from: from!, tensors }, 'word');
   return { ...batch, facts, tensors: merged };
@@ -284,21 +284,22 @@ export const lda = defineModel({
     'maximized; n: tokens by document d, word w and topic k; M of them, V words',
   ].join('\n'),
   purpose: 'media',
-  everyday: ['topics', 'passes', 'page'],
+  everyday: ['nComponents', 'maxIter', 'page'],
   input: 'corpus',
   rebalancing: 'exact',
   cutBy: chooseCorpusPartitions,
   countPartitions: countGridPartitions,
   spreads: () => true,
-  mustNotSpill: ({ topics }) => (topics === 'auto' ? '--topics auto keeps documents' : undefined),
+  mustNotSpill: ({ nComponents }) =>
+    nComponents === 'auto' ? '--n-components auto keeps documents' : undefined,
   defaultPasses,
-  startsAnew: ({ topics }) =>
-    topics === 'auto' ? 'the number of topics depends on the data' : undefined,
+  startsAnew: ({ nComponents }) =>
+    nComponents === 'auto' ? 'the number of topics depends on the data' : undefined,
   options,
   unused: ({ page }) => ({
     ...lockStepOnly,
     title: page === undefined && 'without --page',
-    tolerance: 'because it runs a fixed number of iterations',
+    tol: 'because it runs a fixed number of iterations',
     parallel: 'because words are always rotated between hosts',
   }),
   train,

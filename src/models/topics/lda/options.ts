@@ -7,7 +7,7 @@ import type { LdaOptions, SamplerName } from './layout.ts';
 
 export const defaultPasses = 100;
 export const defaultBeta = 0.01;
-/** Σ α without --alpha. */
+/** Σ α without --doc-topic-prior. */
 const defaultAlphaSum = 10;
 const maxTopics = 1_000_000;
 /** Approximate bytes per token in a window: its position, its topic, and its share of a document. */
@@ -23,14 +23,14 @@ const maxWindows = 65_536;
 /** With at least this many topics per document, Metropolis–Hastings is twice as fast as exact sampling. */
 const minTopicsForMh = 800;
 
-/** Options for α and β. `alphaSum`: Σ α without --alpha. */
+/** Options for α and β. `alphaSum`: Σ α without --doc-topic-prior. */
 export const priorOptions = (alphaSum: number) => ({
-  alpha: number('Dirichlet prior α of the document-topic distributions', {
+  docTopicPrior: number('Dirichlet prior α of the document-topic distributions', {
     min: 1e-9,
     max: 1e6,
     defaultText: `${alphaSum} / topics`,
   }),
-  beta: number('Dirichlet prior β of the topic-word distributions', {
+  topicWordPrior: number('Dirichlet prior β of the topic-word distributions', {
     default: defaultBeta,
     min: 1e-9,
     max: 1e6,
@@ -38,7 +38,7 @@ export const priorOptions = (alphaSum: number) => ({
 });
 
 export const options = {
-  topics: orAuto(integer('number of topics', { default: 100, min: 2, max: maxTopics })),
+  nComponents: orAuto(integer('number of topics', { default: 100, min: 2, max: maxTopics })),
   ...priorOptions(defaultAlphaSum),
   parallel: choice('no effect: words are always rotated between hosts', ['rotation', 'server']),
   sampler: choice(
@@ -46,7 +46,7 @@ export const options = {
     ['auto', 'exact', 'mh'],
   ),
   optimizeInterval: integer(
-    'iterations between updates of alpha (per topic) and beta; 0: keep them fixed',
+    'iterations between updates of the priors α (per topic) and β; 0: keep them fixed',
     { default: 0, min: 0, max: 1e9 },
   ),
   evaluateInterval: integer('iterations between log-likelihood evaluations', {
@@ -71,7 +71,7 @@ export const options = {
 type ResumedState = Pick<Checkpointer, 'hasShortWindows'>;
 type LdaOptionValues = OptionValues<typeof options>;
 /** Options with a known number of topics. */
-type ResolvedValues = Omit<LdaOptionValues, 'topics'> & { readonly topics: number };
+type ResolvedValues = Omit<LdaOptionValues, 'nComponents'> & { readonly nComponents: number };
 export type LdaRequest = TrainRequest<Corpus, ResolvedValues>;
 export type UnresolvedLdaRequest = TrainRequest<Corpus, LdaOptionValues>;
 
@@ -125,7 +125,12 @@ export function resolveLdaOptions(
   resumed: ResumedState = {},
 ): LdaOptions {
   const { data, passes = defaultPasses } = request;
-  const { topics, alpha = defaultAlphaSum / topics, beta, ...values } = request.options;
+  const {
+    nComponents: topics,
+    docTopicPrior: alpha = defaultAlphaSum / topics,
+    topicWordPrior: beta,
+    ...values
+  } = request.options;
   return {
     topics,
     alpha,

@@ -303,7 +303,7 @@ export const medlda = defineModel({
     'maximized; log p(w, z) as for lda; M tokens; y_dt = 1 if t is the class of d, else −1',
   ].join('\n'),
   purpose: 'media',
-  everyday: ['topics', 'passes', 'page'],
+  everyday: ['nComponents', 'maxIter', 'page'],
   input: 'corpus',
   rebalancing: 'exact',
   labels: 'class',
@@ -312,7 +312,7 @@ export const medlda = defineModel({
   options,
   unused: ({ page }) => ({
     ...lockStepOnly,
-    tolerance: 'because it runs a fixed number of iterations',
+    tol: 'because it runs a fixed number of iterations',
     title: page === undefined && 'without --page',
   }),
   train,

@@ -7,13 +7,13 @@ import { pageOptions } from '../shared/report/report.ts';
 import type { MedldaOptions } from './layout.ts';
 
 export const defaultPasses = 40;
-/** Σ α if --alpha is not given. */
+/** Σ α if --doc-topic-prior is not given. */
 const defaultAlphaSum = 6.4;
 /** Limited because the time per token grows with the number of topics. */
 const maxTopics = 512;
 
 export const options = {
-  topics: integer('number of topics', { default: 40, min: 2, max: maxTopics }),
+  nComponents: integer('number of topics', { default: 40, min: 2, max: maxTopics }),
   ...priorOptions(defaultAlphaSum),
   cost: number('weight c of the hinge loss', {
     default: 1.6,
@@ -40,6 +40,13 @@ export type MedldaRequest = TrainRequest<Corpus, OptionValues<typeof options>>;
 
 export function resolveMedldaOptions(request: MedldaRequest): Omit<MedldaOptions, 'sets'> {
   const { passes = defaultPasses } = request;
-  const { topics, alpha = defaultAlphaSum / topics, beta, cost, margin, samples } = request.options;
+  const {
+    nComponents: topics,
+    docTopicPrior: alpha = defaultAlphaSum / topics,
+    topicWordPrior: beta,
+    cost,
+    margin,
+    samples,
+  } = request.options;
   return { topics, alpha, beta, cost, margin, passes, samples: Math.min(passes, samples) };
 }

@@ -49,7 +49,7 @@ export async function loadWarmStartTopics(
   from: TrainedModel,
   { data, topics: requested }: { readonly data: Corpus; readonly topics: number },
 ): Promise<WarmStartTopics> {
-  checkShape(from, 'topics', requested);
+  checkShape(from, 'topics', requested, 'n-components');
   const { arena } = session.host;
   const saved = viewIntegers(arena, from, 'word_starts');
   const counts = viewIntegers(arena, from, 'word_counts');

@@ -6,19 +6,22 @@ import type { Options } from './options.ts';
 import type { BoostOptions } from './worker-group.ts';
 
 /** Parses `age:+,price:-`. @throws ERR_CONFIG */
-export function parseMonotone(data: Samples, { monotone, task }: Options): BoostOptions['signs'] {
-  if (monotone === undefined || monotone === '') return [];
+export function parseMonotone(
+  data: Samples,
+  { monotoneConstraints, task }: Options,
+): BoostOptions['signs'] {
+  if (monotoneConstraints === undefined || monotoneConstraints === '') return [];
   if (task === 'classification' && data.classes.length > 2) {
-    const rule = '--monotone supports regression and binary classification';
+    const rule = '--monotone-constraints supports regression and binary classification';
     throw new SystemError('ERR_CONFIG', `${rule}, the data has ${data.classes.length} classes`);
   }
-  return monotone.split(',').map((part) => {
+  return monotoneConstraints.split(',').map((part) => {
     const [, name = '', sign] = /^(.+):([+-])$/.exec(part.trim()) ?? [];
     if (name === '') {
-      const rule = '--monotone must list columns with + or −, as in age:+,price:-';
+      const rule = '--monotone-constraints must list columns with + or −, as in age:+,price:-';
       throw new SystemError('ERR_CONFIG', `${rule}; got "${part}"`);
     }
-    return [findColumn(data, name, 'monotone'), sign === '+' ? 1 : -1] as const;
+    return [findColumn(data, name, 'monotone-constraints'), sign === '+' ? 1 : -1] as const;
   });
 }
 
@@ -27,12 +30,14 @@ export function parseMonotone(data: Samples, { monotone, task }: Options): Boost
  */
 export function parseInteractions(
   data: Samples,
-  { interactions }: Options,
+  { interactionConstraints }: Options,
 ): BoostOptions['together'] {
-  if (interactions === undefined || interactions === '') return undefined;
-  const groups = interactions
+  if (interactionConstraints === undefined || interactionConstraints === '') return undefined;
+  const groups = interactionConstraints
     .split(';')
-    .map((group) => group.split(',').map((name) => findColumn(data, name.trim(), 'interactions')));
+    .map((group) =>
+      group.split(',').map((name) => findColumn(data, name.trim(), 'interaction-constraints')),
+    );
   const listed = new Set(groups.flat());
   const others = Array.from({ length: data.columns }, (_, column) => column);
   return [...groups, ...others.filter((column) => !listed.has(column)).map((column) => [column])];

@@ -18,7 +18,7 @@ import {
   isHeldOut,
 } from '../../core/inner-splits.ts';
 
-/** Held-out share of the rows, unless --held-out or --validation is given. */
+/** Held-out share of the rows, unless --validation-fraction or --validation is given. */
 const defaultHoldout = 0.2;
 
 /** A trained regression model. */

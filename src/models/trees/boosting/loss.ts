@@ -64,24 +64,24 @@ type LossOptions = {
   readonly delta: number | undefined;
   readonly quantile: number | undefined;
   readonly exposure: string | undefined;
-  readonly monotone: string | undefined;
+  readonly monotoneConstraints: string | undefined;
   /** In a warm start, the link function of the earlier model. */
   readonly link?: TreesMetadata['link'] | undefined;
 };
 
 /** The regression loss that the options ask for: --quantile implies the quantile loss. */
 export const resolveLossName = ({
-  loss = 'squared',
+  loss = 'squared_error',
   quantile,
 }: Partial<Pick<LossOptions, 'loss' | 'quantile'>>) =>
-  loss === 'squared' && quantile !== undefined ? 'quantile' : loss;
+  loss === 'squared_error' && quantile !== undefined ? 'quantile' : loss;
 
 /** @throws ERR_CONFIG for options that exclude each other */
 export function checkLoss(options: LossOptions): void {
-  const { task, quantile, monotone } = options;
+  const { task, quantile, monotoneConstraints } = options;
   const loss = resolveLossName(options);
   checkExposure({ ...options, loss });
-  if (loss === 'squared') return;
+  if (loss === 'squared_error') return;
   const option = quantile === undefined ? `--loss ${loss}` : '--quantile';
   if (task !== 'regression') throwConfigError(`${option} is for regression: add --task regression`);
   if (loss !== 'quantile') {
@@ -89,8 +89,10 @@ export function checkLoss(options: LossOptions): void {
       throwConfigError(`--quantile and --loss ${loss} are mutually exclusive`);
     return;
   }
-  if (monotone === undefined) return;
-  throwConfigError(`${option} and --monotone are mutually exclusive: remove one of them`);
+  if (monotoneConstraints === undefined) return;
+  throwConfigError(
+    `${option} and --monotone-constraints are mutually exclusive: remove one of them`,
+  );
 }
 
 /** Kurtosis threshold for heavy tails (an exponential distribution has 9). Above it, a few labels dominate the loss. */
@@ -127,7 +129,7 @@ export async function chooseLoss(
   await collective(world, 'targets', () => Promise.resolve(checkTargets(host.arena, data, loss)));
   const resample = () => resampleLabels(session, data, weights);
   switch (loss) {
-    case 'squared':
+    case 'squared_error':
       // A log link would apply to the labels minus their offset.
       return options.loss === undefined && data.labelOffset === undefined
         ? chooseDefaultLoss(await computeMoments(world, await resample()), options.link)

@@ -28,7 +28,7 @@ import { options } from './options.ts';
 import { chooseGroupWidth, prepareBoosting } from './prepare.ts';
 import { chooseShape } from './shape.ts';
 import { createTrainer } from './trainer.ts';
-import { tunesRounds, tuneTrees } from './trials.ts';
+import { resolveEarlyStopping, tunesRounds, tuneTrees } from './trials.ts';
 import { countOutputs, estimateRoundCost } from './worker-group.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
@@ -42,51 +42,51 @@ export const boosting = defineModel({
     's(x) = s_0 + η Σ_t f_t(x), f_t: trees; w_i: sample weight, W: their sum',
   ].join('\n'),
   everyday: [
-    'trees',
+    'nEstimators',
     'learningRate',
-    'depth',
+    'maxDepth',
     'task',
     'loss',
     'quantile',
     'interval',
-    'monotone',
+    'monotoneConstraints',
     'classWeight',
   ],
   ...({ input: 'samples', coded: true } as const),
   labelsBy: ({ task = 'auto', ...userOptions }) => {
-    const isNumber = task === 'auto' && resolveLossName(userOptions) !== 'squared';
+    const isNumber = task === 'auto' && resolveLossName(userOptions) !== 'squared_error';
     return isNumber ? 'number' : labellingForTask(String(task));
   },
   groupBy: ({ task, group = 'qid' }) => (task === 'ranking' ? String(group) : undefined),
   options,
-  defaultPasses: 'same as --trees',
+  defaultPasses: 'same as --n-estimators',
   unused: (userOptions, data) => {
-    const { task, heldOut, validation, earlyStopping, loss, interval } = userOptions;
-    const hasHoldout = heldOut > 0 || validation !== undefined;
+    const { task, validationFraction, validation, earlyStopping, loss, interval } = userOptions;
+    const hasHoldout = validationFraction > 0 || validation !== undefined;
     const notRanking = task !== 'ranking' && 'without --task ranking';
     const hasClasses = task === 'auto' || task === 'classification';
     const notClasses = !hasClasses && `with --task ${task}`;
     return {
       ...lockStepUnusedOptions,
-      tolerance: 'because it stops after its rounds, or by --held-out',
+      tol: 'because it stops after its rounds, or by --validation-fraction',
       top: notRanking,
-      balanced: notClasses,
       classWeight: notClasses,
-      patience:
+      earlyStoppingRounds:
         !hasHoldout &&
         interval === undefined &&
         !tunesRounds(userOptions, data) &&
-        'without --held-out',
-      earlyStopping: validation !== undefined && 'with --validation',
-      stopBy: earlyStopping === 'no' && !hasHoldout && 'without a validation set',
+        'without --validation-fraction',
+      earlyStopping: earlyStopping !== 'auto' && validation !== undefined && 'with --validation',
+      evalMetric:
+        resolveEarlyStopping(userOptions) === false && !hasHoldout && 'without a validation set',
       power: loss !== 'tweedie' && 'without --loss tweedie',
       delta: loss !== 'huber' && 'without --loss huber',
     };
   },
   startsAnew: ({ interval }) =>
     interval === undefined ? undefined : '--interval does not support warm start',
-  mustNotSpill({ weights, exposure, interval, validation, task }) {
-    if (weights !== undefined || exposure !== undefined) return weightsInMemory;
+  mustNotSpill({ sampleWeight, exposure, interval, validation, task }) {
+    if (sampleWeight !== undefined || exposure !== undefined) return weightsInMemory;
     if (interval !== undefined) return '--interval keeps rows';
     if (validation !== undefined) return '--validation keeps rows';
     return task === 'ranking' ? '--task ranking keeps rows' : undefined;

@@ -1,11 +1,12 @@
 // The options of boosting, and the defaults that depend on the data.
-import { stopByOption, validationOption } from '../../core/holdout.ts';
+import { evalMetricOption, validationOption } from '../../core/holdout.ts';
 import {
   dataDependent,
   choice,
   flag,
   integer,
   number,
+  orAuto,
   text,
   type OptionValues,
 } from '../../core/options.ts';
@@ -37,9 +38,11 @@ export const coarseShape = { leaves: 16, rowsPerLeaf: 20 };
  */
 export const defaultMinLeaf = { usual: 1, ofMany: 0.1, classes: 10 };
 
+export const defaultPatience = 20;
+
 export const options = {
-  trees: integer(
-    'maximum number of boosting rounds; each adds one tree, or one per class for multiclass',
+  nEstimators: integer(
+    'number of boosting rounds; each adds one tree, or one per class for multiclass',
     {
       min: 1,
       max: 100_000,
@@ -60,7 +63,7 @@ export const options = {
     max: 0.9999,
   }),
   ...lossOptions,
-  loss: dataDependent(lossOptions.loss, 'squared; tweedie for heavily skewed targets'),
+  loss: dataDependent(lossOptions.loss, 'squared_error; tweedie for heavily skewed targets'),
   ...intervalOption,
   learningRate: number(
     'shrinkage of each tree: smaller values need more rounds, and often generalize better',
@@ -70,66 +73,67 @@ export const options = {
       max: 1,
     },
   ),
-  depth: integer('maximum tree depth', {
+  maxDepth: integer('maximum tree depth', {
     min: 1,
     max: 30,
     defaultText:
       `${defaultShape.depth}; on small data sets ${smallDepth} to ${trialDepth}, ` +
       'whichever validates better',
   }),
-  leaves: integer(
-    'maximum number of leaves per tree, grown best first; 0: as many as --depth allows',
+  maxLeaves: integer(
+    'maximum number of leaves per tree, grown best first; 0: as many as --max-depth allows',
     {
       default: 0,
       min: 0,
       max: 65_536,
     },
   ),
-  minLeaf: number('minimum sum of Hessians in a leaf; 1 per row for squared loss', {
+  minChildWeight: number('minimum sum of Hessians in a leaf; 1 per row for squared loss', {
     above: 0,
     max: 1e9,
     defaultText: `${defaultMinLeaf.usual}, falling to ${defaultMinLeaf.ofMany} from ${defaultMinLeaf.classes / 2} to ${defaultMinLeaf.classes} classes; for regression ${coarseShape.rowsPerLeaf} if that validates better; with --loss poisson or tweedie that of a typical row`,
   }),
-  lambda: number('L2 regularization of leaf values', {
+  regLambda: number('L2 regularization of leaf values', {
     min: 0,
     max: 1e9,
     defaultText: '1; with --loss poisson or tweedie the Hessian of a typical row',
   }),
-  sample: number('fraction of rows sampled per round', { default: 1, above: 0, max: 1 }),
-  columnSample: number('fraction of features sampled per tree', {
+  subsample: number('fraction of rows sampled per round', { default: 1, above: 0, max: 1 }),
+  colsampleBytree: number('fraction of features sampled per tree', {
     above: 0,
     max: 1,
     defaultText:
       `${defaultShape.columnSample}; for classification on small data sets without ` +
-      `--depth, about ${columnSampling.columns} features (a fraction of ` +
+      `--max-depth, about ${columnSampling.columns} features (a fraction of ` +
       `${columnSampling.least} to ${columnSampling.most}), or all if that validates better`,
   }),
-  interactions: text('interaction constraints: groups of features that can interact', {
+  interactionConstraints: text('interaction constraints: groups of features that can interact', {
     placeholder: 'A,B;C,D',
   }),
-  heldOut: number('validation fraction for early stopping', {
+  validationFraction: number('validation fraction for early stopping', {
     default: 0,
     min: 0,
     max: 0.9,
   }),
-  earlyStopping: choice(
-    'auto: unless the data set is large, first choose the number of rounds on a 20% validation set',
-    ['auto', 'no'],
+  earlyStopping: orAuto(
+    dataDependent(
+      flag('first choose the number of rounds on a 20% validation set', true),
+      'on, except for large data sets, and with --n-estimators but no --early-stopping-rounds',
+    ),
   ),
-  patience: integer('early stopping: rounds without improvement on the validation set', {
-    default: 20,
+  earlyStoppingRounds: integer('early stopping: rounds without improvement on the validation set', {
+    defaultText: `${defaultPatience}`,
     min: 1,
     max: 100_000,
   }),
   ...validationOption,
-  ...stopByOption,
-  monotone: text(
+  ...evalMetricOption,
+  monotoneConstraints: text(
     'monotonic constraints: features in which the prediction can only increase (+) or decrease (-)',
     {
       placeholder: 'A:+,B:-',
     },
   ),
-  balanced: flag('the same as --class-weight balanced', false),
   ...classWeightOption,
   ...weightsOption,
 };

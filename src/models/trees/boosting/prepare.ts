@@ -17,7 +17,7 @@ import { parseInteractions, parseMonotone } from './constraints.ts';
 import { computeInitialScores, computeMeanExposure } from './initial-scores.ts';
 import { createHistogramLayout } from './layout.ts';
 import { checkLoss, inferLink, lossMetadata, chooseLoss, addLossUnit, type Loss } from './loss.ts';
-import type { options, Options } from './options.ts';
+import { defaultPatience, type options, type Options } from './options.ts';
 import { chooseLeafLimits, chooseShape, selectRamp } from './shape.ts';
 import { countMaxRounds, planTrials, tunesRounds } from './trials.ts';
 import { countOutputs, type BoostOptions } from './worker-group.ts';
@@ -41,7 +41,7 @@ async function resolveLoss(
   const link = inferLink(loss);
   if (from === undefined || (link === 'quantile' && from.link === 'quantile')) return loss;
   const lossName = (facts: Pick<TreesMetadata, 'loss' | 'link'>) =>
-    facts.loss?.kind ?? (facts.link === 'exp' ? 'tweedie' : 'squared');
+    facts.loss?.kind ?? (facts.link === 'exp' ? 'tweedie' : 'squared_error');
   checkShape(
     { facts: { loss: lossName(from) } },
     'loss',
@@ -86,17 +86,17 @@ export async function prepareBoosting(
 ) {
   const { from, passes = Infinity, partitions = defaultPartitionCount(session.world) } = request;
   const given = checkOptions(request);
-  const { task, sample, patience } = given;
+  const { task, subsample: sample, earlyStoppingRounds: patience = defaultPatience } = given;
   const { data, holdout, groups, bounds } = await arrangeRows(session, request.data, {
     partitions,
     validation: request.validation,
-    heldOut: given.heldOut,
+    heldOut: given.validationFraction,
     top: task === 'ranking' ? given.top : undefined,
   });
   const width = chooseGroupWidth(data.columns);
   const isLegacy = session.keeping?.hasLegacyTrees === true;
   const shape = chooseShape(request.data, given, selectRamp(isLegacy));
-  const stopBy = stopMetric(given.stopBy, task);
+  const stopBy = stopMetric(given.evalMetric, task);
   const tunes =
     holdout.held === 0 && from === undefined && tunesRounds(given, request.data, isLegacy);
   const turns = Math.min(countMaxRounds(given, request.data, tunes), passes);

@@ -33,15 +33,15 @@ export const fitTreeSize = ({ rows }: Samples, leaves: number) => ({
 /** The size of the trees, and the share of the columns that each tree samples. */
 export function chooseShape(
   data: Samples,
-  { task, leaves, depth, columnSample }: Options,
+  { task, maxLeaves, maxDepth, colsampleBytree }: Options,
   ramp = rampLinearly,
 ): Pick<BoostOptions, 'depth' | 'leaves' | 'columnSample'> {
-  if (task === 'ranking' || leaves > 0 || depth !== undefined) {
-    const levels = depth ?? defaultShape.depth;
+  if (task === 'ranking' || maxLeaves > 0 || maxDepth !== undefined) {
+    const levels = maxDepth ?? defaultShape.depth;
     return {
       depth: levels,
-      leaves: Math.min(leaves || Infinity, 2 ** levels, data.rows + 1),
-      columnSample: columnSample ?? defaultShape.columnSample,
+      leaves: Math.min(maxLeaves || Infinity, 2 ** levels, data.rows + 1),
+      columnSample: colsampleBytree ?? defaultShape.columnSample,
     };
   }
   const size = ramp(countEffectiveRows(data), smallRows);
@@ -54,7 +54,7 @@ export function chooseShape(
   );
   return {
     ...fitTreeSize(data, interpolate(2 ** smallDepth, 2 ** defaultShape.depth, size)),
-    columnSample: columnSample ?? sampled,
+    columnSample: colsampleBytree ?? sampled,
   };
 }
 
@@ -69,6 +69,8 @@ export function chooseLeafLimits(
   const share = rampLinearly(classes.length, many / 2);
   const rows = interpolate(usual, ofMany, isLegacy ? Math.floor(share) : share);
   const minLeaf =
-    userOptions.minLeaf === undefined ? rows * row : userOptions.minLeaf / (weights?.unit ?? 1);
-  return { lambda: userOptions.lambda ?? row, minLeaf };
+    userOptions.minChildWeight === undefined
+      ? rows * row
+      : userOptions.minChildWeight / (weights?.unit ?? 1);
+  return { lambda: userOptions.regLambda ?? row, minLeaf };
 }

@@ -1,4 +1,4 @@
-// Early stopping by a metric on the held-out rows, instead of by the loss (--stop-by). Each worker evaluates its own
+// Early stopping by a metric on the held-out rows, instead of by the loss (--eval-metric). Each worker evaluates its own
 // rows (metrics/mergeable.ts), so no scores travel:
 //
 //   totals of each partition ──▶ scheduler ──▶ counts, if the metric has any ── all-reduce ──▶ the metric

@@ -16,29 +16,45 @@ import { fitTreeSize, interpolate, selectRamp } from './shape.ts';
 import type { createTrainer } from './trainer.ts';
 import type { BoostOptions } from './worker-group.ts';
 
-type RoundOptions = Pick<Options, 'earlyStopping' | 'stopBy' | 'task' | 'trees'>;
+type RoundOptions = Pick<
+  Options,
+  'earlyStopping' | 'evalMetric' | 'task' | 'nEstimators' | 'earlyStoppingRounds'
+>;
 type Size = Pick<Samples, 'rows' | 'weights'>;
 
-/** How far the number of rounds moves from a trial's choice (0) to the maximum (1). `--trees` takes over sooner, and twice as fast. */
-function measureFade({ stopBy, trees }: RoundOptions, data: Size, isLegacy: boolean): number {
-  if (stopBy !== 'loss') return 0;
+/** An explicit number of rounds is exact, unless another option asks for early stopping. `auto`: except on large data. */
+export const resolveEarlyStopping = ({
+  earlyStopping,
+  nEstimators,
+  earlyStoppingRounds,
+}: RoundOptions): boolean | 'auto' =>
+  earlyStopping ??
+  (nEstimators === undefined || earlyStoppingRounds !== undefined ? 'auto' : false);
+
+/** How far the number of rounds moves from a trial's choice (0) to the maximum (1). `--n-estimators` takes over sooner, and twice as fast. */
+function measureFade(
+  { evalMetric, nEstimators, earlyStopping }: RoundOptions,
+  data: Size,
+  isLegacy: boolean,
+): number {
+  if (evalMetric !== 'loss' || earlyStopping === true) return 0;
   const [ramp, rows] = [selectRamp(isLegacy), countEffectiveRows(data)];
-  if (trees === undefined && !isLegacy) return ramp(rows, largeRows);
+  if (nEstimators === undefined && !isLegacy) return ramp(rows, largeRows);
   return Math.min(1, 2 * ramp(rows, smallRows));
 }
 
 /** True if a trial training has a say in the number of trees. */
 export const tunesRounds = (options: RoundOptions, data: Size, isLegacy = false): boolean =>
-  options.earlyStopping === 'auto' &&
+  resolveEarlyStopping(options) !== false &&
   options.task !== 'ranking' &&
   measureFade(options, data, isLegacy) < 1;
 
-/** 0 for a small table, up to 1 for one whose trials must be cheap. A `--stop-by` metric asks for thorough ones. */
-const measureSize = ({ stopBy }: RoundOptions, data: Size): number =>
-  stopBy === 'loss' ? selectRamp(false)(countEffectiveRows(data), smallRows) : 0;
+/** 0 for a small table, up to 1 for one whose trials must be cheap. A `--eval-metric` metric asks for thorough ones. */
+const measureSize = ({ evalMetric }: RoundOptions, data: Size): number =>
+  evalMetric === 'loss' ? selectRamp(false)(countEffectiveRows(data), smallRows) : 0;
 
 export const countMaxRounds = (options: RoundOptions, data: Size, tunes: boolean): number =>
-  options.trees ??
+  options.nEstimators ??
   Math.round(interpolate(rounds.found, rounds.usual, tunes ? measureSize(options, data) : 1));
 
 type TrialPlan = {
@@ -65,14 +81,14 @@ export function planTrials(
   const cost = Math.max(size, selectRamp(isLegacy)(cells, maxTrialCells));
   const deeper = fitTreeSize(data, interpolate(2 ** trialDepth, usual.leaves, cost));
   const wider = { columnSample: interpolate(1, usual.columnSample, cost) };
-  const isSizeOpen = given.depth === undefined && given.leaves === 0;
+  const isSizeOpen = given.maxDepth === undefined && given.maxLeaves === 0;
   const alternatives = [
     ...(isSizeOpen ? [deeper] : []),
-    ...(given.columnSample === undefined && usual.columnSample < 1 ? [wider] : []),
+    ...(given.colsampleBytree === undefined && usual.columnSample < 1 ? [wider] : []),
   ];
   const fade = measureFade(given, data, isLegacy);
   const triesCoarse =
-    given.task === 'regression' && isSizeOpen && given.minLeaf === undefined && !isLegacy;
+    given.task === 'regression' && isSizeOpen && given.minChildWeight === undefined && !isLegacy;
   const coarse = {
     depth: usual.depth,
     leaves: Math.min(usual.leaves, Math.round(interpolate(coarseShape.leaves, usual.leaves, fade))),

@@ -5,7 +5,7 @@
 //
 // The objective is the out-of-bag error: every row is predicted by the trees that were grown without it. For classes
 // it is the share of wrong rows, for numbers the mean squared error. A warm start keeps the model's trees and adds
-// others until there are --trees; its objective is the error of the added trees. With several targets, each tree
+// others until there are --n-estimators; its objective is the error of the added trees. With several targets, each tree
 // grows for all of them (multi-target.ts), and the objective is the sum of their errors.
 import { SystemError } from '../../../base/errors.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
@@ -16,14 +16,7 @@ import { labellingForTask, requireClasses, resolveTask } from '../../core/labels
 import { classMetadata, defineModel } from '../../core/define.ts';
 import { withFeatureStats } from '../../core/feature-stats.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import {
-  choice,
-  flag,
-  integer,
-  number,
-  type Metrics,
-  type OptionValues,
-} from '../../core/options.ts';
+import { choice, integer, number, type Metrics, type OptionValues } from '../../core/options.ts';
 import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { checkInterval, intervalOption } from '../../core/regression-loss.ts';
@@ -51,7 +44,7 @@ import { lockStepUnusedOptions } from '../../core/unused.ts';
 import { planGroupBags } from './group-bags.ts';
 
 const options = {
-  trees: integer('number of trees: more are slower, but do not overfit', {
+  nEstimators: integer('number of trees: more are slower, but do not overfit', {
     default: 100,
     min: 1,
     max: 10_000,
@@ -61,24 +54,25 @@ const options = {
     'classification',
     'regression',
   ]),
-  depth: integer('maximum tree depth; 0: no limit', { default: 0, min: 0, max: 1000 }),
-  minLeaf: number('minimum number of rows in a leaf, or sum of their weights', {
+  maxDepth: integer('maximum tree depth; 0: no limit', { default: 0, min: 0, max: 1000 }),
+  minSamplesLeaf: number('minimum number of rows in a leaf, or sum of their weights', {
     above: 0,
     max: 1e9,
     defaultText: '1; for regression 5 or 2, whichever validates better',
   }),
-  tries: integer('number of features tried at each split: fewer decorrelate the trees', {
+  maxFeatures: integer('number of features tried at each split: fewer decorrelate the trees', {
     min: 1,
     max: 1_000_000,
     defaultText:
       'the square root of the number of features; for regression a third or all, whichever ' +
       'validates better',
   }),
-  balanced: flag('the same as --class-weight balanced', false),
   ...classWeightOption,
   ...intervalOption,
   ...weightsOption,
 };
+
+type ForestOptions = OptionValues<typeof options>;
 
 /** The trees for a target, and the data with this target as its label. */
 type TargetForest = Omit<Bagged, 'bags'> & { readonly trained: TrainedModel };
@@ -146,7 +140,7 @@ async function tuneShape(
     options,
     rows,
   }: {
-    readonly requested: { readonly [Name in keyof Shape]: Shape[Name] | undefined };
+    readonly requested: ForestOptions;
     readonly options: GrowOptions;
     readonly rows: number;
   },
@@ -174,8 +168,10 @@ async function tuneShape(
   const shape = { tries: options.tries, minLeaf: options.minLeaf };
   const all = Math.max(1, options.columns.length);
   const others = [
-    ...(requested.minLeaf === undefined ? [{ change: { minLeaf: 2 }, minGain: 0 }] : []),
-    ...(requested.tries === undefined ? [{ change: { tries: all }, minGain: minImprovement }] : []),
+    ...(requested.minSamplesLeaf === undefined ? [{ change: { minLeaf: 2 }, minGain: 0 }] : []),
+    ...(requested.maxFeatures === undefined
+      ? [{ change: { tries: all }, minGain: minImprovement }]
+      : []),
   ];
   let best = { shape, error: others.length > 0 ? await trialError(shape) : 0 };
   for (const { change, minGain } of others) {
@@ -186,14 +182,14 @@ async function tuneShape(
   return best.shape;
 }
 
-/** The number of trees after the training. `--trees` includes those of a warm start's model, `before`. */
+/** The number of trees after the training. `--n-estimators` includes those of a warm start's model, `before`. */
 function countTrees(
   session: Session,
   { before, trees, passes }: Readonly<Record<'before' | 'trees' | 'passes', number>>,
 ): number {
   if (before < trees) return Math.min(trees, before + passes);
   const what = `the model already has ${before} trees, so none are added for these rows`;
-  session.warn(`${what}: use --trees ${2 * before} to add as many`);
+  session.warn(`${what}: use --n-estimators ${2 * before} to add as many`);
   return before;
 }
 
@@ -237,12 +233,7 @@ async function buildTargetModels(
 /** Bins this host's rows, and gathers those of all hosts. `draws`: how rows with weights or groups are drawn. */
 async function buildForestTable(
   session: Session,
-  {
-    data,
-    options: { balanced, classWeight },
-    seed,
-    from,
-  }: TrainRequest<Samples, OptionValues<typeof options>>,
+  { data, options: { classWeight }, seed, from }: TrainRequest<Samples, ForestOptions>,
 ) {
   const { arena } = session.host;
   const counts = countWeights(arena, data);
@@ -250,7 +241,6 @@ async function buildForestTable(
   const bootstrap = weights && planBootstrap(arena, weights);
   const draws = { bootstrap, groupBags: await planGroupBags(session, data, { weights, seed }) };
   const { binned, columns } = await buildBinnedTable(session, data, {
-    balanced,
     classWeight,
     width: 1,
     sparse: usesSparseRows(data),
@@ -265,24 +255,23 @@ export const randomForest = defineModel({
   name: 'random-forest',
   summary: 'random forest',
   purpose: 'column',
-  everyday: ['trees', 'task', 'interval', 'classWeight', 'weights'],
+  everyday: ['nEstimators', 'task', 'interval', 'classWeight', 'sampleWeight'],
   ...({ input: 'samples', coded: true, multiTarget: true } as const),
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options,
-  defaultPasses: 'same as --trees',
+  defaultPasses: 'same as --n-estimators',
   unused({ task }) {
     const notClasses = task === 'regression' && 'with --task regression';
     return {
       ...lockStepUnusedOptions,
-      tolerance: 'because it grows a fixed number of trees',
-      balanced: notClasses,
+      tol: 'because it grows a fixed number of trees',
       classWeight: notClasses,
     };
   },
   startsAnew: ({ interval }) =>
     interval === undefined ? undefined : '--interval does not support warm start',
-  mustNotSpill({ weights, interval }) {
-    if (weights !== undefined) return weightsInMemory;
+  mustNotSpill({ sampleWeight, interval }) {
+    if (sampleWeight !== undefined) return weightsInMemory;
     return interval === undefined ? undefined : '--interval keeps rows';
   },
   // The estimate includes only one thread's row lists: more threads grow trees only if memory is left.
@@ -312,7 +301,7 @@ export const randomForest = defineModel({
     const share = isNumber ? columns.length / 3 : Math.floor(Math.sqrt(columns.length));
     const first = locateWarmStartTrees(from);
     const before = first?.trees ?? 0;
-    const treeCount = countTrees(session, { before, trees: userOptions.trees, passes });
+    const treeCount = countTrees(session, { before, trees: userOptions.nEstimators, passes });
     const facts = {
       task,
       features: data.columns,
@@ -323,15 +312,15 @@ export const randomForest = defineModel({
     const unsized: Omit<GrowOptions, 'room'> = {
       ...binned,
       columns,
-      depth: userOptions.depth,
+      depth: userOptions.maxDepth,
       ...draws,
       first,
       hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
       ...(session.keeping?.hasLegacyTrees === true && { ranksByTopClass: true }),
-      minLeaf: chooseMinLeaf(data, userOptions.minLeaf, isNumber),
+      minLeaf: chooseMinLeaf(data, userOptions.minSamplesLeaf, isNumber),
       several,
       trees: treeCount,
-      tries: userOptions.tries ?? Math.max(1, Math.round(share)),
+      tries: userOptions.maxFeatures ?? Math.max(1, Math.round(share)),
     };
     const room = await agreeOnBudget(session, data, largestForest({ data, options: unsized }));
     const options = { ...unsized, room };
@@ -366,14 +355,8 @@ export const randomForest = defineModel({
 });
 
 /** @throws ERR_CONFIG for options that need a single target */
-function checkSingleTarget({
-  balanced,
-  classWeight,
-}: {
-  balanced: boolean;
-  classWeight: string;
-}): void {
-  if (!balanced && classWeight === 'none') return;
+function checkSingleTarget({ classWeight }: { classWeight: string }): void {
+  if (classWeight === 'none') return;
   const rule = '--class-weight balanced supports only one target';
   throw new SystemError('ERR_CONFIG', `${rule}: remove it, or choose one with --label`);
 }

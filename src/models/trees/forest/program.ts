@@ -314,7 +314,7 @@ function throwTooLarge({ nodes }: TreeSize): never {
   const rule = `the trees are too large: there is room for ${nodes} nodes`;
   throw new SystemError(
     'ERR_LIMIT',
-    `${rule}; use fewer --trees, a --depth or a larger --min-leaf`,
+    `${rule}; use fewer --n-estimators, a --max-depth or a larger --min-samples-leaf`,
   );
 }
 

@@ -129,7 +129,7 @@ const common = (settings: ReportSettings, xAxis: XAxis) => ({
   rule:
     `essp needs at most ${maxRatio[xAxis.id].stalls} of the ${xAxis.id} of bsp while hosts stall, and ` +
     `${maxRatio[xAxis.id].baseline} when none does, as the median over seeds`,
-  varied: `seeds ${seedsText(settings.seeds)} in --seed and --sim-seed; without --straggler`,
+  varied: `seeds ${seedsText(settings.seeds)} in --random-state and --sim-seed; without --straggler`,
   runs: [...simulations(settings), optimumRun(settings, income)],
   draw: (results: Results) => draw(settings, xAxis, results),
 });

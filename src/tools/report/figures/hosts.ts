@@ -33,7 +33,7 @@ const listSeeds = ({ seeds }: ReportSettings, { id }: Scene) =>
 
 function createRun({ data }: ReportSettings, scene: Scene, hosts: number, seed: number): Run {
   const cluster = [...splitArgs(`--hosts ${hosts} --latency 1ms`), ...scene.options];
-  const steps = `--solver sgd --batch-size 1024 --passes 1 --learning-rate ${baselineRate}`;
+  const steps = `--solver sgd --batch-size 1024 --max-iter 1 --learning-rate ${baselineRate}`;
   return {
     args: [
       'simulate',

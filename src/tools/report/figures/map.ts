@@ -52,7 +52,7 @@ function createSimulation(
 ): Run {
   const network = splitArgs(`simulate --hosts 4 --push 1ms --latency ${price.latency}`);
   const policies = splitArgs(`--sim-seed ${seed} --only bsp,essp:${staleness} -- train`);
-  const job = [...training.job(settings), ...training.steps, '--seed', String(seed)];
+  const job = [...training.job(settings), ...training.steps, '--random-state', String(seed)];
   return {
     args: [...network, ...scene.options, ...policies, ...job],
     label: `${training.name}, messages of ${price.latency}`,
@@ -72,7 +72,7 @@ function realRuns(
   return realHosts.map((hosts, i) => {
     const policy = realPolicies[i]!;
     const lag = policy === 'essp' ? ['--staleness', String(staleness)] : [];
-    const how = ['--threads', '1', '--seed', String(seed), '--consistency', policy, ...lag];
+    const how = ['--threads', '1', '--random-state', String(seed), '--consistency', policy, ...lag];
     const train = ['train', ...job(settings), ...steps, ...how];
     return {
       args: hosts === 1 ? train : ['launch', '--local', String(hosts), '--', ...train],
@@ -248,7 +248,7 @@ export function latencyMap(settings: ReportSettings): Figure {
       'Time until the objective is within 0.1% of its optimum, essp relative to bsp. The axes are ' +
       'the compute time of one clock and the one-way network latency. Dots are measured on this machine.',
     varied:
-      `--latency ${latencies.join(', ')}; ${trainings.length} jobs; seeds ${seedsText(seeds)} in --seed and --sim-seed; ` +
+      `--latency ${latencies.join(', ')}; ${trainings.length} jobs; seeds ${seedsText(seeds)} in --random-state and --sim-seed; ` +
       'one of them with --straggler, too',
     runs: [
       ...listMaps(settings).flatMap(({ training, scene }) =>

@@ -30,8 +30,8 @@ function createRun(
   timed: LoadCondition,
   seed: number,
 ): Run {
-  const steps = `--solver sgd --batch-size 512 --passes ${quick ? 3 : 20} --learning-rate 1 --threads 1`;
-  const how = splitArgs(`${steps} --seed ${seed} --consistency ${options}`);
+  const steps = `--solver sgd --batch-size 512 --max-iter ${quick ? 3 : 20} --learning-rate 1 --threads 1`;
+  const how = splitArgs(`${steps} --random-state ${seed} --consistency ${options}`);
   const args = [...splitArgs('launch --local 2 -- train mlr'), data('a9a.gz'), ...how];
   return { args, label: `two real hosts, ${name}`, cost: quick ? 1.5 : 5, timed };
 }

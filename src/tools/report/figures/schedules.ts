@@ -27,14 +27,14 @@ function lassoRun(
   extraArgs: readonly string[],
   label: string,
 ): Run {
-  const table = '--label year --text text --drop party --lambda-ratio 0.1 --updates independent';
+  const table = '--label year --text text --drop party --alpha-ratio 0.1 --updates independent';
   return {
     args: [
       ...splitArgs('train lasso'),
       settings.data('sotu.tsv.gz'),
       ...splitArgs(table),
       ...extraArgs,
-      ...splitArgs(`--tolerance ${chooseTolerance(settings)} --threads 1 --seed ${seed}`),
+      ...splitArgs(`--tol ${chooseTolerance(settings)} --threads 1 --random-state ${seed}`),
     ],
     label: `lasso, ${label}, seed ${seed}`,
     cost: 4,

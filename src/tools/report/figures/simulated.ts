@@ -32,7 +32,7 @@ export function simulation(settings: ReportSettings, scene: Scene, seed: number)
       ...splitArgs(`--sim-seed ${seed} --only bsp,ssp:${staleness},essp:${staleness} -- train`),
       ...income.job(settings),
       ...income.steps,
-      ...splitArgs(`--seed ${seed} --audit`),
+      ...splitArgs(`--random-state ${seed} --audit`),
     ],
     label: `simulated hosts, ${scene.name}, seed ${seed}`,
     cost: 2 * income.cost,

@@ -74,5 +74,5 @@ export const stalenessOfReads = (settings: ReportSettings): Figure => ({
   measure: 'counts',
   claim: 'Eager pushes keep reads fresher than the staleness bound requires.',
   method: 'The same job; a histogram of the staleness of all reads.',
-  varied: `seeds ${seedsText(settings.seeds)} in --seed and --sim-seed; without --straggler`,
+  varied: `seeds ${seedsText(settings.seeds)} in --random-state and --sim-seed; without --straggler`,
 });

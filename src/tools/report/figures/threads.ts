@@ -17,9 +17,9 @@ import type { Rates } from '../../profiler/rates.ts';
 /** Each job runs for a second or more, so that the 0.1 s for starting threads hardly affects the speed-up. */
 const listJobs = ({ quick, data }: ReportSettings) =>
   [
-    ['lda', data('sotu.tsv.gz'), ...splitArgs('--topics 100 --passes 60')],
-    ['random-forest', data('a9a.gz'), '--trees', quick ? '30' : '100'],
-    ['kmeans', data('a9a.gz'), '--clusters', '500'],
+    ['lda', data('sotu.tsv.gz'), ...splitArgs('--n-components 100 --max-iter 60')],
+    ['random-forest', data('a9a.gz'), '--n-estimators', quick ? '30' : '100'],
+    ['kmeans', data('a9a.gz'), '--n-clusters', '500'],
   ]
     .slice(0, quick ? 2 : 3)
     .map((args) => ({ name: args[0]!, args }));
@@ -40,7 +40,7 @@ const createRun = (
   count: number,
   round: number,
 ): Run => ({
-  args: ['train', ...args, ...splitArgs(`--threads ${count} --seed ${round}`)],
+  args: ['train', ...args, ...splitArgs(`--threads ${count} --random-state ${round}`)],
   label: `${name} on ${count} of ${threads} threads`,
   cost: 2,
   timed: 'alone',

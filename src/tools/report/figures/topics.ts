@@ -24,12 +24,12 @@ const listPartitionings = ({ quick }: ReportSettings) =>
 
 function createRun(settings: ReportSettings, { parts, name }: Partitioning, seed: number): Run {
   const passes = choosePasses(settings);
-  const options = `--topics 20 --passes ${passes} --evaluate-interval ${interval} --partitions ${parts}`;
+  const options = `--n-components 20 --max-iter ${passes} --evaluate-interval ${interval} --partitions ${parts}`;
   return {
     args: [
       ...splitArgs('train lda'),
       settings.data('sotu.tsv.gz'),
-      ...splitArgs(`${options} --threads 1 --seed ${seed}`),
+      ...splitArgs(`${options} --threads 1 --random-state ${seed}`),
     ],
     label: `lda, ${name}, seed ${seed}`,
     cost: 1.5 + passes * (0.05 + 0.001 * parts),

@@ -15,26 +15,28 @@ export type Training = {
 };
 
 /** For convex objectives, a tight duality gap certifies the optimum. */
-const certified = splitArgs('--tolerance 1e-7');
+const certified = splitArgs('--tol 1e-7');
 
 export const income: Training = {
   name: 'logistic regression, incomes',
   job: ({ data }) => ['mlr', data('a9a.gz'), '--lambda', '0.01'],
-  steps: splitArgs('--solver sgd --batch-size 1024 --passes 12 --learning-rate 2 --partitions 4'),
+  steps: splitArgs('--solver sgd --batch-size 1024 --max-iter 12 --learning-rate 2 --partitions 4'),
   optimumOptions: certified,
   cost: 1.2,
 };
 const diamonds: Training = {
   name: 'softmax regression, diamonds',
   job: ({ data }) => ['mlr', data('diamonds.csv'), '--label', 'cut', '--lambda', '0.01'],
-  steps: splitArgs('--solver sgd --batch-size 512 --passes 24 --partitions 4'),
+  steps: splitArgs('--solver sgd --batch-size 512 --max-iter 24 --partitions 4'),
   optimumOptions: certified,
   cost: 0.5,
 };
 const digits: Training = {
   name: 'softmax regression, digits',
   job: ({ data }) => ['mlr', data('digits.csv.gz'), '--lambda', '1'],
-  steps: splitArgs('--solver sgd --batch-size 256 --passes 30 --learning-rate 0.02 --partitions 4'),
+  steps: splitArgs(
+    '--solver sgd --batch-size 256 --max-iter 30 --learning-rate 0.02 --partitions 4',
+  ),
   optimumOptions: certified,
   cost: 0.7,
 };
@@ -44,10 +46,10 @@ const factors: Training = {
   job: ({ data, program }) => [
     program('10-factorization.js'),
     data('digits.csv.gz'),
-    ...splitArgs('--drop 64 --rank 4'),
+    ...splitArgs('--drop 64 --n-components 4'),
   ],
-  steps: splitArgs('--passes 20 --partitions 4'),
-  optimumOptions: splitArgs('--passes 200 --partitions 4 --consistency bsp'),
+  steps: splitArgs('--max-iter 20 --partitions 4'),
+  optimumOptions: splitArgs('--max-iter 200 --partitions 4 --consistency bsp'),
   cost: 5,
 };
 

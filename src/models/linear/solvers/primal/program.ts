@@ -121,7 +121,7 @@ function* takeStep(run: Run, certificate: Certificate): Steps<void> {
   if (isStuck || isSmoothed(run)) progress.preconditioner = 'none';
   progress.iterations += 1;
   progress.inner += 1;
-  // One-vs-rest reports the most iterations of any class, which is what --passes limits.
+  // One-vs-rest reports the most iterations of any class, which is what --max-iter limits.
   state.passes =
     ctx.shape.problems > 1 ? Math.max(state.passes, progress.iterations) : state.passes + 1;
 }

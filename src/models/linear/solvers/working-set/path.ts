@@ -200,5 +200,5 @@ function checkFinite(solver: SolverState): void {
 
 function divergenceError(value: number): SystemError {
   const rule = `the solution must be finite, got ${value}`;
-  return new SystemError('ERR_NOT_FINITE', `${rule}: scale the columns, or use a larger --lambda`);
+  return new SystemError('ERR_NOT_FINITE', `${rule}: scale the columns, or use a larger --alpha`);
 }
