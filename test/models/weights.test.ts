@@ -197,10 +197,13 @@ async function trainForObjective(
     { ...options, ...more },
     { tolerance: 1e-9, passes, partitions },
   );
-  const { objective, metrics } = await findModel(model)!.train(
-    createTestSession(host),
-    request as never,
-  );
+  const {
+    objective,
+    metrics,
+    passes: used,
+  } = await findModel(model)!.train(createTestSession(host), request as never);
+  // The tolerance may be out of reach, which a solver must notice.
+  if (model === 'svm') assert.ok(used < 500, `${used} iterations`);
   return { objective, ...metrics };
 }
 

@@ -18,7 +18,12 @@ const schedule = {
   easyIterations: 2,
   /** A subproblem is solved when a step gains less than this fraction of the rows' gaps. */
   minGain: 0.05,
+  maxSharpness: 1e6,
 } as const;
+
+/** The relative error of the smoothed loss: σ amplifies the rounding errors of the scores. */
+export const estimateSmoothingError = ({ state }: Run): number =>
+  4 * Number.EPSILON * state.progress.sharpness;
 
 const clearMultipliers = solver.task('clear-multipliers', {}, (ctx, { index }) => {
   const multipliers = ctx.pieces('multipliers');
@@ -61,7 +66,7 @@ function* advance(run: Run): Steps<boolean> {
   if (!isSolved || point.rowGaps <= 0.7 * getTarget(run, point.objective)) return false;
   yield* storeMultipliers(ctx, describeLoss(run));
   if (progress.inner <= schedule.easyIterations)
-    progress.sharpness = Math.min(1e6, 2 * progress.sharpness);
+    progress.sharpness = Math.min(schedule.maxSharpness, 2 * progress.sharpness);
   // A little slack keeps the rows at a kink on its flat side, even after the weights are rounded.
   const affordable = (0.3 * getTarget(run, Math.abs(point.value))) / point.mass || 0;
   progress.slack = Math.min((hasClassLabels(kind) ? 1 : parameter) / 100, affordable);

@@ -21,7 +21,7 @@ import {
 import { findFields } from './fields.ts';
 import { results, savedVectors, solutionRecords, solver, vectors, type Driver } from './layout.ts';
 import { backtrack, roundingError, searchLine } from './line-search.ts';
-import { startMultipliers, updateMultipliers } from './multipliers.ts';
+import { estimateSmoothingError, startMultipliers, updateMultipliers } from './multipliers.ts';
 import { computeNewtonDirection } from './newton.ts';
 import { evaluate } from './objective.ts';
 import { centreGradient, restoreFactor } from './preconditioner.ts';
@@ -110,7 +110,11 @@ function* takeStep(run: Run, certificate: Certificate): Steps<void> {
     : searchLine(run);
   progress.decrease = Math.max(0, point.value - run.point.value);
   // On nearly equal columns, the gap of an L1 penalty can stay open long after the objective has settled.
-  const negligible = Math.max(roundingError, ctx.shape.hasL1 ? 1e-5 * ctx.options.tolerance : 0);
+  const negligible = Math.max(
+    roundingError,
+    estimateSmoothingError(run),
+    ctx.shape.hasL1 ? 1e-5 * ctx.options.tolerance : 0,
+  );
   const isIdle =
     progress.decrease <= negligible * point.objective &&
     !(certificate.gap < 0.9 * progress.bestGap);
