@@ -24,7 +24,7 @@ export const program = defineSamples({
     rho: { default: 0.3, help: 'how much partitions hold on to each other' },
   },
   tables: ({ data }) => [{ name: 'mean', rows: 1, columns: data.columns, reducer: 'replace' }],
-  own: ({ data: { columns } }) => ({
+  local: ({ data: { columns } }) => ({
     gram: new Float64Array(columns ** 2), // XᵀX, Xᵀy and yᵀy of its rows
     xy: new Float64Array(columns),
     yy: new Float64Array(1),
@@ -32,7 +32,7 @@ export const program = defineSamples({
     u: new Float64Array(columns),
   }),
   push(ctx, { clock }) {
-    const { gram, xy, yy, x, u } = ctx.own;
+    const { gram, xy, yy, x, u } = ctx.local;
     const { lambda, rho } = ctx.options;
     const gramOf = (j: number) => gram.subarray(j * x.length, (j + 1) * x.length);
     const { count } = ctx.rows();

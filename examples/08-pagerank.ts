@@ -30,20 +30,20 @@ export const program = defineRows({
       reducer: 'replace',
     },
   ],
-  own: (_, { rows }) => ({ before: new Float32Array(rows) }),
+  local: (_, { rows }) => ({ before: new Float32Array(rows) }),
   push(ctx) {
     const { damping } = ctx.options;
     const rank = ctx.table('rank').get(0);
     const next = new Float64Array(rank.length);
     let [change, loss, lost, i] = [0, 0, 0, 0];
     for (const { node, links } of ctx.rows()) {
-      const own = rank[node]!;
+      const score = rank[node]!;
       next[node]! += (1 - damping) / rank.length;
-      for (const to of links) next[to]! += (damping * own) / links.length;
-      if (links.length === 0) lost += (damping * own) / rank.length;
-      change += Math.abs(own - ctx.own.before[i]!);
-      loss += own ** 2;
-      ctx.own.before[i++] = own;
+      for (const to of links) next[to]! += (damping * score) / links.length;
+      if (links.length === 0) lost += (damping * score) / rank.length;
+      change += Math.abs(score - ctx.local.before[i]!);
+      loss += score ** 2;
+      ctx.local.before[i++] = score;
     }
     next.forEach((_, j) => (next[j]! += lost));
     ctx.table('rank').inc(0, next);

@@ -38,8 +38,8 @@ export type { JobEvent, TrainDone } from './jobs/job.ts';
 export type { PathPoint } from './models/core/options.ts';
 export type {
   Context,
-  OwnRows,
-  OwnState,
+  LocalRows,
+  LocalState,
   PartitionWork,
   Program,
   ProgramModule,

@@ -216,7 +216,7 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     input,
     needsOrigin: 'a custom algorithm receives the values unchanged',
     ...(labels !== undefined && { labels }),
-    whole: program.spread !== true || input === 'ratings',
+    whole: program.sharded !== true || input === 'ratings',
     spreads: (data, values) => hasCachedTable(custom, data, values),
     skipsTest: (data, values, hosts) =>
       findUnscoredReason(custom, hosts > 1 && hasCachedTable(custom, data, values)) !== undefined,

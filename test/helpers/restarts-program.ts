@@ -72,7 +72,7 @@ export function restartsProgram(passes: number, gathers = true): AnyProgram {
           ctx.report({ pass: state.pass });
           return state.pass === passes;
         },
-        keeps: () => ({ cells: partitions * 4 }),
+        checkpoint: () => ({ cells: partitions * 4 }),
         ...(gathers && { gather: () => runOnPartitions('gather', 0) }),
       });
       ctx.arena.i32[ctx.buffer('result') / 4] = sum;

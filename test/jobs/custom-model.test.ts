@@ -46,7 +46,7 @@ const newton = `import { defineProgram, stepwise } from 'perpetuum';
 const add = (lists) => lists.reduce((a, b) => a.map((value, i) => value + b[i]));
 export const program = defineProgram({
   name: 'newton',
-  spread: true,
+  sharded: true,
   labels: 'number',
   passes: 2,
   options: { ridge: { default: 0, help: 'weight of the penalty' } },
@@ -133,16 +133,16 @@ export const program = defineRows({
       yield { line, found: new Map([['length', line.length]]) };
     }
   },
-  own: (_, { rows }) => ({ seen: new Int32Array(rows) }),
+  local: (_, { rows }) => ({ seen: new Int32Array(rows) }),
   tables: ({ data }) => [{ name: 'lengths', rows: 1, columns: data.rows, type: 'i32' }],
   push(ctx) {
     let [characters, i] = [0, 0];
     for (const { line, found } of ctx.rows()) {
-      ctx.own.seen[i++] += 1;
+      ctx.local.seen[i++] += 1;
       ctx.table('lengths').incColumns(0, [line.length], [1]);
       characters += found.get('length');
     }
-    ctx.sum({ characters, rows: i, seen: ctx.own.seen.reduce((a, b) => a + b, 0) });
+    ctx.sum({ characters, rows: i, seen: ctx.local.seen.reduce((a, b) => a + b, 0) });
   },
 });`;
 /** Each partition adds 1 a clock, slowly; says how many changes of its own clock a push sees, or lacks of earlier ones. */

@@ -1,15 +1,16 @@
-// What partitions keep from push to push (`ctx.own`): it moves with them, and is saved with the run.
+// What partitions keep from push to push (`ctx.local`): it moves with them, and is saved with the run.
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { contextAliases, programAliases } from '../../src/base/compat/programs.ts';
 import { packageFolder, withFolder } from '../helpers/command.ts';
 import { some } from '../helpers/long.ts';
 import { resumeTraining, takeAllCheckpoints } from '../helpers/resumed.ts';
 
 /** Gradient steps with momentum: each partition keeps its velocity, and the last error of each of its rows. */
 const step = `
-  const stepOf = ({ own: { velocity, errors }, rows }, w) => {
+  const stepOf = ({ local: { velocity, errors }, rows }, w) => {
     let [i, loss] = [0, 0];
     velocity.forEach((v, j) => (velocity[j] = v / 2));
     for (const row of rows) {
@@ -24,7 +25,7 @@ const step = `
     name: 'momentum',
     labels: 'number',
     passes: 5,
-    own: ({ data }, { rows }) => ({
+    local: ({ data }, { rows }) => ({
       velocity: new Float64Array(data.columns),
       errors: new Float32Array(rows).fill(1),
     }),
@@ -37,7 +38,7 @@ const programs = {
     ...common,
     start: () => ({ made: 'by each process' }),
     push(ctx) {
-      const { loss, velocity } = stepOf({ own: ctx.own, rows: ctx.rows() }, ctx.table('w').get(0));
+      const { loss, velocity } = stepOf({ local: ctx.local, rows: ctx.rows() }, ctx.table('w').get(0));
       ctx.table('w').inc(0, velocity);
       ctx.sum({ loss, rows: ctx.rows().count });
     },
@@ -45,10 +46,10 @@ const programs = {
   scheduled: `import { defineProgram, stepwise, walkPasses } from 'perpetuum';${step}
   export const program = defineProgram({
     ...common,
-    spread: true,
+    sharded: true,
     start: () => undefined,
     push: (ctx) =>
-      ctx.rows().partitions.map((rows) => stepOf({ own: rows.own, rows }, ctx.table('w').get(0))),
+      ctx.rows().partitions.map((rows) => stepOf({ local: rows.local, rows }, ctx.table('w').get(0))),
     ...stepwise(function* (ctx) {
       yield* walkPasses(ctx, {
         *begin() { return { pass: 0 }; },
@@ -58,7 +59,7 @@ const programs = {
           ctx.report({ pass: ++state.pass, objective: parts.reduce((sum, { loss }) => sum + loss, 0) });
           return state.pass === ctx.options.passes;
         },
-        keeps: ({ }) => ({ w: 8 }),
+        checkpoint: ({ }) => ({ w: 8 }),
       });
     }),
   });`,
@@ -87,6 +88,17 @@ for (const [name, code] of Object.entries(programs)) {
           }
         }
       }
+      const released = Object.entries({ ...programAliases, ...contextAliases }).reduce(
+        (text, [old, standard]) => text.replaceAll(standard, old),
+        code,
+      );
+      writeFileSync(join(folder, 'released.mjs'), released);
+      const { done, states } = await takeAllCheckpoints(
+        line.replace('momentum.mjs', 'released.mjs'),
+        sites[1]!,
+      );
+      assert.ok(states.length >= 2, 'a program with the released names saves checkpoints');
+      hashes.push(done.modelHash);
       assert.equal(new Set(hashes).size, 1, hashes.join(' '));
     }));
 }

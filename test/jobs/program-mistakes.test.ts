@@ -91,19 +91,25 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
   ['no tables', short({ tables: undefined }), 'ERR_CONFIG', 'needs the function tables', /\nat /],
   ['a promised push', short({ push: '() => Promise.resolve()' }), 'ERR_PROGRAM', 'promise'],
   ['a sum of a number', short({ push: '(ctx) => ctx.sum(5)' }), 'ERR_PROGRAM', 'ctx.sum({ loss'],
-  ['own without a result', short({ own: '() => {}' }), 'ERR_PROGRAM', 'got nothing', 'write own'],
+  [
+    'local without a result',
+    short({ local: '() => {}' }),
+    'ERR_PROGRAM',
+    'got nothing',
+    'write local',
+  ],
   [
     'own of a list',
-    short({ own: '() => ({ u: [1] })' }),
+    short({ local: '() => ({ u: [1] })' }),
     'ERR_PROGRAM',
-    'own: "u" must be a Float',
+    'local: "u" must be a Float',
   ],
   [
     'own state of no partition',
-    scheduled({ own: '() => ({ u: new Float32Array(2) })', push: '({ own }) => own.u' }),
+    scheduled({ local: '() => ({ u: new Float32Array(2) })', push: '({ local }) => local.u' }),
     'ERR_PROGRAM',
-    'ctx.own.u: a worker',
-    'part.own',
+    'ctx.local.u: a worker',
+    'part.local',
   ],
   [
     'an inc in a callback',
@@ -409,7 +415,7 @@ test('mistakes: an option that the program does not declare is reported, with th
 
 for (const [kind, text, lacks] of [
   ['a plain schedule', scheduled({}), 'its schedule needs passes'],
-  ['clocks alone', source({}), 'it needs passClocks and keeps'],
+  ['clocks alone', source({}), 'it needs passClocks and checkpoint'],
   ['a short form', short({}), undefined],
 ] as const) {
   test(`mistakes: --checkpoint says at the start whether it saves ${kind}`, async () => {

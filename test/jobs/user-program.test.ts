@@ -71,7 +71,7 @@ const ownRows = (input: keyof typeof own) => `
   export const input = '${input}';
   export const program = {
     name: 'own',
-    spread: true,
+    sharded: true,
     tables: () => [{ name: 'seen', rows: 1, columns: 3, type: 'i32' }],
     clocks: () => 7,
     passClocks: () => 3,

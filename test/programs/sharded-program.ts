@@ -43,7 +43,7 @@ const createScheduleOptions = ({
 }: ShardedOptions): ScheduleOptions => ({
   kind: 'dynamic',
   select: 'top',
-  want: 3,
+  phaseSize: 3,
   variables,
   schedulers,
   depth,

@@ -9,7 +9,7 @@ export const program = defineProgram<{ readonly clocks: number }, PartitionWork,
   tables: () => [{ name: 'pushes', rows: 1, columns: 1, type: 'i32' }],
   buffers: ({ partitions }) => [{ name: 'marks', bytes: partitions * markWords * 4 }],
   clocks: ({ options }) => options.clocks,
-  inStep: () => true,
+  hostLockstep: () => true,
   start({ arena, buffer, worker }) {
     arena.i32[buffer('marks') / 4 + worker * markWords] = 0;
     return null;

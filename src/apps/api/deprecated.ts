@@ -1,4 +1,5 @@
 // Exports of earlier releases that have a standard name now. They work as they did, without a run-time warning.
+import type { LocalRows, LocalState } from '../../engine/program/program.ts';
 import type { PredictionInterval } from '../../models/anywhere/row-model.ts';
 import type { CustomProgram } from '../../models/custom/define.ts';
 import type { Id } from '../../models/factors/mf/ids.ts';
@@ -288,3 +289,7 @@ export type Lda = InstanceType<typeof Lda>;
 export const Mf = deriveClass<MfEstimator>('Mf', standard.MatrixFactorization);
 /** @deprecated Use `MatrixFactorization`. */
 export type Mf = InstanceType<typeof Mf>;
+/** @deprecated Use `LocalRows`. */
+export type OwnRows = LocalRows;
+/** @deprecated Use `LocalState`. */
+export type OwnState = LocalState;

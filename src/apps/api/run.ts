@@ -3,6 +3,7 @@
 //     const model = await run(program, { data: rows, target: 'price' });        // in this thread
 //     const model = await run('./ridge.mjs', { data: rows, target: 'price' });  // on all cores
 //     model.tables.w[0];  model.sums.loss;  await model.predict(others);
+import { upgradeProgram } from '../../base/compat/programs.ts';
 import { fileURLToPath } from 'node:url';
 import { upgradeRunParams } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -71,7 +72,7 @@ async function createRunnable(program: ProgramOrModule): Promise<Runnable> {
   }
   const origin = { source: { url: '' }, userKernels: undefined, path: '', hash: '' };
   const input = isShortForm(program) ? program.model.input : 'samples';
-  const opened = { program, warnings: [], origin, input };
+  const opened = { program: upgradeProgram(program), warnings: [], origin, input };
   return { model: createProgramModel(opened) as Model<never>, here: true };
 }
 

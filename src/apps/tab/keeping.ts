@@ -21,7 +21,7 @@ export const createCheckpointer = () => ({
 export const createPieceTasks = () => ({
   filed: undefined,
   collect: () => [],
-  sendHome: () => [],
+  scatter: () => [],
   dropCopies: () => undefined,
 });
 export const countShardedBytes = (): number => 0;

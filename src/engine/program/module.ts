@@ -1,5 +1,6 @@
 // Checks a user's module when it is loaded, before any data is read: its exports, and mistakes that would otherwise
 // show late or never.
+import { programAliases, upgradeProgram } from '../../base/compat/programs.ts';
 import { SystemError } from '../../base/errors.ts';
 import { findNearestWord } from '../../base/suggest.ts';
 import type { AnyProgram, Setup } from './program.ts';
@@ -14,14 +15,14 @@ const functions = [
   'reads',
   'prefetch',
   'barrier',
-  'inStep',
+  'hostLockstep',
   'stages',
   'clocks',
   'passClocks',
   'pieces',
-  'own',
-  'keeps',
-  'anyPartitions',
+  'local',
+  'checkpoint',
+  'canRepartition',
   'scratchBytes',
   'startSchedule',
   'schedule',
@@ -35,13 +36,14 @@ const knownKeys = [
   ...functions,
   ...modelKeys,
   'name',
-  'endsEarly',
+  'canStopEarly',
   'foldsEachPush',
   'exactPrefetch',
-  'spread',
+  'sharded',
   'scorer',
   'reader',
   'model',
+  ...Object.keys(programAliases),
 ];
 const inputs = ['samples', 'ratings', 'corpus'];
 
@@ -173,12 +175,13 @@ export function parseProgramModule(loaded: object, path: string): CheckedModule 
     const remedy = 'write export const program = defineProgram({ name, tables, … })';
     throw fail(`: \`program\` must be an object, got ${actual}\n${remedy}`);
   }
-  const problem = programProblem(program);
+  const upgraded = upgradeProgram(program);
+  const problem = programProblem(upgraded);
   if (problem !== undefined) throw fail(`: the program ${problem}`);
   if (input !== undefined && !inputs.some((each) => each === input)) {
     throw fail(`: \`input\` must be one of ${inputs.join(', ')}, got ${JSON.stringify(input)}`);
   }
-  return { program: program as AnyProgram, warnings: collectWarnings(program) };
+  return { program: upgraded as AnyProgram, warnings: collectWarnings(upgraded) };
 }
 
 /**

@@ -1,6 +1,7 @@
 // Schedules that run in passes and can be checkpointed. Between two passes, a run's whole state is `State` (plain
 // data) plus a prefix of some buffers. It can be saved after any pass. The run can then resume in another process,
 // with another number of threads, and still produce the same model.
+import { upgradeProgram } from '../../base/compat/programs.ts';
 import type { PrngState } from '../../base/prng.ts';
 import type { ScheduleContext } from './program.ts';
 import type { StepState } from './steps.ts';
@@ -51,14 +52,18 @@ export type Passes<Work, Answer, State> = {
   /** Carries out a pass, which changes the state. Returns whether it was the last one. */
   pass(state: State): PassSteps<Work, Answer, boolean>;
   /** The buffers and tables to save. Undefined if the state after this pass is too large to save. */
-  keeps(state: State): Parts | undefined;
+  checkpoint?(state: State): Parts | undefined;
   /** The sharded state to save: either fixed, or a function of the state. */
-  readonly spread?: ShardedState | ((state: State) => ShardedState | undefined);
+  readonly sharded?: ShardedState | ((state: State) => ShardedState | undefined);
   /**
    * Called before saving, in a run on several hosts: shares the per-row parts that only their own hosts hold. Like
-   * `spread`, this advances the clock. Use it only in schedules whose random numbers do not depend on the clock.
+   * `sharded`, this advances the clock. Use it only in schedules whose random numbers do not depend on the clock.
    */
   gather?(state: State): PassSteps<Work, Answer, unknown>;
+  /** @deprecated Use `checkpoint`. */
+  keeps?(state: State): Parts | undefined;
+  /** @deprecated Use `sharded`. */
+  readonly spread?: ShardedState | ((state: State) => ShardedState | undefined);
 };
 
 /**
@@ -67,30 +72,32 @@ export type Passes<Work, Answer, State> = {
  *
  *     ...stepwise(function* (ctx) {
  *       yield* openRows(ctx);
- *       const state = yield* walkPasses(ctx, { begin, pass, keeps });
+ *       const state = yield* walkPasses(ctx, { begin, pass, checkpoint });
  *       writeResults(ctx, state);
  *     })
  */
 export function* walkPasses<Options, Work, Answer, State extends Plain>(
   ctx: ScheduleContext<Options, StepState<Work, Answer>>,
-  { begin, restored, pass, keeps, gather, spread }: Passes<Work, Answer, State>,
+  passes: Passes<Work, Answer, State>,
 ): PassSteps<Work, Answer, State> {
-  const resolveSharded = (state: State) => (typeof spread === 'function' ? spread(state) : spread);
+  const { begin, restored, pass, checkpoint, gather, sharded: declared } = upgradeProgram(passes);
+  const resolveSharded = (state: State) =>
+    typeof declared === 'function' ? declared(state) : declared;
   const resumed = ctx.resume((state) => resolveSharded(state as State)?.sizes) as State | undefined;
   if (resumed !== undefined) {
     restored?.(resumed);
     const sharded = resolveSharded(resumed);
-    if (sharded) yield* yieldIfAny(ctx.sendHome(sharded));
+    if (sharded) yield* yieldIfAny(ctx.scatter(sharded));
   }
   const state = resumed ?? (yield* begin());
   while (!(yield* pass(state))) {
-    if (ctx.saving && keeps(state) !== undefined) {
+    if (ctx.saving && checkpoint?.(state) !== undefined) {
       if (gather && ctx.hosts.length > 1) yield* gather(state);
       const sharded = resolveSharded(state);
       if (sharded) yield* yieldIfAny(ctx.collect(sharded));
     }
     ctx.passed(() => {
-      const [parts, pieces] = [keeps(state), resolveSharded(state)?.sizes];
+      const [parts, pieces] = [checkpoint?.(state), resolveSharded(state)?.sizes];
       return parts && { state, parts, ...(pieces && { pieces }) };
     });
   }

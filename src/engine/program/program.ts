@@ -131,11 +131,18 @@ export type Signals = {
 };
 
 /** Named typed arrays that a partition keeps between pushes. */
-export type OwnState = Readonly<Record<string, SharedArray>>;
+export type LocalState = Readonly<Record<string, SharedArray>>;
+
+type PartitionLocal = {
+  /** The partition's state. */
+  readonly local: LocalState;
+  /** @deprecated Use `local`. */
+  readonly own: LocalState;
+};
 
 /** Rows that can also be read by partition. Sums taken in partition order do not depend on the number of workers. */
 export type PartitionedRows<Row, Block> = Rows<Row, Block> & {
-  readonly partitions: readonly (Rows<Row, Block> & { readonly own: OwnState })[];
+  readonly partitions: readonly (Rows<Row, Block> & PartitionLocal)[];
 };
 
 /**
@@ -143,7 +150,7 @@ export type PartitionedRows<Row, Block> = Rows<Row, Block> & {
  * (`passClocks`), each clock gets a slice of them. So the pushes of a pass visit each row once. In `start` and in
  * scheduled programs, these functions return the rows of all the worker's partitions.
  */
-export type OwnRows = {
+export type LocalRows = {
   /**
    * Rows of samples. For kernels, `rows().blocks` has the same rows as byte offsets.
    *
@@ -158,7 +165,7 @@ export type OwnRows = {
 
 /** The context of a `push`: data, parameter tables and the worker's state. */
 export type PushContext<Options, State> = Context<Options> &
-  OwnRows &
+  LocalRows &
   Sharing &
   Signals &
   Collectives & {
@@ -169,8 +176,10 @@ export type PushContext<Options, State> = Context<Options> &
      * The push must not change these bytes any more.
      */
     flush(): void;
-    /** This partition's state, initialised by the program's `own`. With a schedule: `rows().partitions[i].own`. */
-    readonly own: OwnState;
+    /** This partition's state, initialised by the program's `local`. With a schedule: `rows().partitions[i].local`. */
+    readonly local: LocalState;
+    /** @deprecated Use `local`. */
+    readonly own: LocalState;
     /** Index of this worker. */
     readonly worker: number;
     /** Number of iterations that this worker has finished. */
@@ -233,21 +242,23 @@ export type ScheduleContext<Options, State> = Context<Options> &
     ended(phase: number): void;
     /**
      * Restores buffers and tables, and returns the saved state; undefined in a new run. Call it once, when the
-     * program's memory is ready. Pieces of sharded state are restored on this host, or later by `sendHome`.
+     * program's memory is ready. Pieces of sharded state are restored on this host, or later by `scatter`.
      */
     resume(sizePieces?: PieceSizer): Plain;
     /** Call after `resume` to bring the pieces to their hosts. Schedule the work that it returns, if any. */
+    scatter(sharded: ShardedState): readonly never[];
+    /** @deprecated Use `scatter`. */
     sendHome(sharded: ShardedState): readonly never[];
     /** Call before `passed`: copies the pieces here, or has their hosts save them. Schedule the returned work. */
     collect(sharded: ShardedState): readonly never[];
     /** True if the state after this pass will be saved; once it has been read, it stays the same until `passed`. */
     readonly saving: boolean;
     /**
-     * Reports the end of a pass. If a checkpoint is due, `keeps` is called. It returns all that the next pass needs, or
+     * Reports the end of a pass. If a checkpoint is due, `checkpoint` is called. It returns all that the next pass needs, or
      * undefined if the run cannot resume from this pass. Any `pieces` must have been gathered by `collect`.
      */
     passed(
-      keeps: () =>
+      checkpoint: () =>
         | { readonly state: Plain; readonly parts: Parts; readonly pieces?: PieceSizes }
         | undefined,
     ): void;
@@ -279,7 +290,7 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    * If true, each host holds only the rows of its own partitions, and the program reads them with `ctx.rows` and
    * similar functions. Otherwise every host holds all rows, in `ctx.data.blocks`. Ratings are always on every host.
    */
-  readonly spread?: boolean;
+  readonly sharded?: boolean;
   /** Declares the parameter tables. */
   tables(setup: Setup<Options>): readonly TableSpec[];
   /** Declares buffers in shared memory, which `ctx.buffer` finds by name. */
@@ -298,17 +309,17 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
   /** Bytes of `ctx.scratch`, for each thread that uses it; default 20 MiB. */
   scratchBytes?(setup: Setup<Options>): number;
   /**
-   * Initial values of `ctx.own`, the named typed arrays that a partition keeps between pushes. This state moves with
+   * Initial values of `ctx.local`, the named typed arrays that a partition keeps between pushes. This state moves with
    * its partition to another thread, and is saved with the run. `rows`: number of rows of the partition.
    *
-   *     own: ({ data }) => ({ u: new Float64Array(data.columns) }),
+   *     local: ({ data }) => ({ u: new Float64Array(data.columns) }),
    */
-  own?(
+  local?(
     setup: Setup<Options>,
     part: { readonly partition: number; readonly rows: number },
-  ): OwnState;
+  ): LocalState;
   /** Private state of one worker, made before its first push, and again when a saved run resumes. */
-  start(ctx: Context<Options> & OwnRows & { readonly worker: number }): State;
+  start(ctx: Context<Options> & LocalRows & { readonly worker: number }): State;
   /** Declares rows that the next push reads, of tables with access `rows`. Called before the runtime waits for the rows. */
   reads?(ctx: PushContext<Options, State>, work: Work): Reads;
   /**
@@ -340,7 +351,7 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    * True: the workers of a host go from clock to clock together, so that each may read values that the others wrote
    * to a buffer in the previous clock. Staleness is then only between hosts. For data-parallel programs.
    */
-  inStep?(setup: Setup<Options>): boolean;
+  hostLockstep?(setup: Setup<Options>): boolean;
   /**
    * Number of stages of a clock; default 1. `push` is called once for each stage, with a barrier of the host's workers
    * in between, so they can cooperate through buffers without any message to other hosts. All stages read the same
@@ -360,15 +371,15 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    */
   passClocks?(setup: Setup<Options>): number;
   /**
-   * For programs without `schedule` and with `passClocks`: the buffers that a run needs, besides its tables and `own`,
+   * For programs without `schedule` and with `passClocks`: the buffers that a run needs, besides its tables and `local`,
    * to resume after any pass. Workers then begin with the state that `start` makes, at a clock other than 0.
    * These buffers must have the same contents on all hosts. Undefined if the run cannot be resumed.
    */
-  keeps?(setup: Setup<Options>): Parts | undefined;
+  checkpoint?(setup: Setup<Options>): Parts | undefined;
   /** True if a saved run may resume with a different number of partitions. Default: false. */
-  anyPartitions?(setup: Setup<Options>): boolean;
+  canRepartition?(setup: Setup<Options>): boolean;
   /** True if the schedule reads `ctx.ending`, so that an early end gives a result. */
-  readonly endsEarly?: boolean;
+  readonly canStopEarly?: boolean;
   /** State of the scheduler, made before the first schedule. */
   startSchedule?(ctx: Context<Options>): ScheduleState;
   /**
@@ -391,6 +402,21 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    * Decide this from the data, not from the schedule's own records.
    */
   conflict?(ctx: ScheduleContext<Options, ScheduleState>, a: number, b: number): string | undefined;
+  /** @deprecated Use `sharded`. */
+  readonly spread?: boolean;
+  /** @deprecated Use `local`. */
+  own?(
+    setup: Setup<Options>,
+    part: { readonly partition: number; readonly rows: number },
+  ): LocalState;
+  /** @deprecated Use `checkpoint`. */
+  keeps?(setup: Setup<Options>): Parts | undefined;
+  /** @deprecated Use `hostLockstep`. */
+  inStep?(setup: Setup<Options>): boolean;
+  /** @deprecated Use `canRepartition`. */
+  anyPartitions?(setup: Setup<Options>): boolean;
+  /** @deprecated Use `canStopEarly`. */
+  readonly endsEarly?: boolean;
 };
 
 /** A program of any types, as the runtime holds it. */

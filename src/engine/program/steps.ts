@@ -82,7 +82,7 @@ export function sumwise<Options, Sums extends Readonly<Record<string, SumFunctio
   ): Steps<SumRequest, Answers>;
 }) {
   return {
-    spread: true as const,
+    sharded: true as const,
     start: () => undefined,
     push: (ctx: PushContext<Options, undefined>, { kind, about }: SumRequest): Answers =>
       ctx.rows().partitions.map((rows) => sums[kind]!(rows, about as never, ctx)),

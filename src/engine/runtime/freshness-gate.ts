@@ -202,7 +202,7 @@ export function createGate(actor: ProgramActorContext): Gate {
   const currentPolicy = () => readPolicy(plan.tables, plan.policy);
   const requester = createRequester(actor);
   const setup = createSetup(plan);
-  const inStep = program.inStep?.(setup) ?? false;
+  const hostLockstep = program.hostLockstep?.(setup) ?? false;
   const isBarrier = createBarrierTest(actor, setup);
   const bound = createStalenessBound(actor, currentPolicy(), isBarrier);
   const { prefetch, hasArrived } = createPrefetcher(actor, {
@@ -220,7 +220,7 @@ export function createGate(actor: ProgramActorContext): Gate {
         mayRead(bound.resolve(tablePolicy, clock), gateClock, seen);
       const tightest = currentPolicy();
       if (!isFresh(tightest, control.minClock())) return false;
-      if (inStep && control.minClock() < clock) return false;
+      if (hostLockstep && control.minClock() < clock) return false;
       if (cluster === undefined) return true;
       requester.offer();
       if (!hasArrived(clock)) return false;

@@ -1,5 +1,6 @@
 // Selects the data rows of a push: the current clock's slice of its partition. In a scheduled program a push has no
 // partition of its own, and gets the rows of all partitions of its worker.
+import { addContextAliases } from '../../base/compat/programs.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Dataset } from '../dataset/dataset.ts';
@@ -8,7 +9,7 @@ import { ratingRows } from '../dataset/rows/ratings.ts';
 import { sampleRows, type Rows } from '../dataset/rows/samples.ts';
 import type { Arena } from '../memory/arena.ts';
 import { findRowRange, type RowSlice } from '../program/row-slices.ts';
-import type { OwnRows, OwnState, PartitionedRows } from '../program/program.ts';
+import type { LocalRows, LocalState, PartitionedRows } from '../program/program.ts';
 
 const readers = { samples: 'rows', ratings: 'ratings', corpus: 'documents' } as const;
 
@@ -16,8 +17,8 @@ const readers = { samples: 'rows', ratings: 'ratings', corpus: 'documents' } as 
 export function createRowAccessors(
   arena: Arena,
   { data, partitions }: { readonly data: Dataset; readonly partitions: number },
-  { share, getState }: { share(): RowSlice; getState(partition: number): OwnState },
-): OwnRows {
+  { share, getState }: { share(): RowSlice; getState(partition: number): LocalState },
+): LocalRows {
   const open = <R, B>(count: number, read: (range: Range) => Rows<R, B>): PartitionedRows<R, B> => {
     const { partitions: selected, ...part } = share();
     const readRange = (range: Range) =>
@@ -28,7 +29,7 @@ export function createRowAccessors(
         return Array.from({ length: selected.last - selected.first }, (_, i) => {
           const partition = selected.first + i;
           const rows = readRange({ first: partition, last: partition + 1 });
-          return Object.assign(rows, { own: getState(partition) });
+          return Object.assign(rows, addContextAliases({ local: getState(partition) }));
         });
       },
     };

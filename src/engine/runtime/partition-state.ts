@@ -1,4 +1,4 @@
-// The state of each partition, `ctx.own`: typed arrays in the memory that all threads of a host share. So it moves with
+// The state of each partition, `ctx.local`: typed arrays in the memory that all threads of a host share. So it moves with
 // its partition to another thread, and is saved like a buffer.
 //
 //   #own   partition 0: u, x │ partition 1: u, x │ …     each array begins at a multiple of 16 bytes
@@ -9,8 +9,9 @@ import { selectLoadedParts } from '../dataset/rows/loaded.ts';
 import { align } from '../memory/address.ts';
 import type { Arena } from '../memory/arena.ts';
 import { viewArray, detectArrayType, type ArrayType } from '../memory/arrays.ts';
-import type { AnyProgram, OwnState, Setup } from '../program/program.ts';
+import type { AnyProgram, LocalState, Setup } from '../program/program.ts';
 
+/** Checkpoints store the state under this name. */
 export const partitionStateBuffer = '#own';
 
 type Field = {
@@ -41,32 +42,32 @@ function countPartitionRows({ data, partitions }: Setup<unknown>, partition: num
 export function createInitialStates(
   program: AnyProgram,
   setup: Setup<unknown>,
-): readonly OwnState[] | undefined {
-  if (program.own === undefined) return undefined;
+): readonly LocalState[] | undefined {
+  if (program.local === undefined) return undefined;
   return Array.from({ length: setup.partitions }, (_, partition) => {
-    const state: unknown = program.own?.(setup, {
+    const state: unknown = program.local?.(setup, {
       partition,
       rows: countPartitionRows(setup, partition),
     });
-    if (typeof state === 'object' && state !== null) return validateState(state as OwnState);
-    const rule = 'own must return typed arrays by name';
+    if (typeof state === 'object' && state !== null) return validateState(state as LocalState);
+    const rule = 'local must return typed arrays by name';
     const actual = state === undefined ? 'nothing' : `a ${typeof state}`;
     throw new SystemError(
       'ERR_PROGRAM',
-      `${rule}, got ${actual}\nwrite own: () => ({ u: new Float64Array(9) })`,
+      `${rule}, got ${actual}\nwrite local: () => ({ u: new Float64Array(9) })`,
     );
   });
 }
 
-function validateState(state: OwnState): OwnState {
+function validateState(state: LocalState): LocalState {
   const invalid = Object.keys(state).find((name) => detectArrayType(state[name]) === undefined);
   if (invalid === undefined) return state;
   const types = 'Float32Array, Float64Array, Int32Array, Uint32Array or Uint8Array';
-  throw new SystemError('ERR_PROGRAM', `own: "${invalid}" must be a ${types}`);
+  throw new SystemError('ERR_PROGRAM', `local: "${invalid}" must be a ${types}`);
 }
 
 /** Lays the arrays out in the buffer. */
-export function planStates(states: readonly OwnState[]): PartitionStatePlan {
+export function planStates(states: readonly LocalState[]): PartitionStatePlan {
   let end = 0;
   return states.map((state) => {
     const first = end;
@@ -96,8 +97,8 @@ type StateLayout = {
 export function openPartitionState(
   arena: Pick<Arena, 'memory'>,
   { ownState = [], buffers }: StateLayout,
-): (partition: number) => OwnState {
-  const cache = new Map<number, OwnState>();
+): (partition: number) => LocalState {
+  const cache = new Map<number, LocalState>();
   const at = buffers[partitionStateBuffer] ?? 0;
   return (partition) => {
     const cached = cache.get(partition);
@@ -116,7 +117,7 @@ export function openPartitionState(
 export function fillStates(
   arena: Pick<Arena, 'memory'>,
   layout: StateLayout,
-  states: readonly OwnState[],
+  states: readonly LocalState[],
 ): void {
   const getState = openPartitionState(arena, layout);
   states.forEach((state, partition) => {
@@ -125,12 +126,12 @@ export function fillStates(
   });
 }
 
-/** Stand-in for `ctx.own` in scheduled programs. Reading a field throws an error that says what to use instead. */
-export function createStateTrap({ ownState = [] }: Pick<StateLayout, 'ownState'>): OwnState {
+/** Stand-in for `ctx.local` in scheduled programs. Reading a field throws an error that says what to use instead. */
+export function createStateTrap({ ownState = [] }: Pick<StateLayout, 'ownState'>): LocalState {
   const names = ownState[0]?.fields.map(({ name }) => name) ?? [];
   const get = (name: string) => () => {
-    const rule = `ctx.own.${name}: a worker of a program with a schedule has several partitions`;
-    const remedy = 'for (const part of ctx.rows().partitions) part.own has the state of each';
+    const rule = `ctx.local.${name}: a worker of a program with a schedule has several partitions`;
+    const remedy = 'for (const part of ctx.rows().partitions) part.local has the state of each';
     throw new SystemError('ERR_PROGRAM', `${rule}\n${remedy}`);
   };
   return Object.defineProperties(

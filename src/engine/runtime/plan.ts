@@ -324,7 +324,7 @@ function choosePartitions(
   { setup, isSharded }: { readonly setup: Setup<unknown>; readonly isSharded: boolean },
 ): number {
   if (resume === undefined || resume.partitions === partitions) return partitions;
-  if (program.anyPartitions?.(setup) === true) return partitions;
+  if (program.canRepartition?.(setup) === true) return partitions;
   if (!isSharded) return resume.partitions;
   const rule = `the checkpointed run had ${resume.partitions} partitions`;
   const actual = `these hosts split the rows into ${partitions}`;

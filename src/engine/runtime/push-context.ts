@@ -1,5 +1,6 @@
 // The context of a worker's pushes: the program's functions receive the same object at every clock. Its getters
 // return the clock, rows, state and random numbers of the current push.
+import { addContextAliases } from '../../base/compat/programs.ts';
 import type { Collectives } from '../collectives/operations.ts';
 import { requireSync } from '../program/module.ts';
 import type { PushContext, Signals } from '../program/program.ts';
@@ -56,10 +57,10 @@ export function createPushContext(
     requireSync(program.start(common) as unknown, 'start'),
   );
   const parts = program.schedule === undefined ? (program.passClocks?.(common) ?? 1) : 1;
-  const ctx: PushContext<unknown, unknown> = {
+  const ctx = addContextAliases<Omit<PushContext<unknown, unknown>, 'own'>>({
     ...common,
     state,
-    get own() {
+    get local() {
       return plan.scheduled ? stateTrap : getState(current.partition);
     },
     get clock() {
@@ -77,7 +78,7 @@ export function createPushContext(
     pass: services.sharing.pass,
     flush: services.flush,
     ...services.calls,
-  };
+  });
   return {
     ctx,
     get hasEnded() {

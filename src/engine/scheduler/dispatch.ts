@@ -45,7 +45,7 @@ function findConflict(correlations: Correlations, j: number, k: number): number 
 /** Without `correlations` nothing is filtered. */
 function filterCandidates(
   candidates: Int32Array,
-  want: number,
+  phaseSize: number,
   filter: {
     readonly correlations: Correlations | undefined;
     readonly inFlight: ReadonlySet<number>;
@@ -71,12 +71,12 @@ function filterCandidates(
     return undefined;
   };
   for (const variable of candidates) {
-    const rejection = accepted.length < want ? findRejection(variable) : undefined;
+    const rejection = accepted.length < phaseSize ? findRejection(variable) : undefined;
     if (rejection !== undefined) {
       turnedDown += 1;
       if (rejected.length < rejectionsMax) rejected.push(rejection);
     }
-    if (rejection === undefined && accepted.length < want) accepted.push(variable);
+    if (rejection === undefined && accepted.length < phaseSize) accepted.push(variable);
     else left.push(variable);
   }
   return { accepted: Int32Array.from(accepted), left: Int32Array.from(left), rejected, turnedDown };

@@ -103,25 +103,25 @@ export function createRandomPicker(range: Range): Picker {
 }
 
 /**
- * Cuts the ordered variables into blocks of about equal cost. A block has about `want` variables, and at most twice
+ * Cuts the ordered variables into blocks of about equal cost. A block has about `phaseSize` variables, and at most twice
  * that. It exceeds its share of the cost by at most its last variable. Returns the start index of each block, followed
  * by the end index.
  */
 export function computeBalancedBounds(
   range: Range,
-  want: number,
+  phaseSize: number,
   cost: (variable: number) => number,
 ): Int32Array {
   const size = range.last - range.first;
   let total = 0;
   for (let i = 0; i < size; i++) total += cost(range.first + i);
-  const share = total / Math.ceil(size / want);
+  const share = total / Math.ceil(size / phaseSize);
   const bounds = [0];
   let first = 0;
   let spent = 0;
   for (let i = 0; i < size; i++) {
-    const full = total > 0 ? spent >= share : i - first >= want;
-    if (i > first && (full || i - first >= 2 * want)) {
+    const full = total > 0 ? spent >= share : i - first >= phaseSize;
+    if (i > first && (full || i - first >= 2 * phaseSize)) {
       bounds.push(i);
       first = i;
       spent = 0;

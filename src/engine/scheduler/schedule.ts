@@ -14,6 +14,7 @@
 //
 // If correlations are given, correlated variables are rejected and proposed again soon.
 import { assert } from '../../base/assert.ts';
+import { upgradeSchedule } from '../../base/compat/programs.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Prng } from '../../base/prng.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
@@ -58,8 +59,8 @@ export type Schedule = {
 export type ScheduleOptions = {
   readonly kind: ScheduleKind;
   readonly variables: number;
-  /** Wanted number of variables in a phase. */
-  readonly want: number;
+  /** Target number of variables in a phase. */
+  readonly phaseSize: number;
   /** Dynamic: sample by priority, or take the largest priorities. Default: sample. */
   readonly select?: 'sample' | 'top';
   /** Dynamic: priorities are squares of changes. Default: no. */
@@ -72,18 +73,23 @@ export type ScheduleOptions = {
   readonly costs?: ((variable: number) => number) | undefined;
   /** Phases in flight besides the newest. Default: 0. */
   readonly depth?: number;
-  /** Candidates per phase. Default with a filter: as many as recent phases needed, at most 2 × `want`. */
+  /** Candidates per phase. Default with a filter: as many as recent phases needed, at most 2 × `phaseSize`. */
   readonly pool?: number;
   /** Number of ranges that the variables are cut into. Each has its own picker, and they take turns. Default: 1. */
   readonly schedulers?: number;
 };
 
+export type ReleasedScheduleOptions = Omit<ScheduleOptions, 'phaseSize'> & {
+  /** @deprecated Use `phaseSize`. */
+  readonly want: number;
+};
+
 /** The picker of a range of the variables. */
 export function createPicker(
-  options: Pick<ScheduleOptions, 'kind' | 'want' | 'select' | 'squared' | 'floor' | 'costs'>,
+  options: Pick<ScheduleOptions, 'kind' | 'phaseSize' | 'select' | 'squared' | 'floor' | 'costs'>,
   range: Range,
 ): Picker {
-  const { kind, want, costs = () => 1 } = options;
+  const { kind, phaseSize, costs = () => 1 } = options;
   switch (kind) {
     case 'dynamic': {
       const { select = 'sample', squared = false, floor = 0.01 } = options;
@@ -94,22 +100,29 @@ export function createPicker(
     case 'cyclic':
       return createOrderPicker(range);
     case 'static':
-      return createOrderPicker(range, { bounds: computeBalancedBounds(range, want, costs) });
+      return createOrderPicker(range, { bounds: computeBalancedBounds(range, phaseSize, costs) });
   }
 }
 
 export function checkOptions(options: ScheduleOptions): void {
-  const { variables, want, depth = 0, schedulers = 1, correlations, pool = 2 * want } = options;
+  const {
+    variables,
+    phaseSize,
+    depth = 0,
+    schedulers = 1,
+    correlations,
+    pool = 2 * phaseSize,
+  } = options;
   const fail = (what: string, got: number) => {
     throw new SystemError('ERR_CONFIG', `schedule: ${what}, got ${got}`);
   };
   if (!(variables >= 1)) fail('there is at least 1 variable', variables);
-  if (!(want >= 1)) fail('a phase has at least 1 variable', want);
+  if (!(phaseSize >= 1)) fail('a phase has at least 1 variable', phaseSize);
   if (!(depth >= 0)) fail('depth is at least 0', depth);
   if (!(schedulers >= 1 && schedulers <= variables)) {
     fail(`schedulers are 1 to the number of variables, ${variables}`, schedulers);
   }
-  const requiredSlots = Math.min(variables, pool + (depth + 1) * want);
+  const requiredSlots = Math.min(variables, pool + (depth + 1) * phaseSize);
   if (correlations !== undefined && correlations.slots < requiredSlots) {
     fail(
       `correlations have a slot for each candidate and each in flight, ${requiredSlots}`,
@@ -121,7 +134,7 @@ export function checkOptions(options: ScheduleOptions): void {
 export function toDispatchOptions(options: ScheduleOptions): DispatchOptions {
   const {
     kind,
-    want: targetPhaseSize,
+    phaseSize: targetPhaseSize,
     depth = 0,
     correlations,
     pool: poolSize,
@@ -133,7 +146,8 @@ export function toDispatchOptions(options: ScheduleOptions): DispatchOptions {
 }
 
 /** Creates a priority schedule that updates only weakly correlated variables at the same time. */
-export function createSchedule(options: ScheduleOptions): Schedule {
+export function createSchedule(given: ScheduleOptions | ReleasedScheduleOptions): Schedule {
+  const options = upgradeSchedule(given);
   checkOptions(options);
   const { variables, schedulers = 1 } = options;
   const ranges = Array.from({ length: schedulers }, (_, s) => splitRange(variables, schedulers, s));

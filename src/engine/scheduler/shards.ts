@@ -10,6 +10,7 @@
 // Proposals are made while earlier phases are being updated, so they take no extra time. The picks do not depend on
 // which worker makes them: the program sets the number of shards, not the number of workers, and each order has a
 // seed for the draws.
+import { upgradeSchedule } from '../../base/compat/programs.ts';
 import { SystemError } from '../../base/errors.ts';
 import { createPrng, type Prng } from '../../base/prng.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
@@ -19,6 +20,7 @@ import {
   createPicker,
   toDispatchOptions,
   type Schedule,
+  type ReleasedScheduleOptions,
   type ScheduleOptions,
 } from './schedule.ts';
 
@@ -51,7 +53,11 @@ export type Shard = {
 };
 
 /** Creates one shard of a sharded schedule. It proposes variables from its range by their priorities. */
-export function createShard(options: ScheduleOptions, shard: number): Shard {
+export function createShard(
+  given: ScheduleOptions | ReleasedScheduleOptions,
+  shard: number,
+): Shard {
+  const options = upgradeSchedule(given);
   const { variables, schedulers = 1 } = options;
   const range = splitRange(variables, schedulers, shard);
   const picker = createPicker(options, range);
@@ -85,7 +91,8 @@ type ShardState = {
 };
 
 /** Creates the coordinator of a sharded schedule, which merges the proposals of the shards. */
-export function createCoordinator(options: ScheduleOptions): Coordinator {
+export function createCoordinator(given: ScheduleOptions | ReleasedScheduleOptions): Coordinator {
+  const options = upgradeSchedule(given);
   checkOptions(options);
   const { variables, schedulers = 1 } = options;
   const states = Array.from({ length: schedulers }, (_, s): ShardState => {

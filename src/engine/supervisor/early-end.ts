@@ -23,8 +23,8 @@ export class EarlyEndTracker {
   }
 
   begin(program: AnyProgram, request: RunRequest): void {
-    const canEnd = program.endsEarly ?? program.passClocks !== undefined;
-    const trains = program.endsEarly !== undefined || 'url' in request.program;
+    const canEnd = program.canStopEarly ?? program.passClocks !== undefined;
+    const trains = program.canStopEarly !== undefined || 'url' in request.program;
     this.#current = { name: program.name, canEnd, trains };
     this.#running = true;
     const requested = this.#requested;

@@ -226,7 +226,7 @@ export class Balancer {
     const runProgram: Host['run'] = async (program, request, hooks) => {
       const isNew = request.goesOn !== true;
       if (isNew && wasStale) isRepeatable = false;
-      const hasPasses = program.endsEarly ?? program.passClocks !== undefined;
+      const hasPasses = program.canStopEarly ?? program.passClocks !== undefined;
       if (request.local === true || !hasPasses || !isRepeatable)
         return host.run(program, request, hooks);
       if (isNew) {

@@ -121,7 +121,7 @@ export const kmeansProgram = solver.program(['best', 'results'], function* (ctx)
       Object.assign(state, yield* beginRun(ctx, yield* resetRows(ctx, false), state.random));
       return false;
     },
-    keeps: () => ({
+    checkpoint: () => ({
       centres: centres.byteLength,
       best: best.byteLength,
       counted: parts > 1 ? counted.byteLength : 0,

@@ -3,6 +3,7 @@
 //
 //   pass k   push ── ctx.rows(), ctx.sum() ──▶ … all partitions, `batch` rows of each a clock
 //            all have finished ── totals ──▶ reported, and passed to stop(now, before)
+import { upgradeProgram } from '../../base/compat/programs.ts';
 import { assert } from '../../base/assert.ts';
 import { countRecords, type Dataset, type Labelling } from '../../engine/dataset/dataset.ts';
 import type { Corpus, Ratings, Samples } from '../../engine/dataset/dataset.ts';
@@ -13,8 +14,8 @@ import type { Rows, SampleRow } from '../../engine/dataset/rows/samples.ts';
 import { requireSync, checkFunctions } from '../../engine/program/module.ts';
 import type { AnyProgram, Context, PartitionWork, Program } from '../../engine/program/program.ts';
 import type {
-  OwnRows,
-  OwnState,
+  LocalRows,
+  LocalState,
   PushContext,
   Setup,
   TableSpec,
@@ -33,14 +34,16 @@ import { createPassSums, sumsTables, readPassTotals, type Sums } from './sums.ts
 type TypedSetup<Options, Data> = Omit<Setup<Options>, 'data'> & { readonly data: Data };
 
 /** Context of a push in the short form: rows (`ctx.rows()`, `ctx.ratings()` or `ctx.documents()`), tables, and sums. */
-export type LearningContext<Options, State, Data, Own = OwnState> = Omit<
+export type LearningContext<Options, State, Data, Local = LocalState> = Omit<
   PushContext<Options, State>,
-  'data' | 'own'
+  'data' | 'local' | 'own'
 > & {
   /** The data set. */
   readonly data: Data;
-  /** State of this push's partition, which the program's `own` has created and earlier pushes have changed. */
-  readonly own: Own;
+  /** State of this push's partition, which the program's `local` has created and earlier pushes have changed. */
+  readonly local: Local;
+  /** @deprecated Use `local`. */
+  readonly own: Local;
   /**
    * Adds to the sums of the pass, over all partitions and hosts. They are reported and returned, and passed to
    * `stop`. The objective is `loss` / `rows`.
@@ -53,7 +56,7 @@ export type LearningContext<Options, State, Data, Own = OwnState> = Omit<
 };
 
 /** The definition of a data-parallel algorithm, for `defineSamples`, `defineRatings` and `defineDocuments`. */
-export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> = {
+export type Learning<O extends Declarations, State, Data, Row, Local = LocalState> = {
   /** Name of the model; default: the name of its file. */
   readonly name?: string;
   /** Hyperparameters: `rate: { default: 0.1, help: 'learning rate' }` defines a flag and `ctx.options.rate`. */
@@ -65,19 +68,24 @@ export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> =
   /** Declares the parameter tables. */
   tables(setup: TypedSetup<ProgramOptions<O>, Data>): readonly TableSpec[];
   /**
-   * Initial value of `ctx.own`, which a partition keeps between pushes: typed arrays by name. They are saved with the
+   * Initial value of `ctx.local`, which a partition keeps between pushes: typed arrays by name. They are saved with the
    * run. `rows`: number of rows of the partition.
    *
-   *     own: ({ data }) => ({ u: new Float64Array(data.columns) }),
+   *     local: ({ data }) => ({ u: new Float64Array(data.columns) }),
    */
+  local?(
+    setup: TypedSetup<ProgramOptions<O>, Data>,
+    part: { readonly partition: number; readonly rows: number },
+  ): Local;
+  /** @deprecated Use `local`. */
   own?(
     setup: TypedSetup<ProgramOptions<O>, Data>,
     part: { readonly partition: number; readonly rows: number },
-  ): Own;
+  ): Local;
   /** Private state of a worker, `ctx.state`. It is not saved: a resumed run creates it again. */
   start?(
     ctx: Omit<Context<ProgramOptions<O>>, 'data'> &
-      OwnRows & { readonly data: Data; worker: number },
+      LocalRows & { readonly data: Data; worker: number },
   ): State;
   /**
    * For tables with access `rows`: indices of the rows that the next push will read, by table. `ctx.prng` draws the
@@ -86,18 +94,18 @@ export type Learning<O extends Declarations, State, Data, Row, Own = OwnState> =
    *     reads: (ctx) => ({ items: Array.from(ctx.ratings(), ({ item }) => item) }),
    */
   reads?(
-    ctx: Omit<LearningContext<ProgramOptions<O>, State, Data, Own>, 'sum' | 'table'>,
+    ctx: Omit<LearningContext<ProgramOptions<O>, State, Data, Local>, 'sum' | 'table'>,
     work: PartitionWork,
   ): NamedRows;
   /** Computes an update from a batch of rows, and adds it to the tables. */
-  push(ctx: LearningContext<ProgramOptions<O>, State, Data, Own>, work: PartitionWork): void;
+  push(ctx: LearningContext<ProgramOptions<O>, State, Data, Local>, work: PartitionWork): void;
   /** Called after each pass except the first, with the sums of this pass and the one before: true ends the training. */
   stop?(now: Sums, before: Sums): boolean;
 } & Scoring<ProgramOptions<O>, Row>;
 
 /** The context for a program that reads its files itself. */
-type LoadedContext<Options, State, Row, Own> = Omit<
-  LearningContext<Options, State, Samples, Own>,
+type LoadedContext<Options, State, Row, Local> = Omit<
+  LearningContext<Options, State, Samples, Local>,
   'rows'
 > & { rows(): Rows<Row, never> };
 
@@ -131,7 +139,7 @@ export type CustomModel = {
 
 type PassOptions = { readonly passes?: number };
 type State = {
-  readonly own: unknown;
+  readonly user: unknown;
   readonly sums: ReturnType<typeof createPassSums>;
   /** By partition: rows that the program's `load` has returned. */
   readonly loaded: Map<number, readonly unknown[]>;
@@ -194,10 +202,10 @@ function createUserContext(
   load: AnyLearning['load'],
   partition: number,
 ): LearningContext<PassOptions, unknown, Dataset> {
-  const { own, sums, increments, tables } = ctx.state;
+  const { user, sums, increments, tables } = ctx.state;
   return {
     ...ctx,
-    state: own,
+    state: user,
     batch() {
       const batch = ctx.state.batches?.current();
       if (batch !== undefined) return batch;
@@ -307,7 +315,7 @@ function withSums(
 
 function createState(
   ctx: Context<unknown>,
-  declared: Pick<State, 'own' | 'tables'>,
+  declared: Pick<State, 'user' | 'tables'>,
   readsFeatures: boolean,
 ): State {
   const named = createNamedRows(ctx);
@@ -325,8 +333,9 @@ function createState(
   };
 }
 
-function define(kind: Kind, program: object): CustomProgram {
-  const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'own'];
+function define(kind: Kind, given: object): CustomProgram {
+  const program = upgradeProgram(given);
+  const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'local'];
   const readsFeatures =
     kind.input === 'samples' &&
     !('load' in program) &&
@@ -350,20 +359,20 @@ function define(kind: Kind, program: object): CustomProgram {
   const model = { ...kind, options, passes, stop, loads: load !== undefined, once };
   return {
     name,
-    spread: true,
+    sharded: true,
     model,
     tables: allTables,
     clocks: (setup) => countPasses(setup) * countSteps(setup),
     passClocks: countSteps,
     // No other state is saved: a resumed run gets it from `start`, and from the sums.
-    keeps: () => ({}),
-    ...(definition.own !== undefined && { own: definition.own }),
+    checkpoint: () => ({}),
+    ...(definition.local !== undefined && { local: definition.local }),
     // A pass begins when all workers have finished the previous one, so that its sums are complete.
     barrier: (clock, setup) => clock % countSteps(setup) === 0,
     foldsEachPush: definition.reads !== undefined,
     ...(readsFeatures ? createFeatureReads(countSteps) : adaptReads(definition)),
     start: (ctx) =>
-      createState(ctx, { own: definition.start?.(ctx), tables: allTables(ctx) }, readsFeatures),
+      createState(ctx, { user: definition.start?.(ctx), tables: allTables(ctx) }, readsFeatures),
     push(ctx, work) {
       const { state } = ctx;
       const { partition, clock } = work;
@@ -410,10 +419,10 @@ function define(kind: Kind, program: object): CustomProgram {
 export function defineSamples<
   const O extends Declarations = {},
   State = undefined,
-  Own extends OwnState = {},
+  Local extends LocalState = {},
 >(
-  program: Omit<Learning<O, State, Samples, SampleRow, Own>, 'reads'> & {
-    readonly reads?: Learning<O, State, Samples, SampleRow, Own>['reads'] | 'features';
+  program: Omit<Learning<O, State, Samples, SampleRow, Local>, 'reads'> & {
+    readonly reads?: Learning<O, State, Samples, SampleRow, Local>['reads'] | 'features';
     readonly labels?: Labelling;
     readonly shuffle?: boolean;
   },
@@ -426,8 +435,8 @@ export function defineSamples<
 export function defineRatings<
   const O extends Declarations = {},
   State = undefined,
-  Own extends OwnState = {},
->(program: Learning<O, State, Ratings, RatingRow, Own>): CustomProgram {
+  Local extends LocalState = {},
+>(program: Learning<O, State, Ratings, RatingRow, Local>): CustomProgram {
   return define({ input: 'ratings', labels: 'number' }, program);
 }
 
@@ -435,8 +444,8 @@ export function defineRatings<
 export function defineDocuments<
   const O extends Declarations = {},
   State = undefined,
-  Own extends OwnState = {},
->(program: Learning<O, State, Corpus, DocumentRow, Own>): CustomProgram {
+  Local extends LocalState = {},
+>(program: Learning<O, State, Corpus, DocumentRow, Local>): CustomProgram {
   return define({ input: 'corpus', labels: 'class' }, program);
 }
 
@@ -450,18 +459,18 @@ export function defineRows<
   Row,
   const O extends Declarations = {},
   State = undefined,
-  Own extends OwnState = {},
+  Local extends LocalState = {},
 >(
   program: Omit<
-    Learning<O, State, Samples, Row, Own>,
+    Learning<O, State, Samples, Row, Local>,
     'batch' | 'predict' | 'probabilities' | 'push' | 'reads'
   > &
     Loading<Row> & {
       reads?(
-        ctx: Omit<LoadedContext<ProgramOptions<O>, State, Row, Own>, 'sum' | 'table'>,
+        ctx: Omit<LoadedContext<ProgramOptions<O>, State, Row, Local>, 'sum' | 'table'>,
         work: PartitionWork,
       ): NamedRows;
-      push(ctx: LoadedContext<ProgramOptions<O>, State, Row, Own>, work: PartitionWork): void;
+      push(ctx: LoadedContext<ProgramOptions<O>, State, Row, Local>, work: PartitionWork): void;
     },
 ): CustomProgram {
   return define({ input: 'samples', labels: 'none' }, program);

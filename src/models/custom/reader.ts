@@ -37,7 +37,7 @@ export function createReaderProgram(
   }
   return {
     name: 'rows',
-    spread: true,
+    sharded: true,
     tables: () => [],
     buffers: ({ options }) => [{ name: partsBuffer, bytes: options.partitions * 16 }],
     clocks: () => 1,

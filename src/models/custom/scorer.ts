@@ -5,7 +5,12 @@
 import { formatExcerpt, SystemError } from '../../base/errors.ts';
 import { countRecords, type Dataset } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import type { AnyProgram, OwnRows, PartitionWork, Program } from '../../engine/program/program.ts';
+import type {
+  AnyProgram,
+  LocalRows,
+  PartitionWork,
+  Program,
+} from '../../engine/program/program.ts';
 import type { Tensor } from '../core/model.ts';
 import { sumsBytes } from '../core/run.ts';
 import { onDiskRowList, rowList, type Row } from './row-list.ts';
@@ -52,7 +57,7 @@ export function toTrainedTables({ f32, i32 }: Arena, tensors: readonly Tensor[])
 /** Yields each row with its label, for any kind of data. */
 function* rowsWithLabels(
   data: Dataset,
-  ctx: OwnRows,
+  ctx: LocalRows,
 ): Generator<readonly [row: { number: number }, y: number]> {
   if (data.kind === 'ratings') for (const row of ctx.ratings()) yield [row, row.rating];
   else if (data.kind === 'corpus') for (const row of ctx.documents()) yield [row, row.y];
@@ -112,7 +117,7 @@ export function createScorerProgram(
   return {
     probabilities,
     name: 'predictions',
-    spread: true,
+    sharded: true,
     tables: () => [],
     clocks: () => 1,
     buffers: ({ data, partitions, options }) => [

@@ -137,8 +137,8 @@ export const netTrain = defineProgram<NetOptions, PartitionWork, TrainState>({
 
   clocks: (setup) => setup.options.passes * passClocks(setup),
   passClocks,
-  anyPartitions: ({ options }) => options.together,
-  keeps({ options, partitions }) {
+  canRepartition: ({ options }) => options.together,
+  checkpoint({ options, partitions }) {
     const weights = tableBytes(options.net);
     const groupCount = options.together ? 1 : partitions;
     return {
@@ -153,7 +153,7 @@ export const netTrain = defineProgram<NetOptions, PartitionWork, TrainState>({
     const isLast = clock % count === count - 1;
     return clock % count === 0 || (isLast && setup.options.localSteps !== undefined);
   },
-  inStep: ({ options }) => options.together,
+  hostLockstep: ({ options }) => options.together,
   stages: (clock, setup) => listClockStages(clock, setup).length,
 
   start(ctx) {

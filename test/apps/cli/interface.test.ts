@@ -39,9 +39,14 @@ test.after(() => {
   writeFileSync(path, sections.join('\n'));
 });
 
+/** Members of arguments that have become optional, because a standard name may be given instead. */
+const nowOptional = new Map([['Passes.keeps', 'Passes.keeps?']]);
+
 function hold(subject: string, found: readonly string[]): void {
   today.set(subject, found);
-  const missing = (released.get(subject) ?? []).filter((line) => !found.includes(line));
+  const missing = (released.get(subject) ?? []).filter(
+    (line) => !found.includes(nowOptional.get(line) ?? line),
+  );
   assert.equal(missing, [], `${subject}: programs rely on these`);
 }
 

@@ -48,7 +48,7 @@ test('shards: a filter that is too wide is found by the auditor', async () => {
 });
 
 test('shards: the coordinator asks each for its range once, and tells it what became of it', () => {
-  const options = { kind: 'cyclic', variables: 10, want: 2, schedulers: 2, depth: 1 } as const;
+  const options = { kind: 'cyclic', variables: 10, phaseSize: 2, schedulers: 2, depth: 1 } as const;
   const coordinator = createCoordinator(options);
   const shards = [0, 1].map((s) => createShard(options, s));
   const prng = createPrng(1);
@@ -89,7 +89,7 @@ test('shards: where one range is blocked another has its turn', () => {
     all,
     [...all].flatMap((j) => Array.from(all, (k) => moment(j, k))),
   );
-  const options = { kind: 'cyclic', variables: 8, want: 1, schedulers: 2, depth: 3 } as const;
+  const options = { kind: 'cyclic', variables: 8, phaseSize: 1, schedulers: 2, depth: 3 } as const;
   const coordinator = createCoordinator({ ...options, correlations, pool: 1 });
   const shards = [0, 1].map((s) => createShard({ ...options, pool: 1 }, s));
   const prng = createPrng(1);

@@ -47,7 +47,7 @@ test('weight tree: like a plain array, for any changes', () => {
 /** A schedule without a filter, whose sweep is over. */
 function sampled(weights: readonly number[], options: object): Schedule {
   const variables = weights.length;
-  const schedule = createSchedule({ kind: 'dynamic', variables, want: 1, ...options });
+  const schedule = createSchedule({ kind: 'dynamic', variables, phaseSize: 1, ...options });
   schedule.setPriorities(Float64Array.from(weights));
   return schedule;
 }
@@ -103,7 +103,7 @@ test('random: every variable has the same probability, whatever changed', () => 
 });
 
 test('dynamic: the largest come first with top, ties by their number, none without a priority', () => {
-  const schedule = sampled([1, 5, 0, 5, 3, 0, 2], { select: 'top', want: 4 });
+  const schedule = sampled([1, 5, 0, 5, 3, 0, 2], { select: 'top', phaseSize: 4 });
   const prng = createPrng(1);
   const first = schedule.next(prng)!;
   assert.equal([...first.picked], [1, 3, 4, 6]);
@@ -115,7 +115,7 @@ test('dynamic: the largest come first with top, ties by their number, none witho
 });
 
 test('dynamic: without priorities every variable is visited once, then the ones that changed', () => {
-  const schedule = createSchedule({ kind: 'dynamic', variables: 20, want: 3, floor: 0 });
+  const schedule = createSchedule({ kind: 'dynamic', variables: 20, phaseSize: 3, floor: 0 });
   const prng = createPrng(1);
   const seen = new Set<number>();
   for (let i = 0; i < 7; i++) {
@@ -140,7 +140,7 @@ test('dynamic: without priorities every variable is visited once, then the ones 
 type Run = {
   readonly kind: ScheduleKind;
   readonly variables: number;
-  readonly want: number;
+  readonly phaseSize: number;
   readonly depth: number;
   readonly schedulers: number;
   readonly groups: number;
@@ -150,7 +150,7 @@ type Run = {
 
 /** Runs a schedule whose phases end in any order; `check` sees each, and all in flight then. */
 function drive(run: Run, check: (phase: Phase, inFlight: ReadonlyMap<number, Phase>) => void) {
-  const { kind, variables, want, depth, schedulers, groups, seed, phases } = run;
+  const { kind, variables, phaseSize, depth, schedulers, groups, seed, phases } = run;
   const prng = createPrng(seed);
   const correlation = groupedCorrelations(
     Array.from({ length: variables }, () => prng.below(groups)),
@@ -160,7 +160,7 @@ function drive(run: Run, check: (phase: Phase, inFlight: ReadonlyMap<number, Pha
   const schedule = createSchedule({
     kind,
     variables,
-    want,
+    phaseSize,
     depth,
     schedulers,
     correlations,
@@ -199,7 +199,7 @@ function drive(run: Run, check: (phase: Phase, inFlight: ReadonlyMap<number, Pha
 const runs = fc.record({
   kind: fc.constantFrom(...kinds),
   variables: fc.integer({ min: 1, max: 60 }),
-  want: fc.integer({ min: 1, max: 8 }),
+  phaseSize: fc.integer({ min: 1, max: 8 }),
   depth: fc.integer({ min: 0, max: 3 }),
   groups: fc.integer({ min: 1, max: 12 }),
   seed: fc.integer({ min: 1, max: 1e6 }),
@@ -215,7 +215,7 @@ test('T11: no two variables in flight have |corr| ≥ ρ, for any kind, depth an
       });
       for (const { phase, others } of phases) {
         assert.ok(phase.picked.length > 0);
-        if (run.kind !== 'static') assert.ok(phase.picked.length <= run.want);
+        if (run.kind !== 'static') assert.ok(phase.picked.length <= run.phaseSize);
         phase.picked.forEach((j, i) => {
           const rest = [...phase.picked.subarray(0, i), ...others.flatMap((o) => [...o.picked])];
           for (const k of rest) {
@@ -240,7 +240,7 @@ test('T11: no two variables in flight have |corr| ≥ ρ, for any kind, depth an
 for (const kind of kinds) {
   for (const schedulers of [1, 3]) {
     test(`${kind}: every variable has its turn (${schedulers} schedulers)`, () => {
-      const run = { kind, variables: 31, want: 4, depth: 1, schedulers, groups: 4 };
+      const run = { kind, variables: 31, phaseSize: 4, depth: 1, schedulers, groups: 4 };
       const { visited } = drive({ ...run, seed: 3, phases: 600 }, () => undefined);
       assert.is(visited.size, 31);
     });
@@ -248,7 +248,7 @@ for (const kind of kinds) {
 }
 
 test('schedulers: phases come from the ranges in turns', () => {
-  const schedule = createSchedule({ kind: 'cyclic', variables: 10, want: 2, schedulers: 3 });
+  const schedule = createSchedule({ kind: 'cyclic', variables: 10, phaseSize: 2, schedulers: 3 });
   const picked = Array.from({ length: 6 }, () => {
     const phase = schedule.next(createPrng(1))!;
     schedule.done(phase.number, new Float64Array(phase.picked.length));
@@ -267,15 +267,19 @@ test('schedulers: phases come from the ranges in turns', () => {
 test('static: blocks cost about the same, and come round', () => {
   const costs = fc.array(fc.integer({ min: 0, max: 50 }), { minLength: 1, maxLength: 200 });
   fc.assert(
-    fc.property(costs, fc.integer({ min: 1, max: 20 }), (cost, want) => {
-      const bounds = computeBalancedBounds({ first: 0, last: cost.length }, want, (j) => cost[j]!);
+    fc.property(costs, fc.integer({ min: 1, max: 20 }), (cost, phaseSize) => {
+      const bounds = computeBalancedBounds(
+        { first: 0, last: cost.length },
+        phaseSize,
+        (j) => cost[j]!,
+      );
       assert.is(bounds[0], 0);
       assert.is(bounds.at(-1), cost.length);
       const total = cost.reduce((a, b) => a + b, 0);
-      const share = total / Math.ceil(cost.length / want);
+      const share = total / Math.ceil(cost.length / phaseSize);
       for (let b = 0; b + 1 < bounds.length; b++) {
         const block = cost.slice(bounds[b], bounds[b + 1]);
-        assert.ok(block.length > 0 && block.length <= 2 * want, `${block.length} variables`);
+        assert.ok(block.length > 0 && block.length <= 2 * phaseSize, `${block.length} variables`);
         const withoutLast = block.slice(0, -1).reduce((a, c) => a + c, 0);
         assert.ok(withoutLast < share || total === 0, `${withoutLast} of ${share}`);
       }
@@ -286,10 +290,10 @@ test('static: blocks cost about the same, and come round', () => {
 test('schedule: misuse by a program gets a precise error', () => {
   const prng = createPrng(1);
   const correlations = createCorrelations({ threshold: 0.1 });
-  const schedule = createSchedule({ kind: 'cyclic', variables: 9, want: 2, correlations });
+  const schedule = createSchedule({ kind: 'cyclic', variables: 9, phaseSize: 2, correlations });
   assert.throws(() => schedule.next(prng), /correlation of variables 0 and 1 is not known/);
   assert.throws(() => schedule.done(5, new Float64Array(1)), /phase 5 is not in flight/);
-  const plain = createSchedule({ kind: 'dynamic', variables: 9, want: 2 });
+  const plain = createSchedule({ kind: 'dynamic', variables: 9, phaseSize: 2 });
   const phase = plain.next(prng)!;
   assert.is(plain.next(prng), undefined, 'depth 0: one at a time');
   assert.throws(() => plain.done(phase.number, new Float64Array(3)), /has 2 variables, got 3/);
@@ -297,15 +301,20 @@ test('schedule: misuse by a program gets a precise error', () => {
   const { number } = diverged.next(prng)!;
   assert.throws(() => diverged.done(number, Float64Array.of(NaN)), /training diverged/);
   const small = createCorrelations({ threshold: 0.1, slots: 8 });
-  const wide = { kind: 'random', variables: 99, want: 4, correlations: small } as const;
+  const wide = { kind: 'random', variables: 99, phaseSize: 4, correlations: small } as const;
   assert.throws(() => createSchedule(wide), /a slot for each candidate/);
-  assert.throws(() => createSchedule({ ...wide, want: 0 }), /at least 1 variable, got 0/);
+  assert.throws(() => createSchedule({ ...wide, phaseSize: 0 }), /at least 1 variable, got 0/);
 });
 
 test('candidates: as many as the filter has made necessary', () => {
   const sizes = (between: number) => {
     const correlations = createCorrelations({ threshold: 0.3 });
-    const schedule = createSchedule({ kind: 'random', variables: 4000, want: 20, correlations });
+    const schedule = createSchedule({
+      kind: 'random',
+      variables: 4000,
+      phaseSize: 20,
+      correlations,
+    });
     const prng = createPrng(1);
     return Array.from({ length: 40 }, () => {
       const list = schedule.candidates(prng);
@@ -324,7 +333,7 @@ test('candidates: as many as the filter has made necessary', () => {
 
 test('ten million variables: a draw and an update look at few of them', () => {
   const variables = 1e7;
-  const schedule = createSchedule({ kind: 'dynamic', variables, want: 64, schedulers: 4 });
+  const schedule = createSchedule({ kind: 'dynamic', variables, phaseSize: 64, schedulers: 4 });
   const priorities = new Float64Array(variables);
   for (let j = 0; j < variables; j += 1000) priorities[j] = 1;
   schedule.setPriorities(priorities);

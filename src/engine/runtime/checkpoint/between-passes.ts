@@ -31,7 +31,7 @@ type PlannedProgram = Pick<ProgramActorContext, 'plan' | 'program'>;
 /** The parts of a program's state, and the number of clocks per pass. Undefined if the state cannot be saved. */
 export function describeSavedState({ plan, program }: PlannedProgram) {
   const setup = createSetup(plan);
-  const buffers = program.keeps ? program.keeps(setup) : program.own && {};
+  const buffers = program.checkpoint ? program.checkpoint(setup) : program.local && {};
   const pass = program.passClocks?.(setup);
   const isDense = plan.tables.every(({ layout }) => layout === 'dense');
   if (buffers === undefined || pass === undefined || !isDense) return undefined;
@@ -111,7 +111,7 @@ export function createPassCheckpointer(actor: ProgramActorContext) {
   const saved = describeSavedState(actor);
   if (saved === undefined && resume !== undefined) throw snapshotMismatchError(resume, plan);
   if (saved === undefined && keepEveryMs !== undefined && thread === 0) {
-    warnNotSaved(actor, 'it needs passClocks and keeps, and dense tables');
+    warnNotSaved(actor, 'it needs passClocks and checkpoint, and dense tables');
   }
   if (saved === undefined || (keepEveryMs === undefined && resume === undefined)) return undefined;
   const { parts, pass } = saved;

@@ -114,7 +114,7 @@ export function createPieceTasks(actor: ProgramActorContext, sharing: Pick<Shari
       for (const { name, piece } of copies) findPieces(name).drop(piece);
       [copies, filed] = [[], undefined];
     },
-    sendHome(sharded: ShardedState): readonly never[] {
+    scatter(sharded: ShardedState): readonly never[] {
       const { resume } = plan;
       assert(resume !== undefined, 'a run that goes on has a state');
       if (resume.filed !== undefined) {

@@ -110,11 +110,11 @@ export function copyParts(
     Object.entries(parts).map(([name, bytes]) => {
       const region = regions.get(name);
       if (region === undefined) {
-        throw new SystemError('ERR_PROGRAM', `keeps: no buffer or dense table "${name}"`);
+        throw new SystemError('ERR_PROGRAM', `checkpoint: no buffer or dense table "${name}"`);
       }
       if (!Number.isInteger(bytes) || bytes < 0 || bytes > region.bytes) {
         const rule = `"${name}" has ${region.bytes} bytes`;
-        throw new SystemError('ERR_PROGRAM', `keeps: ${rule}, got ${bytes}`);
+        throw new SystemError('ERR_PROGRAM', `checkpoint: ${rule}, got ${bytes}`);
       }
       const copy = allocate(name, bytes);
       copy.set(u8.subarray(region.at, region.at + bytes));

@@ -1,5 +1,6 @@
 // The context that `startSchedule`, `schedule` and `pull` receive. One object serves the whole run; its `clock` is the
 // clock that is being scheduled or pulled.
+import { addContextAliases } from '../../../base/compat/programs.ts';
 import { resumePrng, type Prng } from '../../../base/prng.ts';
 import { createPushPrng } from '../../../base/push-prng.ts';
 import { requireSync } from '../../program/module.ts';
@@ -74,17 +75,17 @@ function createPassTracker(
       if (snapshot.random) random.put(snapshot.clock, resumePrng(snapshot.random));
       return structuredClone(snapshot.state);
     },
-    sendHome: pieceTasks.sendHome,
+    scatter: pieceTasks.scatter,
     collect(sharded: ShardedState): readonly never[] {
       const { pause, isDue } = checkpointer;
       pause.checkSize(countShardedBytes(sharded));
       return isDue() ? pieceTasks.collect(sharded, pause.isDue()) : [];
     },
-    passed(keeps: Parameters<ScheduleContext<unknown, unknown>['passed']>[0]): void {
+    passed(checkpoint: Parameters<ScheduleContext<unknown, unknown>['passed']>[0]): void {
       const clock = clocks.now();
       checkpointer.passed(() => {
         foldChanges();
-        const description = keeps();
+        const description = checkpoint();
         if (description === undefined) return undefined;
         const { pieces, ...rest } = description;
         const { filed } = pieceTasks;
@@ -116,7 +117,9 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
   const state = bounds.runChecked('starting', () =>
     requireSync(program.startSchedule?.(context) as unknown, 'startSchedule'),
   );
-  const ctx: ScheduleContext<unknown, unknown> = {
+  const ctx: ScheduleContext<unknown, unknown> = addContextAliases<
+    Omit<ScheduleContext<unknown, unknown>, 'sendHome'>
+  >({
     ...context,
     state,
     get clock() {
@@ -132,7 +135,7 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
       return passes.isDue();
     },
     resume: passes.resume,
-    sendHome: passes.sendHome,
+    scatter: passes.scatter,
     collect: passes.collect,
     passed: passes.passed,
     report(values) {
@@ -146,7 +149,7 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
     began: (phase) => observer.began(phase),
     ended: (phase) => observer.ended(phase),
     pushMs: (worker) => lastReports[worker]?.pushMs ?? 0,
-  };
+  });
   const within = <T>(action: () => T): T => bounds.runChecked('scheduling', action);
   return {
     workers: ctx.workers,

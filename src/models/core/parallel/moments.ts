@@ -43,7 +43,7 @@ export const columnMoments = defineProgram<null, PartitionWork, ThreadState>({
   name: 'column-moments',
   tables: () => [],
   clocks: () => 2,
-  inStep: () => true,
+  hostLockstep: () => true,
   buffers: ({ data, partitions }) => [
     { name: 'directory', bytes: rowIndexBytes(data as Samples) },
     { name: 'moments', bytes: partitions * (data as Samples).columns * momentCells * 8 },

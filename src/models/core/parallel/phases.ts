@@ -199,7 +199,7 @@ export const definePhases = <Options, State, Answer = void>(
   >,
   steps: (ctx: Scheduler<Options, Answer>) => PhaseSteps<void, Answer>,
 ) => ({
-  endsEarly: true,
+  canStopEarly: true,
   tables: () => [],
   deltaBytes: () => 0,
   push(

@@ -396,7 +396,7 @@ export class Solver<
       StepState<TaskCall, unknown>
     >({
       name,
-      endsEarly: true,
+      canStopEarly: true,
       tables: () => [],
       deltaBytes: () => 0,
       buffers: (setup) =>

@@ -187,7 +187,7 @@ export const dmlProgram = solver.program(['matrix', 'results'], function* (ctx) 
       ctx.report({ pass: state.pass, objective });
       return false;
     },
-    keeps: () => ({ vectors: buffers.vectors.byteLength }),
+    checkpoint: () => ({ vectors: buffers.vectors.byteLength }),
   });
   map.writeMatrix();
   buffers.results.set([value, pass, fall]);

@@ -257,7 +257,7 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
       ctx.report({ pass: state.pass, objective });
       return false;
     },
-    keeps: () => ({
+    checkpoint: () => ({
       V: V.byteLength,
       w: w.byteLength,
       previousV: previousV.byteLength,

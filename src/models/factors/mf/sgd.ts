@@ -277,8 +277,8 @@ function* trainPasses(ctx: Scheduler<MfOptions>, costs: Costs): PhaseSteps<void>
       else ctx.report({ ...progress, rmse: yield* computeTestError(ctx, shape.grid) });
       return isLast;
     },
-    keeps: () => ({}),
-    spread: describeCheckpointRows(ctx, shape),
+    checkpoint: () => ({}),
+    sharded: describeCheckpointRows(ctx, shape),
   });
 }
 
@@ -330,7 +330,7 @@ export async function findSavedGrid({ keeping, world }: Session, ratings: number
 
 export const mfSgd = defineProgram({
   name: 'mf-sgd',
-  anyPartitions: () => true,
+  canRepartition: () => true,
   buffers: mfBuffers,
   pieces: (setup) => ({
     ...sidePieces(mfShape(setup).grid, ['s', 'Ids', 'Rates', 'Choices']),

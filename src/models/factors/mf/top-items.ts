@@ -106,7 +106,7 @@ export const mfRecommend = defineProgram<TopOptions, PartitionWork, ThreadState>
   name: 'mf-recommend',
   tables: () => [],
   clocks: () => 3,
-  inStep: () => true,
+  hostLockstep: () => true,
   buffers: ({ options: { itemCount, userCount, top, ranking } }) => [
     { name: 'sorting', bytes: 16_384 + itemCount * 4 + ranking.rowBytes + 16 },
     { name: 'sorted', bytes: 4 },

@@ -48,7 +48,7 @@ function pickWorstViolators(input: SelectionInput, limit: number, prng: Prng): I
     kind: 'dynamic',
     select: 'top',
     variables: variables.length,
-    want: limit,
+    phaseSize: limit,
   });
   schedule.setPriorities(priorities);
   const phase = schedule.next(prng);
@@ -63,7 +63,11 @@ export function createVariableSelector(
   const prng = createPrng(seed, 0);
   let schedule: Schedule | undefined;
   const pickScheduled = ({ ctx }: SelectionInput, limit: number): Int32Array => {
-    schedule ??= createSchedule({ kind, variables: columns, want: Math.min(phaseSize, columns) });
+    schedule ??= createSchedule({
+      kind,
+      variables: columns,
+      phaseSize: Math.min(phaseSize, columns),
+    });
     const isCandidate = (variable: number) =>
       (ctx.buffers.slotOf[variable] ?? 0) < 0 && (ctx.buffers.penaltyFactors[variable] ?? 0) > 0;
     const picked = new Set<number>();

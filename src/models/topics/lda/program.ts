@@ -364,9 +364,9 @@ function* steps(ctx: Scheduler): Walk<void> {
       return { pass: 1 };
     },
     pass: (state: State) => runPass(ctx, state),
-    keeps: () => checkpointBuffers(ctx),
+    checkpoint: () => checkpointBuffers(ctx),
     gather: (state: State) => receiveBlocks(ctx, state.pass - 1),
-    ...(isInMemory(ctx) && { spread: checkpointPieces(ctx) }),
+    ...(isInMemory(ctx) && { sharded: checkpointPieces(ctx) }),
   });
   ctx.share('sums', 0, ctx.partitions * sumCells * 8);
   ctx.share('results', 0, resultsBytes);

@@ -190,7 +190,7 @@ function* steps(ctx: Scheduler): Walk<void> {
       return { pass: 1 };
     },
     pass: (state: State) => runPass(ctx, state),
-    keeps: () => checkpointBuffers(ctx),
+    checkpoint: () => checkpointBuffers(ctx),
     gather: () => run('gather', onParts(ctx, ctx.partitions)),
   });
   yield* finish(ctx);

@@ -298,7 +298,7 @@ function buffers(setup: Setup<BoostOptions>) {
 
 export const boostGrow = defineProgram({
   name: 'boost-grow',
-  endsEarly: true,
+  canStopEarly: true,
   tables: () => [],
   buffers,
   pieces: ({ partitions }) => ({ scores: partitions }),
@@ -324,8 +324,8 @@ export const boostGrow = defineProgram({
     const last = yield* walkPasses<BoostOptions, Work, HoldoutReply, State>(ctx, {
       begin: () => initState(ctx),
       pass: (state) => runRound(pickContext(state.turn), state),
-      keeps: ({ forest }) => forestBytes(forest),
-      spread: describeScores(ctx),
+      checkpoint: ({ forest }) => forestBytes(forest),
+      sharded: describeScores(ctx),
     });
     finish(ctx, last);
   }),

@@ -384,7 +384,7 @@ function* growPhase(
 
 export const forestGrow = defineProgram({
   name: 'forest-grow',
-  endsEarly: true,
+  canStopEarly: true,
   tables: () => [],
   buffers(setup: Setup<GrowOptions>) {
     const { trees } = setup.options;
@@ -421,7 +421,7 @@ export const forestGrow = defineProgram({
         return beginForest(ctx, capacity);
       },
       pass: (state) => growPhase(ctx, capacity, state),
-      keeps: (state) => forestBytes(ctx, state),
+      checkpoint: (state) => forestBytes(ctx, state),
     });
     ctx.arena.f64.set([done.trees, done.nodes, done.words], ctx.buffer('results') / 8);
     ctx.share('starts', 0, forestBytes(ctx, done)['starts']!);

@@ -92,7 +92,7 @@ type CcdProgress = {
 
 function startCcd(ctx: Scheduler<RowsOptions>, { lowered }: State): CcdProgress {
   const { blocks: variables } = rowsShape(ctx);
-  const schedule = createSchedule({ kind: ctx.options.schedule, variables, want: 1 });
+  const schedule = createSchedule({ kind: ctx.options.schedule, variables, phaseSize: 1 });
   if (lowered.length > 0) schedule.setPriorities(Float64Array.from(lowered));
   return { schedule, before: undefined };
 }
@@ -242,11 +242,11 @@ export function* runPasses(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
       }
       return yield* finishPass(ctx, state, params.lambda === targetLambda);
     },
-    keeps({ pass }) {
+    checkpoint({ pass }) {
       if (options.solver === 'ccd' && pass > 0 && pass % refreshPasses > 0) return undefined;
       const momentBytes = options.confidence > 0 ? shape.rowBytes * shape.lanes : 0;
       return { userMoments: momentBytes, itemMoments: momentBytes };
     },
-    spread: describeCheckpointRows(ctx, shape),
+    sharded: describeCheckpointRows(ctx, shape),
   });
 }

@@ -117,7 +117,7 @@ function* steps(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
 
 export const mfRows = defineProgram({
   name: 'mf-rows',
-  anyPartitions: () => true,
+  canRepartition: () => true,
   buffers: rowsBuffers,
   pieces: rowsPieces,
   scratchBytes: (setup) => rankerBytes(getRatings(setup).items, rankingTopK),

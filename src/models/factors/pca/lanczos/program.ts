@@ -143,7 +143,7 @@ export const lanczosProgram = solver.program(['vectors', 'values'], function* (c
       else yield* restartIfNeeded(basis, pairs);
       return false;
     },
-    keeps: (state) => ({
+    checkpoint: (state) => ({
       [state.side]: openBasis(ctx, state).length * state.capacity * 8,
       projected: state.m * state.capacity * 8,
     }),

@@ -198,9 +198,9 @@ export const dualProgram = solver.program(['results'], function* (ctx) {
       };
     },
     pass: (state) => runPass(ctx, state.problems, moments),
-    keeps: () => Object.fromEntries(saved.map((name) => [name, buffers[name].byteLength])),
+    checkpoint: () => Object.fromEntries(saved.map((name) => [name, buffers[name].byteLength])),
     gather: () => gatherWeights(ctx),
-    spread: {
+    sharded: {
       sizes: { [dualsPiece]: upTo(partitions).map((p) => shape.slots * countSlotBytes(shape, p)) },
       home: (partition) => findPartitionWorker(hosts, partitions, partition),
     },

@@ -233,11 +233,11 @@ export const primalProgram = solver.program([], function* (ctx) {
       }
       return yield* runPass(run);
     },
-    keeps: () => ({
+    checkpoint: () => ({
       vectors: savedVectors * vectors.view(ctx).weights.byteLength,
       model: ctx.shape.problems > 1 ? ctx.buffers.model.byteLength : 0,
     }),
-    spread: () => describePieces(ctx, owned),
+    sharded: () => describePieces(ctx, owned),
   });
   shareModel(ctx);
   found.forEach((solution, row) => solutionRecords.write(ctx, solution, row));

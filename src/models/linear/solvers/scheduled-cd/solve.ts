@@ -58,7 +58,7 @@ function createPhaseSchedule(
     // filter left out go first, then the other variables in order.
     kind: kind === 'static' && correlations !== undefined ? 'cyclic' : kind,
     variables: shape.variables,
-    want: shape.size,
+    phaseSize: shape.size,
     squared,
     floor,
     schedulers,

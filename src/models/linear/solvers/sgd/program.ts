@@ -99,7 +99,7 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
     options.passes * clocksPerPass(asSamples(data).rows, options.batchSize),
 
   passClocks: ({ data, options }) => clocksPerPass(asSamples(data).rows, options.batchSize),
-  keeps: () => ({}),
+  checkpoint: () => ({}),
 
   start(ctx) {
     const data = asSamples(ctx.data);

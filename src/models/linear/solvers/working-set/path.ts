@@ -58,7 +58,7 @@ export function* solveAll(ctx: Driver): Steps<void> {
       state.solver = snapshotSolver(solver);
       return isLast;
     },
-    keeps: () => listCheckpointParts(ctx, solver),
+    checkpoint: () => listCheckpointParts(ctx, solver),
     gather: () => gatherResiduals(ctx),
   });
   results[result.chosen] = chosen;
