@@ -6,6 +6,7 @@ import { isLanguage } from '../data/corpus/stop-words.ts';
 import { absolutePath, isAddress, requireLocalPath, redactAddress } from '../base/files/address.ts';
 import type { ModelOptions } from '../models/core/options.ts';
 import type { InputOptions, Job, JobHooks, TrainJob } from './job.ts';
+import { parseInlineRows } from '../base/inline-rows.ts';
 
 /** `option`: the option that holds the path; undefined for data and ratings. */
 type Rename = (path: string, option?: string) => string;
@@ -20,7 +21,8 @@ const fileOptions = ['validation', 'centers'];
 /** Applies `rename` to the file paths in a model's options. */
 export function mapOptionPaths<O extends ModelOptions>(options: O, rename: Rename): O {
   const named = Object.entries(options).map(([name, value]) => {
-    const isFile = fileOptions.includes(name) && typeof value === 'string';
+    const isFile =
+      fileOptions.includes(name) && typeof value === 'string' && !parseInlineRows(value);
     return [name, isFile ? rename(value, name) : value];
   });
   return Object.fromEntries(named) as O;

@@ -18,6 +18,8 @@ import type { RowChecks } from './strict.ts';
 import { declareNoOptions } from './resolve-options.ts';
 import type { Transformer } from './estimator-types.ts';
 import { countIterations, listFeatureNames } from './attributes.ts';
+import type { WithReleased } from '../../base/compat/option-types.ts';
+import { perceptronSpec } from './mlp-options.ts';
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): number[][] {
@@ -100,9 +102,12 @@ declareNoOptions(AutoencoderModel, ['transform', 'inverseTransform', 'score', 's
  * A neural network that encodes each row as a latent vector, from which it reconstructs the row.
  * @example const model = await new Autoencoder({ layers: '64,8,64' }).fit(rows);
  */
-export const Autoencoder = defineUnsupervised<Transformer<MLPOptions, AutoencoderModel>>(
-  dnn,
-  AutoencoderModel,
-  { name: 'Autoencoder', task: 'autoencoder', status: 'released' },
-);
+export const Autoencoder = defineUnsupervised<
+  Transformer<WithReleased<MLPOptions, 'dnn'>, AutoencoderModel>
+>(dnn, AutoencoderModel, {
+  ...perceptronSpec,
+  name: 'Autoencoder',
+  task: 'autoencoder',
+  status: 'released',
+});
 export type Autoencoder = InstanceType<typeof Autoencoder>;

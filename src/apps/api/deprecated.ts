@@ -18,7 +18,7 @@ import { svm } from '../../models/linear/svm/model.ts';
 import { svr } from '../../models/linear/svm/svr.ts';
 import { findLoadSpec, type BaseEstimator } from './estimator-class.ts';
 import { defineClassifier, defineRegressor } from './estimator-factories.ts';
-import type { FitOptions } from './estimator.ts';
+import type { WithReleased } from '../../base/compat/option-types.ts';
 import * as standard from './estimators.ts';
 import type { NaturalSettings } from './option-values.ts';
 
@@ -83,45 +83,58 @@ function deriveClass<Instance extends BaseEstimator<object>>(name: string, Stand
 }
 
 /** @deprecated Use `AutoOptions`. */
-export type AutoFitOptions = standard.AutoOptions;
+export type AutoFitOptions = WithReleased<standard.AutoOptions, 'auto'>;
 /** @deprecated Use `LassoOptions`. */
 export type LassoFitOptions = standard.LassoOptions;
 /** @deprecated Use `RandomForestOptions`. */
-export type ForestFitOptions = standard.RandomForestOptions;
+export type ForestFitOptions = WithReleased<standard.RandomForestOptions, 'random-forest'>;
 /** @deprecated Use `GradientBoostingOptions`. */
-export type BoostingFitOptions = standard.GradientBoostingOptions;
+export type BoostingFitOptions = WithReleased<standard.GradientBoostingOptions, 'boosting'>;
 /** @deprecated Use `KNeighborsOptions`. */
-export type NeighboursFitOptions = standard.KNeighborsOptions;
+export type NeighboursFitOptions = WithReleased<standard.KNeighborsOptions, 'neighbours'>;
 /** @deprecated Use `FMOptions`. */
-export type FmFitOptions = standard.FMOptions;
+export type FmFitOptions = WithReleased<standard.FMOptions, 'fm'>;
 /** @deprecated Use `MLPOptions`. */
-export type DnnFitOptions = standard.MLPOptions;
+export type DnnFitOptions = WithReleased<standard.MLPOptions, 'dnn'>;
 /** @deprecated Use `CNNOptions`. */
-export type CnnFitOptions = standard.CNNOptions;
+export type CnnFitOptions = WithReleased<standard.CNNOptions, 'cnn'>;
 /** @deprecated Use `KMeansOptions`. */
-export type KmeansFitOptions = standard.KMeansOptions;
+export type KmeansFitOptions = WithReleased<standard.KMeansOptions, 'kmeans'>;
 /** @deprecated Use `PCAOptions`. */
-export type PcaFitOptions = standard.PCAOptions;
+export type PcaFitOptions = WithReleased<standard.PCAOptions, 'pca'>;
 /** @deprecated Use `NMFOptions`. */
-export type NmfFitOptions = standard.NMFOptions;
+export type NmfFitOptions = WithReleased<standard.NMFOptions, 'nmf'>;
 /** @deprecated Use `DictionaryLearningOptions`. */
-export type SparseCodingFitOptions = standard.DictionaryLearningOptions;
+export type SparseCodingFitOptions = WithReleased<
+  standard.DictionaryLearningOptions,
+  'sparse-coding'
+>;
 /** @deprecated Use `MetricLearningOptions`. */
-export type DmlFitOptions = standard.MetricLearningOptions;
+export type DmlFitOptions = WithReleased<standard.MetricLearningOptions, 'dml'>;
 /** @deprecated Use `LatentDirichletAllocationOptions`. */
-export type LdaFitOptions = standard.LatentDirichletAllocationOptions;
+export type LdaFitOptions = WithReleased<standard.LatentDirichletAllocationOptions, 'lda'>;
 /** @deprecated Use `MatrixFactorizationOptions`. */
-export type MfFitOptions = standard.MatrixFactorizationOptions;
+export type MfFitOptions = WithReleased<standard.MatrixFactorizationOptions, 'mf'>;
 /** @deprecated Use `LogisticRegressionOptions`. */
-export type LogisticFitOptions = FitOptions &
-  NaturalSettings<typeof logistic> &
-  standard.ThresholdOptions;
+export type LogisticFitOptions = WithReleased<
+  standard.CommonOptions & NaturalSettings<typeof logistic> & standard.ThresholdOptions,
+  'logistic'
+>;
 /** @deprecated Use `LogisticRegressionOptions`. */
-export type MlrOptions = FitOptions & NaturalSettings<typeof mlr> & standard.ThresholdOptions;
+export type MlrOptions = WithReleased<
+  standard.CommonOptions & NaturalSettings<typeof mlr> & standard.ThresholdOptions,
+  'mlr'
+>;
 /** @deprecated Use `LinearSVCOptions`. */
-export type SvmFitOptions = FitOptions & NaturalSettings<typeof svm> & standard.ThresholdOptions;
+export type SvmFitOptions = WithReleased<
+  standard.CommonOptions & NaturalSettings<typeof svm> & standard.ThresholdOptions,
+  'svm'
+>;
 /** @deprecated Use `LinearSVROptions`. */
-export type SvrFitOptions = FitOptions & NaturalSettings<typeof svr>;
+export type SvrFitOptions = WithReleased<
+  standard.CommonOptions & NaturalSettings<typeof svr>,
+  'svr'
+>;
 
 /** @deprecated Use `LogisticRegression`. */
 export const Logistic = defineClassifier<LogisticFitOptions>(logistic, {

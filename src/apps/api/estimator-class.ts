@@ -1,5 +1,4 @@
 // Makes the estimator classes of the library: they hold options, and have `clone` and `fit`.
-import { listRenamedOptions } from '../../base/compat/options.ts';
 import { runTable } from '../../models/core/run-options.ts';
 import type { OptionTable } from '../../models/core/options.ts';
 import { estimatorInfos, type RoleColumns } from './estimator-info.ts';
@@ -8,6 +7,7 @@ import { registerEstimator } from './fitted-params.ts';
 import type { Fitted } from './fitted.ts';
 import { checkExtraArguments, rejectUnknownOptions, type KeyTree } from './resolve-options.ts';
 import { unfittedPrototype } from './unfitted.ts';
+import { findAdvice } from './option-advice.ts';
 
 /** The members that all estimators have. */
 export interface BaseEstimator<Params> {
@@ -67,15 +67,15 @@ type Implementation = LoadSpec & {
 function describeEstimator(
   model: ModelSpec,
   spec: ClassSpec,
-  options: RoleColumns & { readonly sampleWeight?: string },
+  options: RoleColumns & { readonly sampleWeight?: unknown },
+  toStandardName: (name: string) => string,
 ) {
   const table: OptionTable = { ...runTable, ...model.table, ...spec.options };
   const { sampleWeight: weights, group = spec.task === 'ranking' ? 'qid' : undefined } = options;
   return {
     prefixes: [''],
     positiveOption: model.more?.['positive'] && 'positive',
-    findOption: (name: string) =>
-      table[name] ?? table[listRenamedOptions(model.name)[name] ?? name],
+    findOption: (name: string) => table[name] ?? table[toStandardName(name)],
     columns: { ...('sampleWeight' in table && { weights }), ...('group' in table && { group }) },
   };
 }
@@ -93,7 +93,7 @@ export function createEstimatorClass<
   const check: CallCheck = (options, keys) => {
     if (spec.status !== undefined) return;
     rejectUnknownOptions(`${spec.name}.fit`, options, keys, (name) =>
-      rules.has(name) ? 'pass it to the constructor' : undefined,
+      rules.has(name) ? 'pass it to the constructor' : findAdvice(name, []),
     );
   };
   class Estimator {
@@ -110,7 +110,7 @@ export function createEstimatorClass<
     constructor(params: object = {}) {
       const options = rules.resolve(params);
       this.params = params;
-      estimatorInfos.set(this, describeEstimator(model, spec, options));
+      estimatorInfos.set(this, describeEstimator(model, spec, options, rules.toStandardName));
       for (const [name, fit] of Object.entries(createMembers(options as never, check))) {
         const method: FitMethod = async (...data) => {
           const extra = data.slice(fit.length);
@@ -122,8 +122,8 @@ export function createEstimatorClass<
       }
     }
 
-    clone(changes: object = {}): Estimator {
-      return new Estimator(rules.merge(this.params, changes));
+    clone(changes?: object): Estimator {
+      return new Estimator(rules.merge(this.params, { ...changes }));
     }
 
     getParams(): object {

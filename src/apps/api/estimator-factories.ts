@@ -22,6 +22,8 @@ import { resolveWeightOptions } from './fit-roles.ts';
 import type { WeightOptions } from './row-values.ts';
 import type { ClassSpec } from './estimator-params.ts';
 import { fitAndApply } from './fit-and-apply.ts';
+import { configError } from '../../base/errors.ts';
+import { isList } from '../../data/cells/values.ts';
 
 /** The class of fitted models. */
 type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Model;
@@ -37,6 +39,11 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
     return {
       async fit(X: InputData['X'], y: InputData['y'], given?: FitCallOptions) {
         checkTarget(y);
+        if (spec.status === undefined && isList(given))
+          throw configError(
+            'the third argument of fit must be options, as in { sampleWeight }',
+            'a list',
+          );
         check(given, fitCallKeys);
         const call = resolveFitOptions(given);
         const validation = readValidationRows(call, y);

@@ -1,5 +1,10 @@
 // The options of an estimator class: how they are checked, translated for the model, merged and restored.
-import { downgradeParams, upgradeParams, upgradeRunParams } from '../../base/compat/options.ts';
+import {
+  downgradeParams,
+  listRenamedOptions,
+  toStoredOptions,
+  upgradeParams,
+} from '../../base/compat/options.ts';
 import { checkOptions } from '../../models/core/check-option.ts';
 import {
   camelCase,
@@ -10,15 +15,18 @@ import {
 import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
 import { fitOptionKeys } from './estimator.ts';
 import type { Fitted } from './fitted.ts';
-import { toOptionValues } from './option-values.ts';
+import { resolveSynonyms, toOptionValues } from './option-values.ts';
 import {
   copyOptions,
   rejectUnknownOptions,
   checkKeys,
   toKeyTree,
+  warnOnce,
   type KeyTree,
 } from './resolve-options.ts';
 import { findAdvice } from './option-advice.ts';
+import { configError, SystemError } from '../../base/errors.ts';
+import { runTable } from '../../models/core/run-options.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
@@ -39,6 +47,8 @@ export type ClassSpec<Options = never> = {
   readonly task?: string | undefined;
   /** The class's own options, which are checked like a model's. Their defaults are not filled in. */
   readonly options?: OptionTable;
+  /** For its own options that are another way to set one of the model: the name of that one. */
+  readonly counterparts?: Readonly<Record<string, string>>;
   /** Further keys, whose values `toModelOptions` gets as they are, `null` included. */
   readonly keys?: readonly string[];
   /** Options of the model that the class does not take. */
@@ -54,16 +64,52 @@ export type ClassSpec<Options = never> = {
 const filterKeys = <T>(object: Readonly<Record<string, T>>, keeps: (name: string) => boolean) =>
   Object.fromEntries(Object.entries(object).filter(([name]) => keeps(name)));
 
+const toParams = ({ task: _, ...options }: Params): Params =>
+  Object.fromEntries(Object.entries(options).map(([name, value]) => [camelCase(name), value]));
+
 /** The saved options of a model, by their names in the library. */
 function readSavedParams({ options, training, facts }: Fitted): Params {
-  const named = Object.entries(options).map(([name, value]) => [camelCase(name), value] as const);
   const { seed } = training;
   const point = facts['operatingPoint'] as OperatingPoint | undefined;
   return {
-    ...Object.fromEntries(named.filter(([name]) => name !== 'task')),
+    ...toParams(options),
     ...(seed !== undefined && { randomState: seed }),
     ...(point && { positive: point.label, threshold: point.threshold }),
   };
+}
+
+/** Adds the names and values that releases gave a loaded model. `weights` must keep its released meaning. */
+function addReleasedParams(params: Params, { model, options }: Fitted): Params {
+  const renamed = listRenamedOptions(model);
+  return {
+    ...filterKeys(params, (name) => !(name in renamed)),
+    ...downgradeParams(model, params),
+    ...filterKeys(toParams(toStoredOptions(model, options)), (name) => name in renamed),
+  };
+}
+
+/** Maps the other names that a class has for an option to its standard name. */
+function listOtherNames(model: ModelSpec, { status, counterparts }: ClassSpec) {
+  // `balanced: false` leaves `classWeight` as it is.
+  const { balanced: _, ...released } = status ? listRenamedOptions(model.name) : {};
+  return new Map(
+    Object.entries({ epochs: 'maxIter', nJobs: 'threads', ...counterparts, ...released }),
+  );
+}
+
+/** Reports an option that has different values under two of its names. @throws ERR_CONFIG */
+function checkConflicts(
+  { name, status }: ClassSpec,
+  params: Params,
+  otherNames: Map<string, string>,
+) {
+  for (const [other, standard] of status === 'deprecated' ? [] : otherNames) {
+    const values = [params[other], params[standard]];
+    if (values.includes(undefined) || values[0] === values[1]) continue;
+    const text = `${name} got both ${standard} and ${other}, which set the same option: remove one`;
+    if (status === undefined) throw new SystemError('ERR_CONFIG', text);
+    warnOnce(text);
+  }
 }
 
 export function createParamRules(model: ModelSpec, spec: ClassSpec) {
@@ -75,29 +121,43 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   };
   const keys = { ...toKeyTree([...Object.keys(table), ...raw]), ...model.more, ...fitOptionKeys };
   const has = (name: string) => Object.hasOwn(keys, name);
+  const specs = toOptionSpecs(filterKeys({ ...runTable, ...table }, (name) => !raw.includes(name)));
+  const otherNames = listOtherNames(model, spec);
+  const toStandardName = (name: string) => otherNames.get(name) ?? name;
+  function advise(name: string) {
+    const standard = listRenamedOptions(model.name)[name] ?? '';
+    if (has(standard)) return `did you mean ${standard}?`;
+    const isMisspelt = has(camelCase(name.replaceAll('_', '-')));
+    return isMisspelt ? undefined : findAdvice(name, Object.keys(keys));
+  }
   return {
     has,
+    toStandardName,
     /** The options for the model. @throws ERR_CONFIG */
     resolve(params: object): Params {
-      const upgraded = isStrict ? upgradeRunParams(params) : upgradeParams(model.name, params);
-      const advise = (name: string) => findAdvice(name, Object.keys(keys));
+      if (isStrict && (typeof params !== 'object' || params === null || Array.isArray(params)))
+        throw configError(`${spec.name} takes its options by name, in one object`, params);
+      const upgraded = isStrict ? params : upgradeParams(model.name, params);
       if (isStrict) rejectUnknownOptions(spec.name, params, keys, advise);
       else checkKeys(model.name, upgraded, keys, advise);
-      const values = toOptionValues(
-        toOptionSpecs(filterKeys(table, (name) => !raw.includes(name))),
-        upgraded,
-      );
+      checkConflicts(spec, params as Params, otherNames);
+      const values = toOptionValues(specs, resolveSynonyms(upgraded));
       checkOptions(toOptionSpecs(own), toModelOptions(own, values));
       return copyOptions(params, {
         ...(spec.toModelOptions?.(values as never) ?? values),
         ...(task && { task }),
       });
     },
-    merge: (params: object, changes: object): object => ({ ...params, ...changes }),
+    /** A change replaces an option under all of its names. */
+    merge(params: object, changes: object): object {
+      const changed = Object.keys(changes).map(toStandardName);
+      const keeps = (name: string) => name in changes || !changed.includes(toStandardName(name));
+      return { ...filterKeys(params as Params, keeps), ...changes };
+    },
     restore(fitted: Fitted): object {
       const saved = readSavedParams(fitted);
       const params = filterKeys({ ...(spec.fromModelOptions?.(saved, fitted) ?? saved) }, has);
-      return isStrict ? params : downgradeParams(model.name, params);
+      return isStrict ? params : addReleasedParams(params, fitted);
     },
   };
 }

@@ -19,26 +19,25 @@ import { sharedHostPool } from './shared-hosts.ts';
 import { toLibraryWording } from './option-names.ts';
 import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { OptionKeys } from './resolve-options.ts';
+import type { ReleasedRunOptions } from '../../base/compat/option-types.ts';
 
 /** The common part of all fitted and loaded models. */
 type FittedModel = { readonly summary: object; save(directory: string): Promise<void> };
 
 /** Options that all estimators share. */
-export type FitOptions = {
+export type CommonOptions = {
   /** Number of worker threads. Default: up to one per core. */
   readonly threads?: number;
+  /** The same as `threads`; -1 is one per core. */
+  readonly nJobs?: number | null;
   /** Random seed. Default: 1. */
   readonly randomState?: number;
-  /** @deprecated Use `randomState`. */
-  readonly seed?: number;
   /** Maximum number of epochs or iterations. The default depends on the model. */
   readonly maxIter?: number;
-  /** @deprecated Use `maxIter`. */
-  readonly passes?: number;
+  /** The same as `maxIter`. */
+  readonly epochs?: number;
   /** Convergence tolerance. Its meaning and default depend on the model. */
   readonly tol?: number;
-  /** @deprecated Use `tol`. */
-  readonly tolerance?: number;
   /** Consistency model of the parameter server; `'bsp'` gives bit-identical results on any machine. Default: `'essp'`. */
   readonly consistency?: Consistency;
   /** Staleness bound: how many clocks a worker's reads may lag behind. Default: 1. */
@@ -62,6 +61,9 @@ export type FitOptions = {
   onMessage?(text: string): void;
 };
 
+/** `CommonOptions`, with their names from before version 1.0. */
+export type FitOptions = CommonOptions & ReleasedRunOptions;
+
 export const tableOptionKeys: OptionKeys<TableOptions> = {
   columns: true,
   drop: true,
@@ -78,14 +80,13 @@ export const tableOptionKeys: OptionKeys<TableOptions> = {
   joinCase: true,
 };
 
-export const fitOptionKeys: OptionKeys<FitOptions> = {
+export const fitOptionKeys: OptionKeys<CommonOptions> = {
+  nJobs: true,
+  epochs: true,
   threads: true,
   randomState: true,
-  seed: true,
   maxIter: true,
-  passes: true,
   tol: true,
-  tolerance: true,
   consistency: true,
   staleness: true,
   warmStart: true,

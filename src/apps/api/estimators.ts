@@ -3,6 +3,7 @@ export * from './autoencoder.ts';
 export * from './classification-model.ts';
 export type { BaseEstimator, BuiltInEstimator } from './estimator-class.ts';
 export type * from './estimator-types.ts';
+export type { CommonOptions } from './estimator.ts';
 export * from './factors.ts';
 export type { EstimatorOf, Hyperparameters } from './fitted-params.ts';
 export type { TrainingHistory } from './history.ts';

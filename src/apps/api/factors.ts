@@ -10,7 +10,7 @@ import { sparseCoding } from '../../models/factors/dictionary/model.ts';
 import { nmf } from '../../models/factors/nmf/model.ts';
 import { pca } from '../../models/factors/pca/model.ts';
 import { createEstimatorClass } from './estimator-class.ts';
-import type { FitOptions } from './estimator.ts';
+import type { CommonOptions, FitOptions } from './estimator.ts';
 import { fitRows } from './fit-rows.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
@@ -31,13 +31,13 @@ import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts'
 import { addOffsets } from '../../data/offsets/saved.ts';
 
 /** Options of `MetricLearning`. */
-export type MetricLearningOptions = FitOptions & NaturalSettings<typeof dml>;
+export type MetricLearningOptions = CommonOptions & NaturalSettings<typeof dml>;
 /** Options of `NMF`. */
-export type NMFOptions = FitOptions & NaturalSettings<typeof nmf>;
+export type NMFOptions = CommonOptions & NaturalSettings<typeof nmf>;
 /** Options of `DictionaryLearning`. */
-export type DictionaryLearningOptions = FitOptions & NaturalSettings<typeof sparseCoding>;
+export type DictionaryLearningOptions = CommonOptions & NaturalSettings<typeof sparseCoding>;
 /** Options of `PCA`. */
-export type PCAOptions = FitOptions & NaturalSettings<typeof pca>;
+export type PCAOptions = CommonOptions & NaturalSettings<typeof pca>;
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): Float32Array[] {

@@ -33,7 +33,7 @@ import { toThresholdSpec, type ThresholdOptions } from './threshold.ts';
 import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
 import { explainOrigin } from '../../models/core/origin.ts';
 import { resolveRoles, toColumnOptions } from './fit-roles.ts';
-import type { DependenceOptions, WeightOptions } from './row-values.ts';
+import { findRowValues, type DependenceOptions, type WeightOptions } from './row-values.ts';
 import { hasWrapperColumn } from '../../data/cells/extended-json.ts';
 import { captureInput } from './capture-input.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
@@ -41,11 +41,26 @@ import { muteSession } from '../../models/core/fold-model.ts';
 
 export type Learner = Defined<Samples, OptionTable>;
 
+/** The options of an estimator, with what no option table can hold. */
+export type ClassFitOptions = FitOptions &
+  WeightOptions & {
+    /** Options of the model that depend on the rows, by their names on the command line. */
+    readonly deriveOptions?: (data: Samples) => ModelOptions;
+  };
+
+/** What precedes `Regressor` in the name of each model's class. */
+const classPrefixes: Readonly<Record<string, string>> = {
+  auto: 'Auto',
+  boosting: 'GradientBoosting',
+  dnn: 'MLP',
+  neighbours: 'KNeighbors',
+  'random-forest': 'RandomForest',
+};
+
 /** @throws ERR_CONFIG if a classifier gets a numeric target, and its `…Regressor` class should be used instead */
 function checkTask({ name, table }: Pick<Learner, 'name' | 'table'>, data: Samples): void {
   if (!('task' in table)) return;
-  const words = name.split('-').map((word) => word.charAt(0).toUpperCase() + word.slice(1));
-  rejectNumericLabels(data, `${words.join('')}Regressor`);
+  rejectNumericLabels(data, `${classPrefixes[name] ?? name.toUpperCase()}Regressor`);
 }
 
 /** A model, its options, and the rows that it learns from. */
@@ -202,13 +217,22 @@ type FitInput = InputData & {
   readonly roles?: WeightOptions & DependenceOptions;
 };
 
+/** Moves a list of weights from an estimator's options to the call. The rows of a fold carry their part of it already. */
+function moveWeightList(fit: ClassFitOptions, input: FitInput): [ClassFitOptions, FitInput] {
+  const { sampleWeight: list, ...others } = fit;
+  if (typeof list !== 'object') return [fit, input];
+  const { sampleWeight = findRowValues(input.X).weights ? undefined : list } = input.roles ?? {};
+  return [others, { ...input, roles: { ...input.roles, sampleWeight } }];
+}
+
 /** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
 export async function fitRows(
   model: Learner | Chooser,
-  fit: FitOptions,
-  { validation: given, roles, ...input }: FitInput,
+  params: ClassFitOptions,
+  fitInput: FitInput,
   labels: Labelling,
 ): Promise<Fitted> {
+  const [fit, { validation: given, roles, ...input }] = moveWeightList(params, fitInput);
   const validation =
     given && checkTakesValidation(model, fit) ? captureInput(given, fit) : undefined;
   const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;
@@ -246,7 +270,12 @@ export async function fitRows(
     async (session, loaded, reload) => {
       const { data, classes } = loaded;
       if (saved === undefined && labels === 'class') checkTask(model, data);
-      const undecided = { fit, options, loaded, reload };
+      const undecided = {
+        fit,
+        options: { ...options, ...fit.deriveOptions?.(data) },
+        loaded,
+        reload,
+      };
       const trainingInput =
         'choose' in model
           ? await selectModel(session, model, undecided)

@@ -13,6 +13,7 @@ import { warnOnce, type CallKeys } from './resolve-options.ts';
 import {
   attachRowValues,
   takeRowValues,
+  type WeightList,
   type WeightOptions,
   type RowValues,
 } from './row-values.ts';
@@ -32,6 +33,7 @@ import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts'
 import { isNumberArray } from './caller-arrays.ts';
 import { markCaptured } from './capture-input.ts';
 import { choosePositiveClass } from '../../models/metrics/positive-class.ts';
+import { isList } from '../../data/cells/values.ts';
 
 /** An estimator that can be cross-validated and tuned: a class of the library except `MatrixFactorization`, a pipeline, or your own object. */
 export type Estimator<Params, Fitted extends Evaluated> = {
@@ -140,7 +142,12 @@ export function createFolds(
   const labels = readLabels(X, y);
   const params = (estimator.params ?? {}) as FitOptions & { readonly group?: unknown };
   const { columns = { group: params.group }, positiveOption } = estimatorInfos.get(estimator) ?? {};
-  const given = readRowValues(X, { ...options, dayFirst: params.table?.dayFirst });
+  const given = readRowValues(X, {
+    ...options,
+    sampleWeight:
+      sampleWeight ?? (isList(columns.weights) ? (columns.weights as WeightList) : undefined),
+    dayFirst: params.table?.dayFirst,
+  });
   const values = { ...readRoleColumns(X, estimatorInfos.get(estimator)?.columns), ...given };
   const attributes = { rows: countRows(X), labels, ...values };
   const splits = createCrossValidationSplits(attributes, {

@@ -4,7 +4,7 @@
 //     const numbers = await model.predict(rows);                    // 0 to 3
 import { kmeans } from '../../models/clusters/kmeans.ts';
 import type { Explanation } from '../../models/explain/explanation.ts';
-import type { FitOptions } from './estimator.ts';
+import type { CommonOptions, FitOptions } from './estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
@@ -21,7 +21,7 @@ import { countIterations, listFeatureNames, throwMissingMember } from './attribu
 import { createDistanceScorer } from '../../models/explain/raw-scores.ts';
 
 /** Options of `KMeans`. */
-export type KMeansOptions = FitOptions & NaturalSettings<typeof kmeans>;
+export type KMeansOptions = CommonOptions & NaturalSettings<typeof kmeans>;
 
 /** A fitted k-means clustering. */
 export class KMeansModel {

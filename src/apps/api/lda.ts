@@ -12,6 +12,7 @@ import {
   runOnSharedHost,
   resolveModelOptions,
   predictionOptions,
+  type CommonOptions,
   type FitOptions,
 } from './estimator.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
@@ -35,7 +36,7 @@ import { cachePerModel, countIterations } from './attributes.ts';
 import { createTensorLookup } from '../../models/store/tensors.ts';
 
 /** Options of `LatentDirichletAllocation`. */
-export type LatentDirichletAllocationOptions = Omit<FitOptions, 'table' | 'tolerance'> &
+export type LatentDirichletAllocationOptions = Omit<CommonOptions, 'table' | 'tol'> &
   TextOptions &
   Omit<NaturalSettings<typeof lda>, 'page' | 'title'>;
 

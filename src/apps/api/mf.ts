@@ -30,6 +30,7 @@ import {
   runOnSharedHost,
   resolveModelOptions,
   predictionOptions,
+  type CommonOptions,
   type FitOptions,
 } from './estimator.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
@@ -88,7 +89,7 @@ export type ScoreOptions = {
 };
 
 /** Options of `MatrixFactorization`. */
-export type MatrixFactorizationOptions = FitOptions & NaturalSettings<typeof mf>;
+export type MatrixFactorizationOptions = CommonOptions & NaturalSettings<typeof mf>;
 
 /** The ids of each model, with the types that the caller gave them: tensors hold them as texts. */
 const idsByModel = new WeakMap<Fitted, IdMaps>();

@@ -11,6 +11,7 @@ import {
 } from '../../models/core/options.ts';
 import { toMetricKey } from './scoring.ts';
 import { defaultThreads } from '../../base/threads.ts';
+import type { CommonOptions } from './estimator.ts';
 
 /** What options take in addition to the type in their table. */
 type NaturalValues = {
@@ -80,6 +81,19 @@ function formatMonotone(signs: object): string {
   return parts.join();
 }
 
+/** k-means takes its initial centers as JSON, in place of a file name. */
+function formatCenters(
+  centers: readonly ArrayLike<number>[],
+  { nClusters = centers.length }: { readonly nClusters?: unknown },
+): string {
+  if (nClusters !== centers.length || nClusters === 0)
+    throw configError(
+      'init must have one center for each of nClusters',
+      `${centers.length} centers`,
+    );
+  return JSON.stringify(centers.map((center) => Array.from(center)));
+}
+
 function convertObject(name: string, value: object): unknown {
   if (name === 'monotoneConstraints') return formatMonotone(value);
   if (name === 'classWeight')
@@ -91,8 +105,13 @@ function convertObject(name: string, value: object): unknown {
   return name === 'hiddenLayerSizes' || name === 'layers' ? value.join() : value;
 }
 
-function convertValue({ choices }: OptionSpec, name: string, value: unknown): unknown {
+function convertValue(
+  { choices, minimum, maximum }: OptionSpec,
+  name: string,
+  value: unknown,
+): unknown {
   if (name === 'earlyStoppingRounds' && (value === false || value === null)) return 0;
+  if (name === 'maxDepth' && value === null) return minimum === 0 ? 0 : maximum;
   if (value === null || (value === 'auto' && /^(batchSize|nInit)$/.test(name))) return undefined;
   if (typeof value === 'object') return convertObject(name, value);
   if (typeof value === 'string' && choices) return findChoice(choices, value);
@@ -107,12 +126,21 @@ export function toOptionValues(
   specs: readonly OptionSpec[],
   options: object,
 ): Record<string, unknown> {
-  const entries = Object.entries(options).flatMap(([key, value]: [string, unknown]) => {
-    const name = camelCase(key);
-    const spec = specs.find((candidate) => camelCase(candidate.name) === name);
-    const converted = spec ? convertValue(spec, name, value) : value;
-    return converted === undefined ? [] : [[key, converted] as const];
-  });
+  const entries = Object.entries(options).flatMap(
+    ([key, value]): (readonly [string, unknown])[] => {
+      const name = camelCase(key);
+      const spec = specs.find((candidate) => camelCase(candidate.name) === name);
+      if (
+        spec &&
+        name === 'init' &&
+        Array.isArray(value) &&
+        specs.some((other) => other.name === 'centers')
+      )
+        return [['centers', formatCenters(value, options)] as const];
+      const converted = spec ? convertValue(spec, name, value) : value;
+      return converted === undefined ? [] : [[key, converted] as const];
+    },
+  );
   return Object.fromEntries(entries);
 }
 
@@ -122,4 +150,18 @@ export function toThreadCount(nJobs: number | null | undefined): number | undefi
   if (!Number.isInteger(nJobs) || nJobs === 0)
     throw configError('nJobs must be a number of threads, or -1 for all cores', nJobs);
   return nJobs > 0 ? nJobs : Math.max(1, defaultThreads() + 1 + nJobs);
+}
+
+/** Replaces `epochs` by `maxIter`, and `nJobs` by `threads`. The default of `threads` is up to one per core already. */
+export function resolveSynonyms<Options extends CommonOptions>({
+  epochs,
+  nJobs,
+  ...others
+}: Options) {
+  const { maxIter = epochs, threads = nJobs === -1 ? undefined : toThreadCount(nJobs) } = others;
+  return {
+    ...others,
+    ...(maxIter !== undefined && { maxIter }),
+    ...(threads !== undefined && { threads }),
+  };
 }

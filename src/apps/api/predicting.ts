@@ -14,21 +14,23 @@ import { cnn } from '../../models/nets/cnn.ts';
 import { dnn } from '../../models/nets/dnn.ts';
 import { boosting } from '../../models/trees/boosting/model.ts';
 import { randomForest } from '../../models/trees/forest/model.ts';
-import type { FitOptions } from './estimator.ts';
+import type { CommonOptions } from './estimator.ts';
 import { defineClassifier, defineRegressor } from './estimator-factories.ts';
 import type { ThresholdOptions } from './threshold.ts';
 import type { NaturalSettings } from './option-values.ts';
+import type { WithReleased } from '../../base/compat/option-types.ts';
+import { perceptronSpec, type PerceptronOptions } from './mlp-options.ts';
 
 /** Options of a class; the class itself selects the task. */
-type Options<Model extends { readonly table: OptionTable }> = FitOptions &
+type Options<Model extends { readonly table: OptionTable }> = CommonOptions &
   Omit<NaturalSettings<Model>, 'task'>;
 
 /** Options of `AutoClassifier` and `AutoRegressor`. */
 export type AutoOptions = Options<typeof auto> & ThresholdOptions;
 /** Options of `Lasso`. */
-export type LassoOptions = Options<typeof lasso>;
+export type LassoOptions = WithReleased<Options<typeof lasso>, 'lasso'>;
 /** Options of `ElasticNet`. */
-export type ElasticNetOptions = Options<typeof elasticNet>;
+export type ElasticNetOptions = WithReleased<Options<typeof elasticNet>, 'elastic-net'>;
 /** Options of `RandomForestClassifier` and `RandomForestRegressor`. */
 export type RandomForestOptions = Options<typeof randomForest> & ThresholdOptions;
 /** Options of `GradientBoostingClassifier`, `GradientBoostingRegressor` and `GradientBoostingRanker`. */
@@ -38,7 +40,7 @@ export type KNeighborsOptions = Options<typeof neighbours> & ThresholdOptions;
 /** Options of `FMClassifier` and `FMRegressor`. */
 export type FMOptions = Options<typeof fm> & ThresholdOptions;
 /** Options of `MLPClassifier`, `MLPRegressor` and `Autoencoder`. */
-export type MLPOptions = Options<typeof dnn> & ThresholdOptions;
+export type MLPOptions = Options<typeof dnn> & PerceptronOptions & ThresholdOptions;
 /** Options of `CNNClassifier` and `CNNRegressor`. */
 export type CNNOptions = Options<typeof cnn> & ThresholdOptions;
 
@@ -53,7 +55,7 @@ export type AutoClassifier = InstanceType<typeof AutoClassifier>;
  * Automatic model selection: cross-validates several regressors and fits the best one.
  * @example const model = await new AutoRegressor({ budget: '30s' }).fit(houses, 'price');
  */
-export const AutoRegressor = defineRegressor<AutoOptions>(auto, {
+export const AutoRegressor = defineRegressor<WithReleased<AutoOptions, 'auto'>>(auto, {
   name: 'AutoRegressor',
   status: 'released',
 });
@@ -89,7 +91,9 @@ export type RandomForestClassifier = InstanceType<typeof RandomForestClassifier>
  * A random forest regressor.
  * @example const model = await new RandomForestRegressor({ trees: 200 }).fit(houses, 'price');
  */
-export const RandomForestRegressor = defineRegressor<RandomForestOptions>(randomForest, {
+export const RandomForestRegressor = defineRegressor<
+  WithReleased<RandomForestOptions, 'random-forest'>
+>(randomForest, {
   name: 'RandomForestRegressor',
   status: 'released',
 });
@@ -159,14 +163,20 @@ export type FMRegressor = InstanceType<typeof FMRegressor>;
  * A multilayer perceptron for classification.
  * @example const model = await new MLPClassifier({ layers: '64,32' }).fit(customers, 'churned');
  */
-export const MLPClassifier = defineClassifier<MLPOptions>(dnn, { name: 'MLPClassifier' });
+export const MLPClassifier = defineClassifier<MLPOptions>(dnn, {
+  ...perceptronSpec,
+  name: 'MLPClassifier',
+});
 export type MLPClassifier = InstanceType<typeof MLPClassifier>;
 
 /**
  * A multilayer perceptron for regression.
  * @example const model = await new MLPRegressor({ layers: '64,32' }).fit(houses, 'price');
  */
-export const MLPRegressor = defineRegressor<MLPOptions>(dnn, { name: 'MLPRegressor' });
+export const MLPRegressor = defineRegressor<MLPOptions>(dnn, {
+  ...perceptronSpec,
+  name: 'MLPRegressor',
+});
 export type MLPRegressor = InstanceType<typeof MLPRegressor>;
 
 /**

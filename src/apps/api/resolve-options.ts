@@ -83,7 +83,7 @@ export function rejectUnknownOptions(
 
 /** `values` with the prototype of `options`, which may be an instance of a class, with callbacks as methods. */
 export const copyOptions = <T extends object>(options: object, values: T): T =>
-  Object.setPrototypeOf({ ...values }, Reflect.getPrototypeOf(options)) as T;
+  Object.setPrototypeOf({ ...values }, Object.getPrototypeOf(options) as object | null) as T;
 
 /**
  * Warns once about each key that is neither in `keys` nor an alias. Returns the options with each alias replaced by the

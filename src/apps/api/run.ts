@@ -5,7 +5,6 @@
 //     model.tables.w[0];  model.sums.loss;  await model.predict(others);
 import { upgradeProgram } from '../../base/compat/programs.ts';
 import { fileURLToPath } from 'node:url';
-import { upgradeRunParams } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import { evaluateModel, predictRows } from '../../models/core/evaluate.ts';
 import { loadModel } from '../../models/store/saved.ts';
@@ -41,8 +40,9 @@ import {
   type ProgramData,
   type Target,
 } from './program-data.ts';
-import { declareNoOptions, resolveOptions } from './resolve-options.ts';
+import { declareNoOptions, resolveCallOptions } from './resolve-options.ts';
 import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
+import { resolveSynonyms } from './option-values.ts';
 
 /** Options of `run`. */
 export type RunOptions = FitOptions & {
@@ -52,7 +52,7 @@ export type RunOptions = FitOptions & {
   readonly target?: Target;
   /** The program's options by their names. */
   readonly options?: ModelOptions;
-  /** Warm start: the run begins with the tables of this trained model of the same program. */
+  /** @deprecated Use `warmStart`. */
   readonly from?: ProgramModel;
 };
 
@@ -232,16 +232,14 @@ export async function run(program: ProgramOrModule, runOptions: RunOptions): Pro
     data,
     target,
     options = {},
-    from,
     ...others
-  } = resolveOptions('run', runOptions, {
+  } = resolveCallOptions('run', runOptions, {
     ...fitOptionKeys,
     data: true,
     target: true,
     options: true,
-    from: true,
   });
-  const fit = { ...upgradeRunParams(others), ...(from !== undefined && { warmStart: from }) };
+  const fit = resolveSynonyms(others);
   const call = { options: fit, input: captureProgramInput({ data, target }, fit) };
   const runnable = await createRunnable(program);
   const { model } = runnable;

@@ -89,7 +89,7 @@ export function readValidationRows(
 /** False, with a warning, for a model without early stopping. @throws ERR_CONFIG if `validation` names a file, too */
 export function checkTakesValidation(
   { name, table }: { readonly name: string; readonly table: OptionTable },
-  params: FitOptions & { readonly validation?: unknown; readonly patience?: unknown },
+  params: FitOptions & { readonly validation?: unknown; readonly nIterNoChange?: unknown },
 ): boolean {
   if (!('validation' in table)) {
     warnOnce(
@@ -97,7 +97,8 @@ export function checkTakesValidation(
     );
     return false;
   }
-  if (params.patience === 0) throw configError('validation needs a patience above 0', 0);
+  if (params.nIterNoChange === 0)
+    throw configError('validation needs early stopping: nIterNoChange must be above 0', 0);
   if (params.validation === undefined) return true;
   throw configError('validation must be either a file in the constructor or rows in fit', 'both');
 }

@@ -1,11 +1,13 @@
-// Options of the library's functions before version 1.0: of splits, cross-validations, searches and `fit`.
+// Options of the library's functions before version 1.0: of splits, cross-validations, searches, `fit` and `run`.
+import { renamedRunOptions } from './options.ts';
 
 /** Released name → standard name. A function takes the released name of each option that it has. */
 export const renamedCallOptions = {
+  ...renamedRunOptions,
   by: 'scoring',
   folds: 'cv',
+  from: 'warmStart',
   group: 'groups',
-  seed: 'randomState',
   trials: 'nIter',
 } as const;
 

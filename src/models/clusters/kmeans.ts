@@ -8,7 +8,7 @@
 // draws many at a time, and k-means++ then selects among them. A warm start begins with the model's centres, and
 // --centers with centres from a file. Neither needs seeds or restarts.
 import { roundToDigits } from '../../base/decimal.ts';
-import { SystemError } from '../../base/errors.ts';
+import { configError, SystemError } from '../../base/errors.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../core/warm-start-checks.ts';
@@ -47,6 +47,8 @@ import { kmeansProgram } from './lloyd.ts';
 import { lockStepUnusedOptions } from '../core/unused.ts';
 import { weightsInMemory, weightsOption } from '../core/sample-weights.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
+import { parseInlineRows } from '../../base/inline-rows.ts';
+import { listOffsets } from '../../data/offsets/saved.ts';
 
 const defaultLimits = { passes: 300, tolerance: 1e-5 };
 /** Word counts with at least `minTextColumns` columns get `textRestarts` runs by default. */
@@ -122,9 +124,24 @@ async function readCentres(session: Session, { columns }: Samples, path: string)
   return { clusters: rows.rows, centres: at };
 }
 
+/** Centres that a program passed as arrays, which arrive as JSON. */
+function copyCentres({ host: { arena } }: Session, data: Samples, rows: number[][]) {
+  const { columns } = data;
+  const invalid = rows.find((row) => row.length !== columns || !row.every(Number.isFinite));
+  if (invalid)
+    throw configError(`each initial center must have ${columns} finite numbers`, invalid);
+  for (const { column, offset } of listOffsets(data))
+    for (const row of rows) row[column]! -= offset;
+  const at = arena.allocate((rows.length * columns + 4) * 4);
+  arena.f32.set(rows.flat(), at / 4);
+  return { clusters: rows.length, centres: at };
+}
+
 /** The number of clusters, and the address of the initial centres (0 if they are to be drawn). */
 async function loadInitialCentres(session: Session, { data, from, options: values }: Request) {
   const { nClusters: clusters, centers } = values;
+  const listed = parseInlineRows(centers);
+  if (listed) return copyCentres(session, data, listed);
   if (centers !== undefined) return readCentres(session, data, centers);
   if (from === undefined) return { clusters, centres: 0 };
   checkShape(from, 'clusters', clusters, 'n-clusters');
