@@ -4,7 +4,7 @@ import type { Dataset } from '../engine/dataset/dataset.ts';
 import type { OptionSpec } from '../models/core/options.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 
-/** True if `standardize` should default to on. Not with `lambda`, whose value is meant for unscaled columns. */
+/** True if `standardize` should default to on. Not with a given penalty, whose value is meant for unscaled columns. */
 export function shouldStandardize(
   { options }: { readonly options: readonly OptionSpec[] },
   given: Readonly<Record<string, unknown>>,
@@ -14,7 +14,7 @@ export function shouldStandardize(
   });
   // With an RBF kernel, weights belong to rows, so the penalty does not depend on the columns' units.
   const hasUnscaledPenalty =
-    (given['lambda'] ?? given['alpha']) !== undefined && given['kernel'] !== 'rbf';
+    (given['C'] ?? given['lambda'] ?? given['alpha']) !== undefined && given['kernel'] !== 'rbf';
   return isSupported && given['standardize'] === undefined && !hasUnscaledPenalty;
 }
 

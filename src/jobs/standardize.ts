@@ -1,6 +1,6 @@
 // Decides whether to standardise columns. Table columns have different units: a salary is not more important than an
 // age because its numbers are larger. Tables are standardised by default, unless all columns share one unit, or
-// --lambda gives a penalty in the columns' units.
+// --C, --alpha or --lambda gives a penalty in the columns' units.
 import type { Dataset, Samples } from '../engine/dataset/dataset.ts';
 import type { Session, LooseModel } from '../models/core/model.ts';
 import { weightOf } from '../models/core/sample-weights.ts';
@@ -45,7 +45,7 @@ export async function resolveStandardize(
   { session, model, alike, typed }: DefaultsContext<unknown>,
   data: Dataset,
 ): Promise<boolean> {
-  const penalty = typed.find((name) => name === 'lambda' || name === 'alpha');
+  const penalty = typed.find((name) => ['C', 'lambda', 'alpha'].includes(name));
   const hasUnscaledPenalty = !alike && penalty !== undefined && !typed.includes('standardize');
   if (!alike && !hasUnscaledPenalty) return false;
   if (data.kind !== 'samples' || data.image !== undefined || data.scale !== 1) return false;

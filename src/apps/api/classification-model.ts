@@ -29,6 +29,7 @@ import {
   computeFeatureImportances,
   countIterations,
   findBestIteration,
+  isLinear,
   listFeatureNames,
   readCoefficients,
   readOobScore,
@@ -91,16 +92,16 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     return this.#predictor.weights;
   }
 
-  /** Intercepts: one for each class for mlr, a single one for logistic, none for a model without intercepts. */
+  /** The intercepts of a linear model, one for each row of `coef`. With `fitIntercept: false`, zeros if it has `C`, else empty. */
   get intercept(): Float32Array {
-    const hasOffsets = this.#predictor.offsets.length > 0;
-    return hasOffsets
-      ? Float32Array.from(this.interceptFloat64)
-      : this.#predictor.findFloatTensor('intercept');
+    return Float32Array.from(this.interceptFloat64);
   }
 
   /** `intercept` without rounding. A column that is far from zero makes it large, and a score then needs all its digits. */
   get interceptFloat64(): Float64Array {
+    const { fitted } = this.#predictor;
+    if (fitted.facts['intercept'] === false && 'C' in fitted.options && isLinear(fitted))
+      return new Float64Array(this.coef.length);
     const stored = this.#predictor.findFloatTensor('intercept');
     return Float64Array.from(stored, (value, k) =>
       this.#predictor.restoreIntercept(value, k, stored.length),

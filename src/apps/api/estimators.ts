@@ -8,6 +8,7 @@ export * from './factors.ts';
 export type { EstimatorOf, Hyperparameters } from './fitted-params.ts';
 export type { TrainingHistory } from './history.ts';
 export * from './kmeans.ts';
+export * from './linear-models.ts';
 export {
   LatentDirichletAllocation,
   TopicModel,

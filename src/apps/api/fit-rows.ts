@@ -10,6 +10,7 @@ import type { Defined } from '../../models/core/define.ts';
 import { rejectNumericLabels } from '../../models/core/labels.ts';
 import type { Session, TrainedModel } from '../../models/core/model.ts';
 import {
+  camelCase,
   toModelOptions,
   type Metrics,
   type ModelOptions,
@@ -27,7 +28,7 @@ import { withCachedInput } from './input-cache.ts';
 import type { InputData, LoadedInput, Reload } from './input-data.ts';
 import { tableName } from './tables/load-table.ts';
 import { createLabelMetadata, restoreClassTypes, type ClassLabel } from './labels.ts';
-import type { RowsOptions } from './rows.ts';
+import { isMatrix, type RowsOptions } from './rows.ts';
 import { recordHistory } from './history.ts';
 import { toThresholdSpec, type ThresholdOptions } from './threshold.ts';
 import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
@@ -39,13 +40,21 @@ import { captureInput } from './capture-input.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import { muteSession } from '../../models/core/fold-model.ts';
 
-export type Learner = Defined<Samples, OptionTable>;
+/** A model, with what an estimator class decides only when it has the data. */
+export type Learner = Defined<Samples, OptionTable> & {
+  /** The models that are trained in its place. A warm start continues with its own. */
+  readonly variants?: readonly Learner[];
+  /** `given`: the command-line names of the caller's options. @throws ERR_CONFIG */
+  selectVariant?(data: Samples, given: readonly string[]): Learner;
+  /** Defaults that apply to a matrix, but not to a table. */
+  readonly matrixDefaults?: object;
+};
 
 /** The options of an estimator, with what no option table can hold. */
 export type ClassFitOptions = FitOptions &
   WeightOptions & {
     /** Options of the model that depend on the rows, by their names on the command line. */
-    readonly deriveOptions?: (data: Samples) => ModelOptions;
+    readonly deriveOptions?: (data: Samples, options: ModelOptions) => ModelOptions;
   };
 
 /** What precedes `Regressor` in the name of each model's class. */
@@ -74,7 +83,7 @@ type TrainingInput = {
 
 /** A fit whose model or options still depend on its rows. */
 type Undecided = Pick<TrainingInput, 'options' | 'loaded'> & {
-  readonly fit: FitOptions;
+  readonly fit: ClassFitOptions;
   readonly reload: Reload | undefined;
 };
 
@@ -98,6 +107,29 @@ async function applyDataDefaults(
   const { read } = tuned.read;
   const notes = [...(read.notes ?? []), ...(tuned.note === undefined ? [] : [tuned.note])];
   return { model, options: tuned.options, loaded: { ...tuned.read, read: { ...read, notes } } };
+}
+
+/** Settles the model and the options that depend on the rows. */
+async function adaptToData(
+  session: Session,
+  learner: Learner,
+  undecided: Undecided,
+): Promise<TrainingInput> {
+  const { fit, loaded } = undecided;
+  const variant = learner.selectVariant?.(
+    loaded.data,
+    Object.keys(toModelOptions(learner.table, fit)),
+  );
+  const model = variant ?? learner;
+  const own = Object.entries(undecided.options).filter(([name]) => camelCase(name) in model.table);
+  const options = variant
+    ? withDefaults(variant.options, Object.fromEntries(own))
+    : undecided.options;
+  const input = await applyDataDefaults(session, model, { ...undecided, options });
+  return {
+    ...input,
+    options: { ...input.options, ...fit.deriveOptions?.(input.loaded.data, input.options) },
+  };
 }
 
 /** Chooses the best model for the rows, and reads the rows as this model needs them. */
@@ -227,16 +259,19 @@ function moveWeightList(fit: ClassFitOptions, input: FitInput): [ClassFitOptions
 
 /** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
 export async function fitRows(
-  model: Learner | Chooser,
+  learner: Learner | Chooser,
   params: ClassFitOptions,
   fitInput: FitInput,
   labels: Labelling,
 ): Promise<Fitted> {
   const [fit, { validation: given, roles, ...input }] = moveWeightList(params, fitInput);
+  const { variants, matrixDefaults } = learner as Partial<Learner>;
+  const model = variants?.find(({ name }) => findWarmStart(fit, name)) ?? learner;
   const validation =
     given && checkTakesValidation(model, fit) ? captureInput(given, fit) : undefined;
   const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;
   const options = resolveModelOptions(model, {
+    ...(matrixDefaults && isMatrix(input.X) && matrixDefaults),
     ...inheritScaling(saved),
     ...fit,
     ...toColumnOptions(roles),
@@ -270,16 +305,11 @@ export async function fitRows(
     async (session, loaded, reload) => {
       const { data, classes } = loaded;
       if (saved === undefined && labels === 'class') checkTask(model, data);
-      const undecided = {
-        fit,
-        options: { ...options, ...fit.deriveOptions?.(data) },
-        loaded,
-        reload,
-      };
+      const undecided = { fit, options, loaded, reload };
       const trainingInput =
         'choose' in model
           ? await selectModel(session, model, undecided)
-          : await applyDataDefaults(session, model, undecided);
+          : await adaptToData(session, model, undecided);
       // Training may take hours, and needs the memory.
       await reload?.release?.();
       const fitted = await fitModel(session, trainingInput, { fit, labels, validation });

@@ -31,7 +31,7 @@ const advice: readonly (readonly [names: RegExp, text: string, needs?: string])[
   [/^criterion$/i, 'remove it; the split criterion is fixed'],
   [
     /^(bootstrap|maxSamples|oobScore)$/i,
-    'remove it; trees always get bootstrap samples, and model.summary.metrics has the out-of-bag scores',
+    'remove it; trees always get bootstrap samples, and model.oobScore has the out-of-bag score',
     'maxFeatures',
   ],
   [/^(metric|p)$/, 'remove it; distances are Euclidean', 'nNeighbors'],

@@ -60,7 +60,7 @@ export function toLibraryWording(text: string): string {
       i % 2 === 1
         ? part
         : part.replace(
-            /(?<![\w-])--(no-)?([a-z][a-z0-9]*(?:-[a-z0-9]+)*)(?: ([^\s,:;()]*[^\s,:;().]))?/g,
+            /(?<![\w-])--(no-)?(C\b|[a-z][a-z0-9]*(?:-[a-z0-9]+)*)(?: ([^\s,:;()]*[^\s,:;().]))?/g,
             (_, no: string | undefined, name: string, value: string | undefined) =>
               formatOption(no, name, value),
           ),

@@ -63,6 +63,8 @@ function findFixedOffset({ keeping }: Session, { options, from }: TrainRequest<S
   // These models depend on where 0 is.
   if (hasLogLink(loss)) return { offset: 0, cause: `--loss ${String(loss)}` };
   if (options['fit-intercept'] === false) return { offset: 0, cause: '--no-fit-intercept' };
+  if (options['intercept-scaling'] !== undefined)
+    return { offset: 0, cause: '--intercept-scaling' };
   if (task === 'ranking') return { offset: 0, cause: '--task ranking' };
   if (from !== undefined) return { offset: getLabelOffset(from.facts), cause: '--warm-start' };
   return keeping?.hasRawLabels === true ? { offset: 0, cause: 'this --checkpoint' } : undefined;

@@ -8,4 +8,6 @@ export const explainOrigin = (
 ): string | undefined =>
   options['fit-intercept'] === false || options['bias'] === false
     ? 'a model without an intercept is not shift-invariant'
-    : needsOrigin;
+    : options['intercept-scaling'] === undefined
+      ? needsOrigin
+      : 'a regularized intercept is not shift-invariant';

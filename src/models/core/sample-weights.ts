@@ -128,3 +128,7 @@ export const countEffectiveRows = (data: Pick<Samples, 'rows' | 'weights'>): num
 /** The number of rows, each counted by its weight. */
 export const weightOf = ({ rows, weights }: Pick<Samples, 'rows' | 'weights'>): number =>
   weights?.sum ?? rows;
+
+/** The sum of the sample weights as the user gave them, or the number of rows. */
+export const sumGivenWeights = (data: Pick<Samples, 'rows' | 'weights'>): number =>
+  weightOf(data) * (data.weights?.unit ?? 1);

@@ -9,18 +9,18 @@ import { sumBy } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { softmax } from '../../../src/base/softmax.ts';
 import {
-  Boosting,
+  GradientBoostingClassifier,
   close,
-  Kmeans,
+  KMeans,
   Lasso,
-  Lda,
+  LatentDirichletAllocation,
   load,
-  Mlr,
-  Pca,
+  LogisticRegression,
+  PCA,
   pipeline,
-  RandomForest,
+  RandomForestClassifier,
   RandomForestRegressor,
-  Svm,
+  SVC,
 } from '../../../src/index.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
 
@@ -54,8 +54,8 @@ const assertNear = (actual: number, expected: number) =>
   );
 
 test('featureImportances has one share per input column, also after load', async () => {
-  for (const Estimator of [RandomForest, Boosting]) {
-    const model = await new Estimator({ trees: 10, threads }).fit(rows, 'churned');
+  for (const Estimator of [RandomForestClassifier, GradientBoostingClassifier]) {
+    const model = await new Estimator({ nEstimators: 10, threads }).fit(rows, 'churned');
     assert.equal(model.featureNamesIn, ['noise', 'city', 'joined', 'age']);
     assert.is(model.featureImportances.length, model.nFeaturesIn);
     assertNear(sumBy(model.featureImportances), 1);
@@ -66,9 +66,9 @@ test('featureImportances has one share per input column, also after load', async
 });
 
 test('oobScore is the out-of-bag accuracy or R²', async () => {
-  const classifier = await new RandomForest({ trees: 20, threads }).fit(X, binary);
+  const classifier = await new RandomForestClassifier({ nEstimators: 20, threads }).fit(X, binary);
   assertNear(classifier.oobScore, 1 - classifier.summary.objective);
-  const regressor = await new RandomForestRegressor({ trees: 20, threads }).fit(
+  const regressor = await new RandomForestRegressor({ nEstimators: 20, threads }).fit(
     X,
     X.map(([, x]) => x!),
   );
@@ -77,19 +77,25 @@ test('oobScore is the out-of-bag accuracy or R²', async () => {
 });
 
 test('bestIteration is the zero-based round with the lowest validation loss', async () => {
-  const model = await new Boosting({ trees: 100, learningRate: 0.5, heldOut: 0.3, threads }).fit(
-    X,
-    binary,
-  );
+  const model = await new GradientBoostingClassifier({
+    nEstimators: 100,
+    learningRate: 0.5,
+    earlyStoppingRounds: 10,
+    validationFraction: 0.3,
+    threads,
+  }).fit(X, binary);
   const { rounds, validation } = model.history;
   assert.is(model.bestIteration + 1, rounds[validation.indexOf(Math.min(...validation))]);
 });
 
 test('decisionFunction gives the log odds of predictProba', async () => {
   const estimators = [
-    new Mlr({ threads }),
-    new Boosting({ trees: 5, threads }),
-    pipeline(new Pca({ threads }), new Mlr({ threads })) as unknown as Mlr,
+    new LogisticRegression({ threads }),
+    new GradientBoostingClassifier({ nEstimators: 5, threads }),
+    pipeline(
+      new PCA({ threads }),
+      new LogisticRegression({ threads }),
+    ) as unknown as LogisticRegression,
   ];
   for (const estimator of estimators) {
     for (const y of [binary, multiclass]) {
@@ -107,10 +113,7 @@ test('decisionFunction gives the log odds of predictProba', async () => {
 });
 
 test("the sign of a kernel SVM's decisionFunction is its prediction", async () => {
-  const model = await new Svm({ kernel: 'rbf', gamma: 1, lambda: 0.01, threads }).fit(
-    rows,
-    'churned',
-  );
+  const model = await new SVC({ kernel: 'rbf', gamma: 1, C: 1, threads }).fit(rows, 'churned');
   assert.equal(
     (await model.decisionFunction(rows)).map((score) => score > 0),
     await model.predict(rows),
@@ -118,14 +121,14 @@ test("the sign of a kernel SVM's decisionFunction is its prediction", async () =
 });
 
 test('k-means: labels, inertia and transform agree with predict', async () => {
-  const model = await new Kmeans({ clusters: 3, threads }).fit(X);
+  const model = await new KMeans({ nClusters: 3, threads }).fit(X);
   assert.equal(model.labels, await model.predict(X));
   assertNear(
     sumBy(await model.transform(X), (row) => Math.min(...row) ** 2),
     model.inertia,
   );
   await model.save(join(folder, 'kmeans'));
-  const loaded = await load(join(folder, 'kmeans'), Kmeans);
+  const loaded = await load(join(folder, 'kmeans'), KMeans);
   assert.is(loaded.inertia, model.inertia);
   assert.throws(() => loaded.labels, /use predict\(X\)/);
 });
@@ -135,7 +138,12 @@ test('the components of a topic model add up to the word counts and the prior', 
     { length: 30 },
     (_, i) => ['river boat river', 'road brake', 'bread salt'][i % 3]!,
   );
-  const model = await new Lda({ topics: 2, beta: 0.5, passes: 5, threads }).fit(texts);
+  const model = await new LatentDirichletAllocation({
+    nComponents: 2,
+    topicWordPrior: 0.5,
+    maxIter: 5,
+    threads,
+  }).fit(texts);
   assert.is(
     sumBy(model.components, (row) => row[model.vocabulary.indexOf('river')]!),
     21,
@@ -143,7 +151,7 @@ test('the components of a topic model add up to the word counts and the prior', 
 });
 
 test('a member that a model lacks names the alternative, and does not break printing', async () => {
-  const forest = await new RandomForest({ trees: 2, threads }).fit(X, binary);
+  const forest = await new RandomForestClassifier({ nEstimators: 2, threads }).fit(X, binary);
   const lasso = await new Lasso({ threads }).fit(X, binary);
   assert.throws(() => forest.coef, /use featureImportances/);
   assert.throws(() => lasso.featureImportances, /use coef/);

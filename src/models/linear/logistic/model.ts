@@ -33,6 +33,7 @@ import {
 import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import { addInversePenalty } from '../shared/inverse-penalty.ts';
 
 type Values = OptionValues<typeof logisticOptions>;
 type Request = TrainRequest<Samples, Values>;
@@ -178,7 +179,7 @@ export const logistic = defineModel({
     'c_i: sample weight times class weight',
   ].join('\n'),
   purpose: 'column',
-  everyday: ['standardize', 'classWeight', 'sampleWeight', 'lambda', 'l1Ratio'],
+  everyday: ['standardize', 'classWeight', 'sampleWeight', 'C', 'l1Ratio'],
   input: 'samples',
   rebalancing: 'exact',
   weighsWords: true,
@@ -204,7 +205,7 @@ export const logistic = defineModel({
   axes: linearAxes,
   perColumn: {},
   train: addEstimates(
-    addStandardization(train, () => 1),
+    addStandardization(addInversePenalty(train), () => 1),
     ({ classes }, { classWeight, positiveWeight }) =>
       classes.length === 2 && classWeight === 'none' && positiveWeight === 1 ? 1 : undefined,
   ),

@@ -5,9 +5,11 @@ import { classWeightOptions } from '../shared/class-weights.ts';
 import { maxAllowedLambda, pathOptions } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 import { independentOptions, scheduleOption } from '../shared/independent.ts';
+import { inversePenaltyOption } from '../shared/inverse-penalty.ts';
 
 export const logisticOptions = {
-  lambda: number('regularization strength: larger values give a simpler model', {
+  ...inversePenaltyOption,
+  lambda: number('regularization strength per row, instead of --C: λ = 1 / (C × rows)', {
     above: 0,
     max: maxAllowedLambda,
     defaultText: '1 / rows',

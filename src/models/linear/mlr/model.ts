@@ -1,11 +1,11 @@
-// mlr: multinomial logistic regression, L2, dense and sparse, any number of classes.
+// mlr: multinomial logistic regression, L2 or elastic net, dense and sparse, any number of classes.
 //
 //   objective   `formula` below
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
 //   warm start  weights and intercepts
 //   solvers     batch: ../solvers/choose.ts, for two classes by binary.ts      sgd: ../solvers/sgd/program.ts
 import { linearAxes } from '../axes.ts';
-import { SystemError } from '../../../base/errors.ts';
+import { SystemError, throwConfigError } from '../../../base/errors.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { batchBytes } from '../../../engine/dataset/rows/windows.ts';
@@ -19,7 +19,7 @@ import { explainLinearClassifier } from '../shared/explain.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import { estimateStandardizeBytes } from '../shared/scaled-rows.ts';
 import { addStandardization } from '../shared/standardize.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress, type InitialWeights } from '../../core/warm-start-checks.ts';
 import { withInitialRows, type InitialRows } from '../../store/initial-rows.ts';
 import { requireClasses, warnIfNumericLabels } from '../../core/labels.ts';
 import { defineModel } from '../../core/define.ts';
@@ -44,6 +44,7 @@ import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes, solveLinear, splitWeights } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import { addInversePenalty } from '../shared/inverse-penalty.ts';
 
 type RawRequest = TrainRequest<Samples, OptionValues<typeof mlrOptions>>;
 type Values = OptionValues<typeof mlrOptions> & { readonly lambda: number };
@@ -60,9 +61,14 @@ function packWeights({ host }: Session, data: Samples, at: number, intercept: bo
 
 const methods = { auto: undefined, ascent: 'dual', descent: 'primal' } as const;
 
-const describeObjective = ({ classes }: Samples, method: Values['method']): Objective => ({
-  loss: { kind: classes.length === 2 && method === 'auto' ? 'logistic' : 'softmax' },
-  alpha: 0,
+const describeObjective = (
+  { classes }: Samples,
+  { method, l1Ratio = 0 }: Pick<Values, 'method' | 'l1Ratio'>,
+): Objective => ({
+  loss: {
+    kind: classes.length === 2 && (method === 'auto' || l1Ratio > 0) ? 'logistic' : 'softmax',
+  },
+  alpha: l1Ratio,
 });
 
 async function trainBatch(session: Session, request: Request): Promise<FitResult> {
@@ -75,7 +81,7 @@ async function trainBatch(session: Session, request: Request): Promise<FitResult
       `${rule}, got ${lambda}: use --solver sgd for no regularization`,
     );
   }
-  const { loss } = describeObjective(data, method);
+  const { loss, alpha } = describeObjective(data, request.options);
   const isBinary = loss.kind === 'logistic';
   const {
     at,
@@ -84,6 +90,7 @@ async function trainBatch(session: Session, request: Request): Promise<FitResult
     ...fit
   } = await solveLinear(session, request, {
     loss,
+    alpha,
     intercept,
     tolerance,
     passes,
@@ -205,9 +212,32 @@ async function train(session: Session, rawRequest: RawRequest): Promise<FitResul
     lambda: rawRequest.options.lambda ?? defaultLambda(data),
   };
   const request: Request = { ...rawRequest, options };
+  if (options.l1Ratio && (options.solver === 'sgd' || options.method === 'ascent'))
+    throwConfigError(
+      "an L1 penalty needs Newton's method: remove --solver sgd and --method ascent",
+    );
   requireClasses('mlr', data);
   await warnIfNumericLabels(session, 'mlr', data);
   return (options.solver === 'sgd' ? trainSgd : trainBatch)(session, request);
+}
+
+const trainStandardized = addStandardization(
+  // For two classes, C is that of the binary model: see binary.ts.
+  addInversePenalty(train, ({ classes }) => (classes.length === 2 ? 2 : 1)),
+  ({ classes }) => classes.length,
+  ({ method }) => method === 'ascent',
+);
+
+/** Adding a number to all intercepts changes no probability. With --C they sum to 0, as in scikit-learn. */
+async function trainCentred(session: Session, request: RawRequest): Promise<FitResult> {
+  const result = await trainStandardized(session, request);
+  const { data, options } = request;
+  if (options.C === undefined || !options.fitIntercept) return result;
+  const at = (result.tensors as InitialWeights).intercept / 4;
+  const intercepts = session.host.arena.f32.subarray(at, at + data.classes.length);
+  const mean = intercepts.reduce((sum, value) => sum + value) / intercepts.length;
+  intercepts.set(intercepts.map((value) => value - mean));
+  return result;
 }
 
 export const mlr = defineModel({
@@ -218,7 +248,7 @@ export const mlr = defineModel({
     'b is not regularized; c_i: sample weight times class weight',
   ].join('\n'),
   purpose: 'column',
-  everyday: ['standardize', 'classWeight', 'sampleWeight', 'lambda'],
+  everyday: ['standardize', 'classWeight', 'sampleWeight', 'C'],
   input: 'samples',
   rebalancing: 'exact',
   weighsWords: true,
@@ -231,15 +261,15 @@ export const mlr = defineModel({
     return { learningRate: reason, batchSize: reason, consistency: reason, staleness: reason };
   },
   countPartitions: (size, { solver }) => (solver === 'sgd' ? undefined : countRowPartitions(size)),
-  cutBy: (data, { solver, method }, hosts) =>
+  cutBy: (data, { solver, method, l1Ratio }, hosts) =>
     solver === 'batch' && method === 'auto'
-      ? chooseLinearPartitions(data, describeObjective(data, method), hosts)
+      ? chooseLinearPartitions(data, describeObjective(data, { method, l1Ratio }), hosts)
       : undefined,
   mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
   needs(estimate, options) {
     const { data } = estimate;
     if (options.solver === 'batch')
-      return estimateLinearBytes(estimate, describeObjective(data, options.method), options);
+      return estimateLinearBytes(estimate, describeObjective(data, options), options);
     const scaling = momentBytes(estimate) + estimateStandardizeBytes(data, options);
     return scaling + batchBytes(data, clocksPerPass(data.rows, options.batchSize));
   },
@@ -249,13 +279,8 @@ export const mlr = defineModel({
   axes: linearAxes,
   perColumn: {},
   sampleWeights: { byClass: true },
-  train: addEstimates(
-    addStandardization(
-      train,
-      ({ classes }) => classes.length,
-      ({ method }) => method === 'ascent',
-    ),
-    ({ classes }) => (classes.length > 1 ? classes.length : undefined),
+  train: addEstimates(trainCentred, ({ classes }) =>
+    classes.length > 1 ? classes.length : undefined,
   ),
   explain: explainLinearClassifier,
   predict: (session, trained, data, options) =>

@@ -3,13 +3,19 @@ import { choice, flag, integer, number } from '../../core/options.ts';
 import { classWeightOption, weightsOption } from '../../core/sample-weights.ts';
 import { maxAllowedLambda } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
+import { inversePenaltyOption } from '../shared/inverse-penalty.ts';
 
 export const mlrOptions = {
-  lambda: number('L2 regularization strength: larger values give a simpler model', {
+  ...inversePenaltyOption,
+  lambda: number('regularization strength per row, instead of --C: λ = 1 / (C × rows)', {
     min: 0,
     max: maxAllowedLambda,
     defaultText: '0.3 / rows, at least 0.0001',
   }),
+  l1Ratio: number(
+    'with --solver batch: fraction of L1 in the penalty, which gives sparse weights',
+    { min: 0, max: 1 },
+  ),
   solver: choice(
     'batch: deterministic, with a convergence guarantee; sgd: mini-batches on the parameter server',
     ['batch', 'sgd'],

@@ -4,7 +4,7 @@
 //   factor   With --standardize 1 / the standard deviation, so that the penalty treats columns of any scale alike.
 //            Constant columns get the weight 0. Categories and words are not scaled: the penalty would then hardly
 //            restrain the weights of rare ones. A warm start keeps the factors of its model, and so its penalty.
-//   shift    The centre of a column that is far from 0, if the model has an intercept. It does not move the optimum.
+//   shift    The centre of a column that is far from 0, if the intercept is unregularized. It does not move the optimum.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -26,6 +26,7 @@ export const standardizeOption = {
 type Options = {
   readonly standardize: boolean;
   readonly fitIntercept: boolean;
+  readonly interceptScaling?: number | undefined;
   /** As the lasso does: categories and words are scaled too, and without an intercept by their root mean square. */
   readonly scalesAll?: boolean;
 };
@@ -89,7 +90,10 @@ async function fitScaling(
   // Bytes become floats, which take four times the memory.
   const isAffordable = options.standardize || data.storage !== 'u8' || isSmallEnoughToCopy(data);
   const centres =
-    options.fitIntercept && isAffordable && session.keeping?.hasRawColumns !== true
+    options.fitIntercept &&
+    options.interceptScaling === undefined &&
+    isAffordable &&
+    session.keeping?.hasRawColumns !== true
       ? await findFarColumns(session, data, { distance, constants: from !== undefined })
       : new Map<number, number>();
   if (options.standardize) return { ...(await fitFactors(session, request, centres)), centres };

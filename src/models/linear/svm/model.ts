@@ -7,7 +7,7 @@
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
 //   solver      ../solvers/choose.ts
 //   warm start  weights and intercepts
-import { SystemError } from '../../../base/errors.ts';
+import { SystemError, throwConfigError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { linearAxes } from '../axes.ts';
 import { checkShape } from '../../core/warm-start-checks.ts';
@@ -35,6 +35,12 @@ import { countOutputs } from '../solvers/problem.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { scoreStride } from './scores.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import { addInversePenalty } from '../shared/inverse-penalty.ts';
+import {
+  estimateInterceptColumnBytes,
+  hasInterceptColumn,
+  interceptColumnInMemory,
+} from './intercept-column.ts';
 
 type Request = TrainRequest<Samples, OptionValues<typeof svmOptions>>;
 
@@ -61,7 +67,7 @@ function describeObjective(options: Request['options']): Objective {
   const kind = resolveLoss(options) === 'squared_hinge' ? 'squared-hinge' : 'hinge';
   return {
     loss: { kind: options.multiClass === 'crammer-singer' ? 'crammer-singer' : kind },
-    alpha: 0,
+    alpha: options.l1Ratio ?? 0,
   };
 }
 
@@ -83,7 +89,14 @@ async function train(session: Session, request: Request): Promise<FitResult> {
     const rule = '--multi-class crammer-singer has no squared loss';
     throw new SystemError('ERR_CONFIG', `${rule}: remove --loss squared_hinge`);
   }
-  const problem = { loss: describeObjective(options).loss, lambda, intercept };
+  if (options.l1Ratio && loss === 'hinge')
+    throwConfigError('an L1 penalty needs --loss squared_hinge');
+  const problem = {
+    ...describeObjective(options),
+    lambda,
+    intercept,
+    interceptScaling: options.interceptScaling,
+  };
   const classWeights = resolveClassWeights(options, data.classes.length);
   const weighted = await applyClassWeights(session, data, classWeights);
   const {
@@ -142,7 +155,7 @@ export const svm = defineModel({
     'z = w·x + b, b is not regularized; c_i: sample weight times class weight',
   ].join('\n'),
   purpose: 'column',
-  everyday: ['kernel', 'standardize', 'classWeight', 'sampleWeight', 'lambda', 'calibrationFolds'],
+  everyday: ['kernel', 'standardize', 'classWeight', 'sampleWeight', 'C', 'calibrationFolds'],
   input: 'samples',
   rebalancing: 'exact',
   defaultPasses,
@@ -160,11 +173,13 @@ export const svm = defineModel({
     options.kernel === 'linear'
       ? chooseLinearPartitions(data, describeObjective(options), hosts)
       : undefined,
-  mustNotSpill({ kernel, sampleWeight }) {
+  mustNotSpill({ kernel, sampleWeight, ...options }) {
+    if (hasInterceptColumn(options)) return interceptColumnInMemory;
     if (sampleWeight !== undefined) return weightsInMemory;
     return kernel === 'linear' ? undefined : '--kernel rbf keeps rows';
   },
   needs: (estimate, options) =>
+    estimateInterceptColumnBytes(estimate.data, options) +
     estimateLinearBytes(estimate, describeObjective(options), options) +
     (options.calibrationFolds > 0
       ? estimate.data.rows * (16 + 8 * scoreStride(countWeightColumns(estimate.data, options)))
@@ -184,7 +199,7 @@ export const svm = defineModel({
     return linearAxes(from);
   },
   perColumn: { keepsAll: ({ kernel }) => kernel !== 'linear' },
-  train: trainSvm,
+  train: addInversePenalty(trainSvm),
   explain: explainSvm,
   noProbabilities: explainUncalibrated,
   predict: predictSvm,

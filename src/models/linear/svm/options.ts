@@ -5,8 +5,13 @@ import { weightsOption } from '../../core/sample-weights.ts';
 import { classWeightOptions } from '../shared/class-weights.ts';
 import { maxAllowedLambda } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
+import { inversePenaltyOption } from '../shared/inverse-penalty.ts';
 
 const fitIntercept = flag('fit an intercept, which is not regularized', true);
+const interceptScaling = number(
+  'regularize the intercept as liblinear does: as the weight of a constant feature of this value',
+  { above: 0, max: 1e6 },
+);
 /** More folds would have too few rows each. */
 const maxFolds = 100;
 
@@ -15,11 +20,16 @@ export const svmOptions = {
     'linear',
     'rbf',
   ]),
-  lambda: number('L2 regularization strength: larger values give a simpler model', {
+  ...inversePenaltyOption,
+  lambda: number('regularization strength per row, instead of --C: λ = 1 / (C × rows)', {
     above: 0,
     max: maxAllowedLambda,
     defaultText: '1 / rows; with --kernel rbf, tuned downward on the data',
   }),
+  l1Ratio: number(
+    'with the squared hinge loss: fraction of L1 in the penalty, which gives sparse weights',
+    { min: 0, max: 1 },
+  ),
   loss: dataDependent(
     choice('hinge: max(0, 1 − y z); squared_hinge: its square', ['hinge', 'squared_hinge']),
     'squared_hinge; with --kernel rbf or --multi-class crammer-singer hinge',
@@ -47,6 +57,7 @@ export const svmOptions = {
     },
   ),
   fitIntercept,
+  interceptScaling,
   ...standardizeOption,
   ...classWeightOptions,
   ...weightsOption,
@@ -57,7 +68,8 @@ export const svmOptions = {
 };
 
 export const svrOptions = {
-  lambda: number('L2 regularization strength: larger values give a simpler model', {
+  ...inversePenaltyOption,
+  lambda: number('regularization strength per row, instead of --C: λ = 1 / (C × rows)', {
     above: 0,
     max: maxAllowedLambda,
     defaultText:
@@ -76,6 +88,7 @@ export const svrOptions = {
     defaultText: '0; with --loss epsilon_insensitive a tenth of the robust deviation of the labels',
   }),
   fitIntercept,
+  interceptScaling,
   ...standardizeOption,
   ...weightsOption,
   ...intervalOption,

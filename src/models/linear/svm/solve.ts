@@ -3,25 +3,35 @@ import { type Problem, type SolverRequest, countOutputs } from '../solvers/probl
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { solveLinear, splitWeights } from '../solvers/solve.ts';
+import { solveWithInterceptColumn } from './intercept-column.ts';
 
 /** A tighter tolerance changes held-out scores by only about 0.1 %, measured on a9a and on generated data. */
 export const defaultTolerance = 1e-3;
 export const defaultPasses = 1000;
 
-export type MarginProblem = Omit<Problem, 'tolerance' | 'passes'>;
+export type MarginProblem = Omit<Problem, 'tolerance' | 'passes'> & {
+  /** The fraction of L1 in the penalty. */
+  readonly alpha?: number;
+  readonly interceptScaling?: number | undefined;
+};
 
 export async function solveMargin(
   session: Session,
   request: SolverRequest & Pick<TrainRequest<Samples>, 'passes' | 'tolerance'>,
-  problem: MarginProblem,
+  { interceptScaling: scaling, ...margin }: MarginProblem,
 ) {
   const { data, tolerance = defaultTolerance, passes = defaultPasses } = request;
+  const problem = { ...margin, tolerance, passes };
+  const solve = (rows: Samples, posed: Problem) =>
+    solveLinear(session, { ...request, data: rows }, posed);
   const {
     at,
     wrong,
     values: _,
     ...fit
-  } = await solveLinear(session, request, { ...problem, tolerance, passes });
+  } = await (scaling !== undefined && problem.intercept
+    ? solveWithInterceptColumn(session.host.arena, { data, problem, scaling }, solve)
+    : solve(data, problem));
   return {
     fit: { ...fit, tolerance },
     wrong,

@@ -29,6 +29,12 @@ import type { Loss } from '../solvers/problem.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import { addInversePenalty } from '../shared/inverse-penalty.ts';
+import {
+  estimateInterceptColumnBytes,
+  hasInterceptColumn,
+  interceptColumnInMemory,
+} from './intercept-column.ts';
 
 type Request = TrainRequest<Samples, OptionValues<typeof svrOptions>>;
 
@@ -73,6 +79,7 @@ async function solve(session: Session, request: Request): Promise<FitResult> {
       loss: describeLoss(options, epsilon),
       lambda,
       intercept: options.fitIntercept,
+      interceptScaling: options.interceptScaling,
       ...(from && { from: loadWarmStartWeights(session, from) }),
     },
   );
@@ -102,7 +109,7 @@ export const svr = defineModel({
     'z = w·x + b, b is not regularized; c_i: sample weight',
   ].join('\n'),
   purpose: 'column',
-  everyday: ['standardize', 'sampleWeight', 'interval', 'lambda', 'epsilon'],
+  everyday: ['standardize', 'sampleWeight', 'interval', 'C', 'epsilon'],
   defaultPasses,
   tolerance: dualityGapTolerance(defaultTolerance),
   options: svrOptions,
@@ -110,12 +117,14 @@ export const svr = defineModel({
   countPartitions: countRowPartitions,
   cutBy: (data, options, hosts) =>
     chooseLinearPartitions(data, { loss: describeLoss(options), alpha: 0 }, hosts),
-  mustNotSpill({ sampleWeight, interval }) {
+  mustNotSpill({ sampleWeight, interval, ...options }) {
+    if (hasInterceptColumn(options)) return interceptColumnInMemory;
     if (sampleWeight !== undefined) return weightsInMemory;
     return interval === undefined ? undefined : '--interval keeps rows';
   },
   needs: (estimate, options) =>
+    estimateInterceptColumnBytes(estimate.data, options) +
     estimateLinearBytes(estimate, { loss: describeLoss(options), alpha: 0 }, options),
   perColumn: {},
-  train: addIntervalSupport(train),
+  train: addIntervalSupport(addInversePenalty(train)),
 });

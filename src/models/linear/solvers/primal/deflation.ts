@@ -31,13 +31,14 @@ export const sumFields = (
 type Projection = {
   name: Name;
   classes: number;
+  hasL1: boolean;
   fields: readonly Field[];
   sums: readonly number[];
 };
 
 const project = vectors.update(
   'deflate',
-  (ctx, shard, { name, classes, fields, sums }: Projection) => {
+  (ctx, shard, { name, classes, hasL1, fields, sums }: Projection) => {
     const { width, cells, operands: shifts, [name]: x } = shard;
     fields.forEach((field, i) => {
       const first = i * (width + 1);
@@ -45,13 +46,15 @@ const project = vectors.update(
       callKernel(ctx, 'outputs_subtract', { shifts }, locateField(shard, x, field));
       for (let k = cells; k < x.length; k++) x[k]! += field.value * shifts[k - cells]!;
     });
-    if (classes > 1) ctx.kernels.classes_centre(x.length / width, classes, x.byteOffset);
+    // With an L1 penalty, the optimal weights of the classes do not sum to 0: only the intercepts are free.
+    const free = hasL1 ? x.subarray(cells) : x;
+    if (classes > 1) ctx.kernels.classes_centre(free.length / width, classes, free.byteOffset);
   },
 );
 
 /** `sums`: those of `sumFields` over all shards. */
 export const deflate = ({ ctx, fields }: Run, name: Name, sums: readonly number[]): void =>
-  project(ctx, { name, classes: ctx.shape.classes, fields, sums });
+  project(ctx, { name, classes: ctx.shape.classes, hasL1: ctx.shape.hasL1, fields, sums });
 
 const sumWeights = vectors.reduce('fields', (ctx, shard, fields: readonly Field[]) => ({
   sums: sumFields(ctx, shard, shard.weights, fields),

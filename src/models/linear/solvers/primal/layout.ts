@@ -19,7 +19,7 @@ export type PathResult = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonze
 
 export type PrimalOptions = Omit<Problem, 'lambda'> &
   LambdaOptions & {
-    /** Fraction of the L1 penalty, for smooth losses with one output. */
+    /** Fraction of the L1 penalty, for smooth losses. */
     readonly alpha: number;
     /** Chooses the features that join the working set of the L1 penalty. */
     readonly schedule: ScheduleKind;
@@ -72,7 +72,8 @@ function planMatrices(
     ? 0
     : Math.min(maxCells, Math.max(matrixCells.min, 4 * countEntries(data)));
   const order = Math.floor(Math.sqrt(cells / classes));
-  if (alpha > 0) return { maxFeatures: Math.min(columns, order, maxWorkingSet), maxRows: 0 };
+  if (alpha > 0)
+    return { maxFeatures: classes > 1 ? 0 : Math.min(columns, order, maxWorkingSet), maxRows: 0 };
   // Tall data has few rows with curvature only under a margin loss.
   const smaller = rows <= columns ? rows : hasMargin(loss) ? columns : 0;
   return {
@@ -112,12 +113,13 @@ export function computeShape({ data, options, partitions, hosts }: Sizes) {
     hasL1: alpha > 0,
     canSweep:
       alpha > 0 &&
+      classes === 1 &&
       columns > minNewFeatures &&
       hosts.length === 1 &&
       !data.spill &&
       !isSharded &&
       countEntries(data) <= 2 * matrixCells.max,
-    hasMultipliers: hasMargin(loss),
+    hasMultipliers: hasMargin(loss) && alpha === 0,
     /** Squares and a softmax rarely need a line search. Out of core, only the latest scores are kept. */
     scoreCopies: loss.kind === 'softmax' || isQuadratic(loss) ? 0 : data.spill ? 1 : 2,
     solutions: Math.max(problems, path),

@@ -3,7 +3,7 @@
 //
 //   coordinate descent    on the Gram matrix of a working set (shared/block.ts), or on its columns (sweeps.ts)
 //   conjugate gradients   within an orthant, on Hessian-vector products (Byrd, Chin, Nocedal and Oztoprak 2016),
-//                         where the columns are on disk or on several hosts
+//                         where the columns are on disk or on several hosts, and for a softmax
 import { createPrng } from '../../../../base/prng.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { viewArray } from '../../../../engine/memory/arrays.ts';
@@ -129,12 +129,22 @@ const enterOrthant = vectors.update('orthant', (ctx, shard, l1: number) => {
   axpy(ctx, -1, gradient, clear(ctx, descent));
   ctx.kernels.logistic_free(cells, l1, 0, w.byteOffset, gradient.byteOffset, descent.byteOffset);
   copy(ctx, descent, residual);
-  callKernel(ctx, 'orthant_clip', { w, descent, step: clear(ctx, direction) }, shard);
+  callKernel(
+    ctx,
+    'orthant_clip',
+    { columns: cells, w, descent, step: clear(ctx, direction) },
+    shard,
+  );
 });
 
 const clipDirection = vectors.reduce('clip', (ctx, shard) => {
   const { weights: w, anchor: descent, direction: step } = shard;
-  const clipped = callKernel(ctx, 'orthant_clip', { w, descent, step }, shard);
+  const clipped = callKernel(
+    ctx,
+    'orthant_clip',
+    { columns: shard.cells, w, descent, step },
+    shard,
+  );
   copy(ctx, step, shard.search);
   return { clipped };
 });
@@ -176,7 +186,7 @@ export function* computeProximalDirection(run: Run): Steps<number> {
   const { progress, products } = state;
   const { l1 } = getPenalty(run);
   yield* updateDiagonal(run);
-  if (!ctx.shape.isSharded && (yield* solveWorkingSet(run)))
+  if (!ctx.shape.isSharded && ctx.shape.classes === 1 && (yield* solveWorkingSet(run)))
     return (yield* predictChange(ctx, l1)).change;
   progress.damping = Math.max(1e-10, progress.damping * (progress.step < 1 ? 4 : 0.25));
   // Clipping can turn a direction uphill, but not one that is damped enough.

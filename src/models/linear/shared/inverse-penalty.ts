@@ -1,0 +1,43 @@
+// scikit-learn's C, for logistic, mlr, svm and svr. It minimizes C Σ_i w_i loss_i + penalty, where the solvers minimize
+// the weighted mean of the losses + λ · penalty. So λ = 1 / (C Σ_i w_i), over the rows of one fit on all hosts.
+import { throwConfigError } from '../../../base/errors.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Train } from '../../core/fit-result.ts';
+import { number } from '../../core/options.ts';
+import { sumGivenWeights } from '../../core/sample-weights.ts';
+import { maxAllowedLambda } from './lambdas.ts';
+
+export const inversePenaltyOption = {
+  C: number(
+    'inverse regularization strength, as in scikit-learn: smaller values give a simpler model',
+    {
+      above: 0,
+      max: 1e30,
+    },
+  ),
+};
+
+type Options = Readonly<Record<'C' | 'lambda', number | undefined>> & {
+  readonly lambdaRatio?: number | undefined;
+  readonly path?: number;
+};
+
+/** Wraps `train`, which then gets C as `lambda`. `getFactor` is for a model whose penalty has another scale. */
+export function addInversePenalty<Values extends Options>(
+  train: Train<Values>,
+  getFactor: (data: Samples) => number = () => 1,
+): Train<Values> {
+  return async (session, request) => {
+    const { data, options } = request;
+    const { C, lambdaRatio, path } = options;
+    if (C === undefined) return train(session, request);
+    const other =
+      options.lambda !== undefined ? 'lambda' : lambdaRatio ? 'lambda-ratio' : path && 'path';
+    if (other)
+      throwConfigError(
+        `--C and --${other} both set the regularization strength: remove one of them`,
+      );
+    const lambda = Math.min(maxAllowedLambda, getFactor(data) / (C * sumGivenWeights(data)));
+    return train(session, { ...request, options: { ...options, lambda } });
+  };
+}
