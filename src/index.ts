@@ -15,9 +15,17 @@ export type { PredictionInterval } from './models/anywhere/row-model.ts';
 export { load } from './apps/api/load.ts';
 export type { FitTargets, TargetLists } from './apps/api/fit-targets.ts';
 export type { ExplainOptions, ShapOptions } from './apps/api/explain-request.ts';
-export type { ClassificationReport, RegressionReport } from './models/metrics/report.ts';
+export type {
+  ClassificationReport,
+  Explanation,
+  JobEvent,
+  LogLine,
+  PathPoint,
+  RegressionReport,
+  TrainDone,
+  TrainResult,
+} from './apps/api/results.ts';
 export type { ShapValues } from './models/explain/shap-values.ts';
-export type { Explanation } from './models/explain/explanation.ts';
 export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/matrix.ts';
 export type { ArrowTable, Columns, Data, Table } from './apps/api/rows.ts';
 export type { Row } from './models/anywhere/cells.ts';
@@ -34,8 +42,6 @@ export { convert, train } from './apps/api/jobs.ts';
 export type * from './apps/api/train-options.ts';
 export type { FitOptions } from './apps/api/estimator.ts';
 export type { FitSummary } from './apps/api/fitted.ts';
-export type { JobEvent, TrainDone } from './jobs/job.ts';
-export type { PathPoint } from './models/core/options.ts';
 export type {
   Context,
   LocalRows,
@@ -83,5 +89,4 @@ export type { Rows, SampleRow } from './engine/dataset/rows/samples.ts';
 export type { Optimizer, Reducer, TableSpec } from './engine/parameter-server/types.ts';
 export type { TableView } from './engine/parameter-server/views.ts';
 export type { Arena } from './engine/memory/arena.ts';
-export type { LogLine } from './tools/dashboard/log-line.ts';
 export { SystemError, exitCodeOf, type ErrorCode } from './base/errors.ts';

@@ -71,7 +71,7 @@ const runModel =
       options: options && `\`${options}\``,
       train: done.seconds.train,
       wall,
-      loss: done.unseen!.metrics['logLoss']!,
+      loss: done.test!.metrics['logLoss']!,
       bytesSent: sumBy(done.links, (link) => link.bytesSent + link.bytesReceived),
     };
   };

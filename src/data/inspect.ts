@@ -25,16 +25,16 @@ import { describeSimilarLabels } from './load/classes.ts';
 export type InspectedColumn = {
   readonly name: string;
   /** Position in the file, from 0. */
-  readonly at: number;
+  readonly index: number;
   readonly kind: string;
   readonly missing: number;
   /** For numbers: minimum, maximum and mean. */
-  readonly range?: { readonly least: number; readonly largest: number; readonly mean: number };
+  readonly range?: { readonly min: number; readonly max: number; readonly mean: number };
   /** For dates: the first and the last day. */
   readonly dates?: { readonly first: string; readonly last: string };
   /** For texts: the number of distinct values (absent if there are too many), and the most frequent values. */
   readonly distinct?: number;
-  readonly commonest?: readonly { readonly text: string; readonly cells: number }[];
+  readonly mostFrequent?: readonly { readonly value: string; readonly count: number }[];
   /** An example cell, for a column of dates. */
   readonly sample?: string;
   readonly role: 'feature' | 'label' | 'out';
@@ -46,21 +46,21 @@ export type Inspection = {
   readonly path: string;
   readonly format: Format;
   /** Wrappings of the file, from the outside in: `gzip`, `windows-1252`. */
-  readonly was: readonly string[];
+  readonly encodings: readonly string[];
   readonly rows: number;
   /** The character between the cells of a table. */
   readonly delimiter?: string;
-  readonly names?: boolean;
+  readonly hasHeader?: boolean;
   readonly columns?: readonly InspectedColumn[];
   /** Set if the rows look like users' ratings of items. */
   readonly ratings?: true;
   /** For other formats: a description of the contents. */
-  readonly facts: readonly string[];
+  readonly metadata: readonly string[];
   /** Guesses that may be wrong, each with the option that overrides it. */
-  readonly doubts: readonly string[];
+  readonly warnings: readonly string[];
 };
 
-const COMMONEST = 4;
+const MOST_FREQUENT = 4;
 const kinds: Readonly<Record<ColumnType['kind'], string>> = {
   number: 'numbers',
   date: 'dates',
@@ -98,7 +98,7 @@ function describeUse(column: ColumnStats, inferred: ColumnType): string {
     case 'numbers':
       return `${inferred.count} numbers per cell, one feature each`;
     case 'choices':
-      return `multi-valued, one feature per value: ${inferred.choices.slice(0, COMMONEST).join(', ')}`;
+      return `multi-valued, one feature per value: ${inferred.choices.slice(0, MOST_FREQUENT).join(', ')}`;
     case 'category': {
       const count = (inferred.categories ?? []).length + (column.missing > 0 ? 1 : 0);
       return `one-hot, ${count} features${column.missing > 0 ? ', one for missing values' : ''}`;
@@ -123,18 +123,18 @@ function inspectColumn(
   const missing = tally === undefined ? column.missing : totalRows - tally.count;
   const { least, largest, sum } = tally ?? plainRange(column);
   const mean = sum / (tally?.count ?? numbers);
-  const commonest = [...texts].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1));
+  const byFrequency = [...texts].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1));
   const kind = inferred.kind === 'out' && isNumber ? 'numbers' : kinds[inferred.kind];
   const showTexts = !isNumber && !isDate && texts.size > 0;
   return {
     name,
-    at,
+    index: at,
     missing,
     kind: missing === rows ? 'empty' : kind,
-    ...(isNumber && { range: { least, largest, mean } }),
+    ...(isNumber && { range: { min: least, max: largest, mean } }),
     ...(showTexts && {
       ...(!many && { distinct: texts.size }),
-      commonest: commonest.slice(0, COMMONEST).map(([text, cells]) => ({ text, cells })),
+      mostFrequent: byFrequency.slice(0, MOST_FREQUENT).map(([value, count]) => ({ value, count })),
     }),
     ...(isDate && tally && { dates: { first: formatDay(least), last: formatDay(largest) } }),
     ...(isDate && odd !== undefined && { sample: odd.text.split(/[",;\t|]/)[0] || odd.text }),
@@ -231,10 +231,10 @@ async function inspectTable(session: Session, probes: Probes, options: SamplesOp
     label && !label.many ? describeSimilarLabels([...label.texts.keys()]) : undefined;
   return {
     rows,
-    names: shape.hasHeader,
+    hasHeader: shape.hasHeader,
     ...(looksLikeRatings(columns, shape.hasHeader) && { ratings: true as const }),
-    facts: [],
-    doubts: [
+    metadata: [],
+    warnings: [
       ...(labelWarning ?? []),
       ...doubts,
       ...odd,
@@ -263,12 +263,12 @@ async function inspectSamples(session: Session, path: string, options: SamplesOp
     `${columns} columns, the first is number ${base}`,
     `${nonzeros} entries, ${(nonzeros / rows).toFixed(1)} a row`,
   ];
-  const facts = [
+  const metadata = [
     ...(image ? [] : sizes),
     `${classes.length} labels: ${classList}`,
     ...(samples.notes ?? []),
   ];
-  return { rows, facts, doubts: samples.warnings };
+  return { rows, metadata, warnings: samples.warnings };
 }
 
 /** Reports how `loadSamples` would read a file. @throws ERR_DATA, ERR_CONFIG as loading does. */
@@ -294,6 +294,6 @@ export function inspectFile(
       format === 'csv'
         ? await inspectTable(session, probes, addDefaultTextColumn(options, probe))
         : await inspectSamples(session, path, { ...options, ...unlabelled });
-    return { path, format, was: [...session.texts.of(path).was], ...details };
+    return { path, format, encodings: [...session.texts.of(path).was], ...details };
   });
 }

@@ -10,7 +10,7 @@ type TargetSummary = {
   /** The classes; absent if numbers are predicted. */
   readonly classes?: readonly string[];
   /** The class of interest, if there is one. */
-  readonly wanted?: string;
+  readonly positiveClass?: string;
 };
 
 export type DataSummary = {
@@ -44,7 +44,7 @@ export function summarizeData(
       label: {
         ...label,
         ...(labels !== 'number' && { classes }),
-        ...(wanted !== undefined && { wanted }),
+        ...(wanted !== undefined && { positiveClass: wanted }),
       },
     }),
   };

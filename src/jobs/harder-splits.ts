@@ -67,7 +67,7 @@ function findDuplicateSplit(arena: Arena, data: Samples): HarderSplit | undefine
   if (!areSignificant(copies, data.rows)) return undefined;
   const { rows } = data;
   const describe = (report: Report): HarderSplitResult => {
-    return { by: 'copies', copies: copies.same, rows, report };
+    return { by: 'copies', duplicates: copies.same, rows, report };
   };
   return { attributes: { groups }, describe };
 }

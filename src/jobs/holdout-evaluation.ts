@@ -159,11 +159,11 @@ async function evaluateLabelled(
   // Up to three more trials may follow, each about as long as the training.
   const canAffordMore =
     !isLong && 3 * trainingMs <= limits.holdoutMs && request.data.spill === undefined;
-  const others =
+  const harderSplit =
     canAffordMore && report
       ? await evaluateHarderSplits(session, { ...trial, randomSplit: report })
       : undefined;
-  return { from: 'held back', ...result, ...(others && { others }) };
+  return { from: 'held back', ...result, ...(harderSplit && { harderSplit }) };
 }
 
 /** True for ratings and labelled documents that train quickly. Other data is held out only on request. */
@@ -242,7 +242,7 @@ export async function evaluateTraining(
   const evaluation = await evaluateModel(session, input.model, trained, testData as Samples);
   return {
     from: 'files',
-    ...(leakedRows !== undefined && { learntFrom: leakedRows }),
+    ...(leakedRows !== undefined && { overlapRows: leakedRows }),
     ...(names !== undefined && { files: names }),
     ...evaluation,
     ...(point && { operatingPoint: point }),

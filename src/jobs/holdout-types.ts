@@ -28,12 +28,12 @@ export type HoldoutEvaluation = Evaluation & {
   readonly scores?: readonly number[];
   readonly operatingPoint?: OperatingPoint;
   /** Number of test rows that are also in the training set, if there are many. */
-  readonly learntFrom?: number;
+  readonly overlapRows?: number;
   /**
    * Evaluation on later rows, or on rows of new groups. Present if the table suggests that new rows will be of that
    * kind, and the model is worse on them.
    */
-  readonly others?: HarderSplitResult;
+  readonly harderSplit?: HarderSplitResult;
 };
 
 /** Evaluation on rows that were not drawn at random. */
@@ -44,6 +44,6 @@ export type HarderSplitResult = { readonly report: Report } & (
       /** The column with times or groups. */
       readonly column: string;
     }
-  /** Held out: rows without a duplicate in the training part. `copies`: duplicate rows. `rows`: all rows. */
-  | { readonly by: 'copies'; readonly copies: number; readonly rows: number }
+  /** Held out: rows without a duplicate in the training part. `rows`: all rows. */
+  | { readonly by: 'copies'; readonly duplicates: number; readonly rows: number }
 );

@@ -42,7 +42,7 @@ import {
 } from '../models/splits/splitter.ts';
 import type { RowAttributes, Split } from '../models/splits/attributes.ts';
 
-type HoldoutResult = Omit<HoldoutEvaluation, 'from' | 'files' | 'learntFrom'> & {
+type HoldoutResult = Omit<HoldoutEvaluation, 'from' | 'files' | 'overlapRows'> & {
   readonly folds: number;
 };
 

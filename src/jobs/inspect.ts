@@ -62,7 +62,7 @@ export function inspectJob(job: InspectJob, hooks: JobHooks): Promise<JobDone> {
         for (const path of job.data) {
           const inspection = await inspectFile(path, options, { arena: host.arena, pool });
           const leakage = await checkLeakage(reading, inspection);
-          files.push({ ...inspection, doubts: [...inspection.doubts, ...leakage] });
+          files.push({ ...inspection, warnings: [...inspection.warnings, ...leakage] });
         }
         return { command: 'inspect', files } as const;
       },

@@ -35,6 +35,7 @@ import type { ScalingPrediction } from './scaling/prediction.ts';
 import type { SearchSummary } from '../models/search/tune.ts';
 import type { SearchSpec } from './search/spec.ts';
 import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
+import type { JsonVersion } from '../base/compat/results.ts';
 
 export type InputOptions = FileFormatOptions & {
   /** CSV: name or number of the label column, or `last`. */
@@ -249,6 +250,7 @@ export type RecommendJob = ScoringJob & {
   /** File to write; undefined is standard output. */
   readonly out: string | undefined;
   readonly json: boolean;
+  readonly jsonVersion?: JsonVersion;
   /** Output format. By default: text for people, or with `json` JSON events. */
   readonly as?: TableFormat | undefined;
   /** For csv: do not escape cells that a spreadsheet would evaluate as formulas. */
@@ -341,7 +343,7 @@ export type TimeShares = Readonly<
   readonly trainedAlone: boolean;
 };
 
-/** The result of `train`. It equals the last line that the command prints with `--json`. */
+/** The result of a training. */
 export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   /** Name of the model. */
   readonly model: string;
@@ -370,13 +372,13 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   /** The components, for models that compute the share of each. */
   readonly factors?: readonly Factor[];
   /** The target and the feature columns. */
-  readonly learnt?: DataSummary;
+  readonly training?: DataSummary;
   /** If several models were tried: the best, with its options. */
-  readonly chosen?: { readonly model: string; readonly options: ModelOptions };
+  readonly bestModel?: { readonly model: string; readonly options: ModelOptions };
   /** The results of a hyperparameter search. Options have their command-line names. */
   readonly search?: SearchSummary<ModelOptions>;
   /** The evaluation on the test set or on held-out rows. */
-  readonly unseen?: HoldoutEvaluation;
+  readonly test?: HoldoutEvaluation;
   /** Hash of the model's parameters. Equal hashes mean bit-identical models. */
   readonly modelHash: string;
   /** p99 delay of the supervisor's event loop while training, milliseconds. */
@@ -391,7 +393,7 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
 
 /** Result of one policy, in virtual time. */
 export type SimulatedPolicy = Policy &
-  Pick<VirtualRun, 'seconds' | 'clocks' | 'waited' | 'traceHash'> & {
+  Pick<VirtualRun, 'seconds' | 'clocks' | 'waitFraction' | 'traceHash'> & {
     /** Virtual seconds until the global model reached the target objective; null if it never did. */
     readonly secondsToObjective: number | null;
     /** The model's objective at the final parameters. */
@@ -432,7 +434,7 @@ export type ReplayDone = {
   /** Hash of the replayed and of the recorded model: they are equal. */
   readonly modelHash: string;
   /** Number of runs replayed in their recorded order, and number of deterministic runs, which need no record. */
-  readonly runs: { readonly replayed: number; readonly plain: number };
+  readonly runs: { readonly replayed: number; readonly deterministic: number };
 };
 
 export type JobDone =
@@ -465,7 +467,7 @@ export type Trained = {
   readonly data: Dataset;
   readonly outcome: TrainOutcome;
   readonly end: Pick<TrainDone, 'passes' | 'stoppedEarly'>;
-  readonly unseen: HoldoutEvaluation | undefined;
+  readonly test: HoldoutEvaluation | undefined;
 };
 
 export type JobHooks = {

@@ -18,7 +18,7 @@ import type { HoldoutEvaluation } from './holdout-types.ts';
 declare const PERPETUUM_VERSION: string;
 
 type ScoredOutcome = TrainOutcome &
-  Pick<TrainDone, 'stoppedEarly'> & { readonly unseen: HoldoutEvaluation | undefined };
+  Pick<TrainDone, 'stoppedEarly'> & { readonly test: HoldoutEvaluation | undefined };
 
 /** `out`: the folder where the model was saved; null if none was given. */
 type SaveResult = { readonly modelHash: string; readonly out: string | null };
@@ -33,7 +33,7 @@ export type ModelSaver = {
 /** Metadata about the training, for the model card. */
 export function createTrainingMetadata(job: TrainJob, scored: ScoredOutcome) {
   const { objective, metrics, converged, gap, tolerance, clocks, passes, policy } = scored;
-  const { stoppedEarly, unseen } = scored;
+  const { stoppedEarly, test } = scored;
   return {
     data: job.data,
     objective,
@@ -49,7 +49,7 @@ export function createTrainingMetadata(job: TrainJob, scored: ScoredOutcome) {
     ...(stoppedEarly !== undefined && { stoppedEarly }),
     ...(stoppedEarly === undefined &&
       job.launch?.isKubernetesJob && { kubernetesJob: job.launch.id }),
-    ...(unseen !== undefined && { unseen: { from: unseen.from, metrics: unseen.metrics } }),
+    ...(test !== undefined && { unseen: { from: test.from, metrics: test.metrics } }),
   };
 }
 

@@ -148,6 +148,6 @@ export async function replayJob(job: ReplayJob, hooks: JobHooks): Promise<Replay
     hosts: records.length,
     objective: done.objective,
     modelHash: done.modelHash,
-    runs: { replayed, plain: runs.length - replayed },
+    runs: { replayed, deterministic: runs.length - replayed },
   };
 }

@@ -88,10 +88,10 @@ function joinRuns(runs: readonly VirtualRun[]): JoinedRuns {
   const [first] = runs;
   if (first !== undefined && runs.length === 1) return first;
   const seconds = sumValues(runs.map((run) => run.seconds));
-  const waited = sumValues(runs.map((run) => run.waited * run.seconds));
+  const waited = sumValues(runs.map((run) => run.waitFraction * run.seconds));
   return {
     seconds,
-    waited: seconds > 0 ? waited / seconds : 0,
+    waitFraction: seconds > 0 ? waited / seconds : 0,
     clocks: sumValues(runs.map(({ clocks }) => clocks)),
     lags: sumLags(runs.map(({ lags }) => lags)),
     bytesSent: sumValues(runs.map(({ bytesSent }) => bytesSent)),
@@ -175,7 +175,7 @@ function createPolicyRow(
   policy: Policy,
   { done, run, passes, objectives }: Simulated,
 ): SimulatedPolicy {
-  const { seconds, clocks, waited, lags, bytesSent, traceHash } = run;
+  const { seconds, clocks, waitFraction, lags, bytesSent, traceHash } = run;
   return {
     ...policy,
     secondsToObjective: null,
@@ -185,7 +185,7 @@ function createPolicyRow(
     meanStaleness: computeMeanLag(lags),
     stalenessHistogram: lags,
     objectives,
-    waited,
+    waitFraction,
     bytesSentPerHost: bytesSent,
     passes: passes.map((pass) => ({ seconds: pass.seconds, loss: pass.loss / pass.rows })),
     modelHash: done.modelHash,

@@ -105,7 +105,7 @@ function computeTimeShares({
 /** The result, without times and hash. */
 async function summarizeResult(
   { job, model, data, world, chosen }: LoadedTraining,
-  { session, outcome, end, unseen }: FitResult,
+  { session, outcome, end, test }: FitResult,
 ) {
   // A user's program need not predict the label.
   const dataSummary =
@@ -121,9 +121,9 @@ async function summarizeResult(
     model: chosen === undefined ? job.model : 'auto',
     ...reported,
     ...end,
-    ...(dataSummary && { learnt: dataSummary }),
-    ...(chosen && { chosen: { model: job.model, options: chosen.options } }),
-    ...(unseen && { unseen }),
+    ...(dataSummary && { training: dataSummary }),
+    ...(chosen && { bestModel: { model: job.model, options: chosen.options } }),
+    ...(test && { test }),
     ...(clusters && { clusters }),
     ...(factors && { factors }),
     threads,
@@ -140,10 +140,10 @@ export async function finishTraining(
   checkpoint: Checkpoint | undefined,
 ): Promise<TrainDone> {
   const { job, allHooks, host, world, startMs, loadedMs } = loaded;
-  const { session, saver, outcome, end, unseen, trainedMs, lagMs } = fitResult;
+  const { session, saver, outcome, end, test, trainedMs, lagMs } = fitResult;
   // Every host has the centers, and their description is longer than they are. So it is not broadcast.
   const { clusters, ...summary } = await summarizeResult(loaded, fitResult);
-  const save = () => saver.finish({ ...outcome, ...end, unseen });
+  const save = () => saver.finish({ ...outcome, ...end, test });
   // If the model's rows are sharded across the hosts, every host takes part in saving it.
   const saved = isShardedModel(outcome.trained) ? await save() : undefined;
   const done = await broadcast(world, async (): Promise<TrainDone> => {

@@ -144,7 +144,7 @@ async function fitAndEvaluate(
   const trainedMs = performance.now();
   await arrived(trained.trained);
   const end = describeEnd(trained, host, getPasses());
-  const unseen = await evaluateTraining(session, trained, {
+  const evaluation = await evaluateTraining(session, trained, {
     ...trial,
     // After an early stop, the user should not have to wait for a held-out evaluation.
     heldBack: end.stoppedEarly === undefined ? job.heldBack : undefined,
@@ -155,12 +155,12 @@ async function fitAndEvaluate(
     thresholdSpec,
     trainingMs: trainedMs - fitStartMs,
   });
-  const { operatingPoint = point.operatingPoint } = unseen ?? {};
+  const { operatingPoint = point.operatingPoint } = evaluation ?? {};
   if (operatingPoint === point.operatingPoint) warnOfUntunedCosts(session, thresholdSpec, point);
   const metrics = { ...trained.metrics, ...loaded.chosen?.metrics };
-  const outcome = addHoldoutResults({ ...trained, metrics }, unseen);
+  const outcome = addHoldoutResults({ ...trained, metrics }, evaluation);
   const lagMs = Math.max(0, lag.percentile(99) / 1e6 - lagTickMs);
-  return { session, saver, outcome, end, unseen, trainedMs, lagMs } satisfies FitResult;
+  return { session, saver, outcome, end, test: evaluation, trainedMs, lagMs } satisfies FitResult;
 }
 
 async function trainOnHost(

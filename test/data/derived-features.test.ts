@@ -154,7 +154,7 @@ test('rows that sum up others are left out, by their names', async () => {
   assert.is(train.rows, ROWS - 4);
   assert.match(train.warnings.join(), /"area": 4 rows are totals and are dropped, such as/);
   const [, , sales] = (await inspectFile(path, {}, host)).columns!;
-  assert.equal([sales!.missing, sales!.range!.largest], [0, 149]);
+  assert.equal([sales!.missing, sales!.range!.max], [0, 149]);
   // Predictions stand beside the lines of their file.
   assert.is((await loadPlainSamples(host, [path], { labels: 'none', like: train })).rows, ROWS);
 });

@@ -257,14 +257,14 @@ test('inspect points at codes far from all other numbers', async () => {
       `${(i * 7) % 100}`,
     ];
   });
-  const { doubts } = await inspectFile(
+  const { warnings } = await inspectFile(
     put(host, table(['age', 'visits', 'share'], rows)),
     {},
     host,
   );
-  assert.is(doubts.length, 2);
-  assert.match(doubts[0]!, /"age": 7 cells have the outlier 999; use --missing-values=999/);
-  assert.match(doubts[1]!, /"visits": 9 cells have the outlier -1/);
+  assert.is(warnings.length, 2);
+  assert.match(warnings[0]!, /"age": 7 cells have the outlier 999; use --missing-values=999/);
+  assert.match(warnings[1]!, /"visits": 9 cells have the outlier -1/);
 });
 
 test('a column is looked at again for codes only where one end may be far from all others', () => {
@@ -368,7 +368,7 @@ test('numbers with several units are texts, with a warning that names the units'
   const loadWarnings = async (units: readonly string[]) => {
     const rows = Array.from({ length: 40 }, (_, i) => `${1 + (i % 9)}${units[i % 2]},${i % 7}`);
     const found = await inspectFile(put(host, `size,y\n${rows.join('\n')}\n`), {}, host);
-    return found.doubts.join('\n');
+    return found.warnings.join('\n');
   };
   assert.match(await loadWarnings([' kg', ' g']), /"size" has numbers in kg and in g.*one unit/);
   for (const units of [

@@ -42,7 +42,7 @@ async function inspectAndLoad(
   options: SamplesOptions = {},
 ) {
   const path = write(columns);
-  const { columns: seen = [], doubts } = await inspectFile(path, options, host);
+  const { columns: seen = [], warnings: doubts } = await inspectFile(path, options, host);
   const train = await loadPlainSamples(host, [path], options);
   return {
     path,

@@ -365,14 +365,14 @@ test('--tf-idf: rare words count more, and a text of any length as much', async 
 
 test('inspect: what each column has, and what becomes of it', async () => {
   const found = await inspectFile(put(host, people), {}, host);
-  assert.equal([found.format, found.rows, found.delimiter, found.names], ['csv', 4, ',', true]);
+  assert.equal([found.format, found.rows, found.delimiter, found.hasHeader], ['csv', 4, ',', true]);
   const [id, age, city, , joined, notes, label] = found.columns ?? [];
   assert.match(id?.use ?? '', /dropped: ID-like \(/);
   assert.equal(
     [age?.kind, age?.missing, age?.range],
-    ['numbers', 1, { least: 34, largest: 50, mean: 40 }],
+    ['numbers', 1, { min: 34, max: 50, mean: 40 }],
   );
-  assert.equal([city?.distinct, city?.commonest?.[0]], [2, { text: 'Paris', cells: 2 }]);
+  assert.equal([city?.distinct, city?.mostFrequent?.[0]], [2, { value: 'Paris', count: 2 }]);
   assert.equal([joined?.kind, joined?.sample], ['dates', '2020-01-02']);
   assert.equal(joined?.dates, { first: '2020-01-02', last: '2020-01-05' });
   assert.equal([id?.role, joined?.role, label?.role], ['out', 'feature', 'label']);
@@ -402,7 +402,7 @@ test('inspect: dates that are written as one number are shown as days, not round
 test('inspect: ranges are of the numbers as they are read, whatever their signs', async () => {
   const inspectRanges = async (text: string) => {
     const { columns = [] } = await inspectFile(put(host, text), {}, host);
-    return columns.map(({ range }) => range && [range.least, range.largest, range.mean]);
+    return columns.map(({ range }) => range && [range.min, range.max, range.mean]);
   };
   const german = 'a;b;c\n12,5;1.234;7e-04\n3;2.000,5;0,5\n0,5;3;0,0003\n';
   assert.equal(await inspectRanges(german), [

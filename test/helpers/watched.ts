@@ -42,8 +42,9 @@ function createWorkerStatus(times: readonly Clock[], atMs: number): WorkerStatus
   }, 0);
   const next = times[clock];
   const waits = next !== undefined && next.beganMs > atMs;
-  if (waits) return { clock, doing: 'wait', waitsFor: { rank: next.waitsFor }, waitedMs: waited };
-  return { clock, doing: next ? 'push' : 'idle', waitedMs: waited };
+  if (waits)
+    return { clock, activity: 'wait', waitsFor: { rank: next.waitsFor }, waitedMs: waited };
+  return { clock, activity: next ? 'push' : 'idle', waitedMs: waited };
 }
 
 function createStatus(

@@ -85,8 +85,8 @@ write('sorted.csv', [
 
 test('holdout: rows of a file are evaluated as those in memory are', async () => {
   const accuracies = async (line: string) => {
-    const { unseen } = await train(`${line} --columns a,b,size`);
-    const reports = unseen!.targets?.map(({ report }) => report) ?? [unseen!.report];
+    const { test: holdout } = await train(`${line} --columns a,b,size`);
+    const reports = holdout!.targets?.map(({ report }) => report) ?? [holdout!.report];
     return reports.map((report) => {
       assert.ok(report?.kind === 'classes');
       return { rows: report.rows, accuracy: report.accuracy };
@@ -104,7 +104,7 @@ test('holdout: rows of a file are evaluated as those in memory are', async () =>
       assert.ok(error < 0.06, `${line}: ${accuracy}, from memory ${here[t]!.accuracy}`);
     });
   }
-  const explained = async (line: string) => (await train(line)).unseen!.metrics['explained']!;
+  const explained = async (line: string) => (await train(line)).test!.metrics['explained']!;
   const line = 'pca sorted.csv --label label --columns a,b,size --components 2 --test 20%';
   const error = (await explained(line)) - (await explained(`${line} --spill ${folder}`));
   assert.ok(Math.abs(error) < 0.03, `${error}`);
@@ -113,19 +113,19 @@ test('holdout: rows of a file are evaluated as those in memory are', async () =>
 test('holdout: a model of rows in time order is evaluated on later ones, too', async () => {
   const line = (file: string) =>
     train(`random-forest ${file}.csv --label sold --trees 10 --test 20%`);
-  const { unseen } = await line('series');
-  const [drawn, later] = [unseen?.report, unseen?.others];
+  const { test: holdout } = await line('series');
+  const [drawn, later] = [holdout?.report, holdout?.harderSplit];
   assert.ok(later?.by === 'time');
   assert.equal([later.column, later.report.rows], ['date', 60]);
   assert.ok(later.report.kind === 'numbers' && drawn?.kind === 'numbers');
   const [error, usual] = [later.report.meanAbsoluteError, drawn.meanAbsoluteError];
   assert.ok(error > 3 * usual, `${error}, ${usual}`);
-  assert.is((await line('shuffled')).unseen?.others, undefined);
+  assert.is((await line('shuffled')).test?.harderSplit, undefined);
   // An asked trial is what was asked for.
   const asked = await train(
     'random-forest series.csv --label sold --trees 10 --time date --test 20%',
   );
-  assert.equal([asked.unseen?.others, asked.unseen?.report?.rows], [undefined, 60]);
+  assert.equal([asked.test?.harderSplit, asked.test?.report?.rows], [undefined, 60]);
 });
 
 write('visits.csv', [
@@ -138,8 +138,8 @@ write('visits.csv', [
 
 test('holdout: a model that knows its patients is evaluated on others, too', async () => {
   for (const model of ['random-forest', 'logistic']) {
-    const { unseen } = await train(`${model} visits.csv --label ill --test 20%`);
-    const [drawn, others] = [unseen?.report, unseen?.others];
+    const { test: holdout } = await train(`${model} visits.csv --label ill --test 20%`);
+    const [drawn, others] = [holdout?.report, holdout?.harderSplit];
     assert.ok(others?.by === 'group' && others.column === 'patient', model);
     assert.ok(others.report.kind === 'classes' && drawn?.kind === 'classes');
     assert.ok(drawn.accuracy > 0.95 && others.report.accuracy < 0.8, model);
@@ -155,8 +155,10 @@ test('holdout: numbered people count as memorized even if they predict only a pa
       return `${300 + person},${Math.floor(i / 30)},${drift[person]! + prng.below(60) + 0.5}`;
     }),
   ]);
-  const { unseen } = await train('random-forest tests.csv --trees 20 --label speed --test 20%');
-  const others = unseen?.others;
+  const { test: holdout } = await train(
+    'random-forest tests.csv --trees 20 --label speed --test 20%',
+  );
+  const others = holdout?.harderSplit;
   assert.ok(others?.by === 'group' && others.column === 'Subject');
 });
 
@@ -168,13 +170,13 @@ test('holdout: a model that memorizes copies is evaluated on rows without one', 
   write('copies.csv', ['a,b,label', ...once, ...once, ...once]);
   write('once.csv', ['a,b,label', ...once]);
   const line = (file: string) => train(`random-forest ${file}.csv --trees 20 --test 20%`);
-  const { unseen } = await line('copies');
-  const [drawn, others] = [unseen?.report, unseen?.others];
+  const { test: holdout } = await line('copies');
+  const [drawn, others] = [holdout?.report, holdout?.harderSplit];
   assert.ok(others?.by === 'copies');
-  assert.equal([others.copies, others.rows], [200, 300]);
+  assert.equal([others.duplicates, others.rows], [200, 300]);
   assert.ok(others.report.kind === 'classes' && drawn?.kind === 'classes');
   assert.ok(drawn.accuracy > 0.9 && others.report.accuracy < 0.75);
-  assert.is((await line('once')).unseen?.others, undefined);
+  assert.is((await line('once')).test?.harderSplit, undefined);
 });
 
 test('test files: rows that the model was trained on are counted', async () => {
@@ -190,7 +192,7 @@ test('test files: rows that the model was trained on are counted', async () => {
   write('few.csv', ['a,b,label', ...few(100)]);
   write('others-few.csv', ['a,b,label', ...few(60)]);
   for (const model of ['logistic --standardize', 'random-forest --trees 5']) {
-    const known = async (line: string) => (await train(`${model} ${line}`)).unseen?.learntFrom;
+    const known = async (line: string) => (await train(`${model} ${line}`)).test?.overlapRows;
     assert.is(await known('own.csv --test own.csv'), 100, model);
     assert.is(await known('own.csv --test half.csv'), 60, model);
     assert.is(await known('own.csv --test others.csv'), undefined, model);
@@ -205,9 +207,9 @@ test('holdout and test files: the baseline for dates is a date', async () => {
   });
   write('parcels.csv', ['ordered,weight,delivered', ...days]);
   for (const tried of ['20%', 'parcels.csv']) {
-    const { unseen } = await train(`lasso parcels.csv --label delivered --test ${tried}`);
+    const { test: holdout } = await train(`lasso parcels.csv --label delivered --test ${tried}`);
     assert.match(
-      formatHeadline(unseen!.report!).join('; '),
+      formatHeadline(holdout!.report!).join('; '),
       /days.*always predict 2021-0[123]-\d\d/,
     );
   }
@@ -216,12 +218,12 @@ test('holdout and test files: the baseline for dates is a date', async () => {
 test('a given threshold is saved without rows to try it on', async () => {
   await train('logistic table.csv --out first.dir');
   const line = 'logistic table.csv --warm-start first.dir --threshold 0.2 --positive low';
-  const { unseen } = await train(`${line} --test table.csv --out next.dir`);
+  const { test: holdout } = await train(`${line} --test table.csv --out next.dir`);
   const card = readFileSync(join(folder, 'next.dir', 'model.json'), 'utf8');
   const { facts } = JSON.parse(card) as { readonly facts: Readonly<Record<string, unknown>> };
   const point = { label: 'low', threshold: 0.2 };
-  assert.equal([facts['operatingPoint'], unseen?.operatingPoint], [point, point]);
-  assert.is(unseen?.from, 'files');
+  assert.equal([facts['operatingPoint'], holdout?.operatingPoint], [point, point]);
+  assert.is(holdout?.from, 'files');
 });
 
 /** For each model a metric that it has on other data. */
@@ -241,22 +243,22 @@ const lines: readonly (readonly [string, string])[] = [
 ];
 for (const [line, metric] of lines) {
   test(`holdout: train ${line}`, async () => {
-    const { unseen, modelHash } = await train(line);
-    assert.is(unseen?.from, 'held back');
-    assert.ok(Number.isFinite(unseen?.metrics[metric]), JSON.stringify(unseen?.metrics));
+    const { test: holdout, modelHash } = await train(line);
+    assert.is(holdout?.from, 'held back');
+    assert.ok(Number.isFinite(holdout?.metrics[metric]), JSON.stringify(holdout?.metrics));
     // The model has learnt from all rows, as without it.
     const plain = line.replace(/ --(test|cross-validate) \S+/, '');
     const alone = await train(plain);
-    assert.equal([alone.modelHash, alone.unseen], [modelHash, undefined]);
+    assert.equal([alone.modelHash, alone.test], [modelHash, undefined]);
   });
 }
 
 test('holdout: by default, ratings are held out, too', async () => {
   const line = 'mf ratings.csv --solver als --rank 2';
-  const { unseen } = await train(line, { asked: false });
+  const { test: holdout } = await train(line, { asked: false });
   const asked = await train(`${line} --test 20%`);
-  assert.equal(unseen, asked.unseen);
-  const { rmse, plainGuessRmse } = unseen!.metrics;
+  assert.equal(holdout, asked.test);
+  const { rmse, plainGuessRmse } = holdout!.metrics;
   // Ratings are 1 + (0, 2, 1, 2, 0), which spread by 0.89 around their mean.
   assert.ok(rmse! > 0 && Math.abs(plainGuessRmse! - 0.894) < 0.1, `${plainGuessRmse}`);
 });
@@ -269,12 +271,12 @@ test('holdout: by default, documents with labels are held out, too', async () =>
   );
   write('labelled.csv', ['text,label', ...rows]);
   const line = 'medlda labelled.csv --topics 2 --passes 5';
-  const { unseen } = await train(line, { asked: false });
-  assert.equal(unseen, (await train(`${line} --test 20%`)).unseen);
-  const { report, metrics } = unseen!;
+  const { test: holdout } = await train(line, { asked: false });
+  assert.equal(holdout, (await train(`${line} --test 20%`)).test);
+  const { report, metrics } = holdout!;
   assert.is(report?.rows, 12);
   assert.is(metrics['accuracy'], report?.kind === 'classes' && report.accuracy);
-  const { unseen: none } = await train('lda texts.txt --topics 2 --passes 5', { asked: false });
+  const { test: none } = await train('lda texts.txt --topics 2 --passes 5', { asked: false });
   assert.is(none, undefined, 'without labels only on request');
 });
 
@@ -283,8 +285,11 @@ test('holdout: a score on noise is that of the baseline', async () => {
     'a,b,label',
     ...Array.from({ length: 400 }, () => `${prng.uniform()},${prng.uniform()},${prng.below(2)}x`),
   ]);
-  const { unseen, metrics } = await train('random-forest noise.csv --test 50%');
-  assert.ok(Math.abs(unseen!.metrics['accuracy']! - 0.5) < 0.12, `${unseen!.metrics['accuracy']}`);
+  const { test: holdout, metrics } = await train('random-forest noise.csv --test 50%');
+  assert.ok(
+    Math.abs(holdout!.metrics['accuracy']! - 0.5) < 0.12,
+    `${holdout!.metrics['accuracy']}`,
+  );
   assert.not.ok('accuracy' in metrics);
 });
 
@@ -293,11 +298,11 @@ test('holdout: a model that auto found after a long search is evaluated if its o
   let searched = 0;
   performance.now = () => now() + searched;
   try {
-    const { unseen } = await train('auto table.csv --folds 2', { asked: false }, (event) => {
+    const { test: holdout } = await train('auto table.csv --folds 2', { asked: false }, (event) => {
       if (event.kind === 'facts' && event.text.startsWith('selected: ')) searched = 60_000;
     });
     assert.is(searched, 60_000);
-    assert.is(unseen?.report?.rows, 90);
+    assert.is(holdout?.report?.rows, 90);
   } finally {
     performance.now = now;
   }

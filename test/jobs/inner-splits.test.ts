@@ -50,19 +50,19 @@ const drawDoctor = () => ({ doctor: `d${prng.below(500)}` });
 
 /** The test file has no group column. */
 const writePair = (name: string, count: number, drawFeatures: () => object) => {
-  const unseen = drawPatients(300, drawFeatures).map(({ patient: _, day, ...row }) => ({
+  const holdout = drawPatients(300, drawFeatures).map(({ patient: _, day, ...row }) => ({
     ...row,
     day: day % count,
   }));
-  return `${write(`${name}.csv`, drawPatients(count, drawFeatures))} --label y --test ${write(`${name}-new.csv`, unseen)}`;
+  return `${write(`${name}.csv`, drawPatients(count, drawFeatures))} --label y --test ${write(`${name}-new.csv`, holdout)}`;
 };
 const [noise, doctors] = [writePair('noise', 60, drawNoise), writePair('doctors', 600, drawDoctor)];
 
 const logLoss = ({ metrics }: TrainDone) => metrics['logLoss']!;
 const squaredError = ({ metrics }: TrainDone) => metrics['rmse']! ** 2;
-function missRate({ unseen }: TrainDone) {
-  const { interval, rows } = unseen!.report as RegressionReport;
-  return 1 - interval!.inside / rows;
+function missRate({ test: holdout }: TrainDone) {
+  const { interval, rows } = holdout!.report as RegressionReport;
+  return 1 - interval!.covered / rows;
 }
 
 for (const [what, line, measure, isDistributed] of [
@@ -158,12 +158,12 @@ test('ranking: holdouts keep queries whole', async () => {
     '--cross-validate 3',
     '--test 30% --time day --time-gap 50 --held-out 0.2',
   ]) {
-    const { unseen } = await runCommand(
+    const { test: holdout } = await runCommand(
       `train boosting ${write('queries.csv', rows)} --task ranking --group query --trees 3 ${split}`,
     );
     assert.ok(
-      Math.abs(unseen!.metrics['ndcg']! - 0.454) < 0.08,
-      `${split}: ${unseen!.metrics['ndcg']}`,
+      Math.abs(holdout!.metrics['ndcg']! - 0.454) < 0.08,
+      `${split}: ${holdout!.metrics['ndcg']}`,
     );
   }
 });
@@ -201,7 +201,7 @@ test('weights: holdouts, test files and evaluate --weights score like repeated r
     }
     assert.is((await runCommand(`evaluate ${out} ${file}`)).metrics['accuracy'], 0.5);
     assert.ok(
-      (await runCommand(`train ${line} --cross-validate 3`)).unseen!.metrics['accuracy']! > 0.8,
+      (await runCommand(`train ${line} --cross-validate 3`)).test!.metrics['accuracy']! > 0.8,
     );
   }
   assert.match(

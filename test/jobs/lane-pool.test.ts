@@ -47,7 +47,7 @@ test('lane pool: hosts run trials in proportion to their lanes and their speed',
   const [summary] = await Promise.all(results);
   assert.equal(trials, [20, 80, 10]);
   assert.equal(
-    summary!.results.map(({ metrics }) => metrics),
+    summary!.cvResults.map(({ metrics }) => metrics),
     upTo(110).map((rmse) => ({ rmse, r2: -Infinity })),
   );
 });

@@ -106,7 +106,7 @@ test('telling columns: inspect warns of them, as train does', async () => {
     const input = { label, table };
     const asked = { command: 'inspect', data: [path], threads: 1, input } as const;
     const done = await inspectJob(asked, hooks);
-    return done.command === 'inspect' ? done.files[0]!.doubts.join('\n') : '';
+    return done.command === 'inspect' ? done.files[0]!.warnings.join('\n') : '';
   };
   for (const label of ['last', 'churned']) {
     const said = await findWarnings(label);

@@ -72,8 +72,8 @@ test('positive class: --cost decides about it, and evaluations report it', async
   assert.is(readMetadata('careful').operatingPoint?.label, 'ja');
   const done = await run('evaluate @careful @ja.csv');
   if (done.command !== 'evaluate' || done.report?.kind !== 'classes') throw new Error('no report');
-  const { wanted, averagePrecision, classes } = done.report;
-  assert.is(wanted, 'ja');
+  const { positiveClass, averagePrecision, classes } = done.report;
+  assert.is(positiveClass, 'ja');
   assert.is(averagePrecision, classes[0]!.averagePrecision);
 });
 

@@ -30,9 +30,9 @@ test('search: a grid finds the depth, reads the file once, and gives the model o
     `${boosting} --search depth=1,3 --search learning-rate=0.001,0.5 --search-folds 3 --search-by log-loss`,
     (event) => event.kind === 'facts' && notes.push(event.text),
   );
-  assert.equal(search!.params, { depth: 3, 'learning-rate': 0.5 });
+  assert.equal(search!.bestParams, { depth: 3, 'learning-rate': 0.5 });
   assert.equal(
-    search!.results.map(({ folds }) => folds.length),
+    search!.cvResults.map(({ folds }) => folds.length),
     [3, 3, 3, 3],
   );
   assert.is(notes.filter((text) => text.includes('240 rows')).length, 1);
@@ -60,7 +60,7 @@ test('search: the rows of --test N% take no part in it', async () => {
   const job = parseTrainJob(`${boosting} --search depth=1,2 --search-folds 2`);
   const heldBack = { share: 0.25, asked: true };
   const { search } = await trainOnSite({ ...job, heldBack }, { threads: [1] }, () => ({}));
-  for (const { accuracy } of search!.results.flatMap(({ folds }) => folds)) {
+  for (const { accuracy } of search!.cvResults.flatMap(({ folds }) => folds)) {
     assert.ok(Math.abs(90 * accuracy! - Math.round(90 * accuracy!)) < 1e-9, 'a fold has 90 rows');
   }
 });
@@ -79,7 +79,7 @@ const request = {
 
 test('search: the same results on one thread, on two, and on two hosts', async () => {
   const one = await train({ ...request, threads: 1 });
-  assert.equal(one.search!.results.map(({ folds }) => folds.length).sort(), [1, 1, 1, 2, 3, 3]);
+  assert.equal(one.search!.cvResults.map(({ folds }) => folds.length).sort(), [1, 1, 1, 2, 3, 3]);
   for (const place of [{ threads: 2 }, { hosts: 2, threads: 1 }]) {
     const { search, modelHash, hosts } = await train({ ...request, ...place });
     assert.equal([search, modelHash, hosts], [one.search, one.modelHash, place.hosts ?? 1]);
@@ -121,8 +121,8 @@ test('search: a candidate that diverges does not end the search', async () => {
     options: { layers: '4', optimizer: 'momentum', task: 'regression' },
     search: { space: { learningRate: [1e6, 0.01] }, folds: 2 },
   });
-  assert.equal(search!.params, { 'learning-rate': 0.01 });
-  assert.ok(search!.results[0]!.error);
+  assert.equal(search!.bestParams, { 'learning-rate': 0.01 });
+  assert.ok(search!.cvResults[0]!.error);
 });
 
 test('search: interactions without ratings are compared by NDCG', async () => {
@@ -133,7 +133,10 @@ test('search: interactions without ratings are compared by NDCG', async () => {
   );
   writeFileSync(pairs, `user,item\n${bought.join('\n')}\n`);
   const { search } = await run(`mf ${pairs} --passes 3 --search rank=1,2 --search-folds 2`);
-  assert.is(search!.score, Math.max(...search!.results.map(({ metrics }) => metrics['ndcg10']!)));
+  assert.is(
+    search!.bestScore,
+    Math.max(...search!.cvResults.map(({ metrics }) => metrics['ndcg10']!)),
+  );
 });
 
 test('search: wrong spaces and combinations are refused', async () => {

@@ -82,7 +82,7 @@ for (const [what, learnt, tried, parts, bare] of layouts) {
     const whole = await train(root);
     assert.is(whole.modelHash, plain.modelHash);
     assert.equal(whole.metrics, plain.metrics);
-    assert.equal(whole.unseen?.files, tried && [path(tried)]);
+    assert.equal(whole.test?.files, tried && [path(tried)]);
     assert.ok(whole.said.includes(`training on ${path(learnt)}`), whole.said);
   });
 }
@@ -92,7 +92,7 @@ test('parts: what --test names comes first', async () => {
   rmSync(join(root, 'other'), { recursive: true });
   const other = dataSet(['x']);
   const done = await train(root, '--test', join(other, 'x'));
-  assert.is(done.unseen?.report?.rows, 12);
+  assert.is(done.test?.report?.rows, 12);
   assert.ok(done.said.includes(`ignoring ${join(root, 'val')}`), done.said);
 });
 
@@ -183,7 +183,7 @@ test('parts: texts in folders have these as classes, for topics and for models o
   const out = join(folder, 'texts-model');
   const { done } = await run('train', 'logistic', root, '--out', out, '--json');
   assert.ok(done.command === 'train');
-  assert.equal(done.result.learnt?.label?.classes, ['money', 'sport']);
+  assert.equal(done.result.training?.label?.classes, ['money', 'sport']);
   const judged = await run('evaluate', out, texts(['']));
   assert.ok(judged.done.command === 'evaluate' && judged.done.metrics['accuracy'] === 1);
   const predicted = await run('predict', out, join(root, 'sport'));
@@ -194,8 +194,8 @@ test('parts: 20 Newsgroups has two parts', async () => {
   const root = texts(['news-bydate-train', 'news-bydate-test']);
   const { done } = await run('train', 'logistic', root, '--json');
   assert.ok(done.command === 'train');
-  assert.equal(done.result.unseen?.files, [join(root, 'news-bydate-test')]);
-  assert.is(done.result.unseen?.metrics['accuracy'], 1);
+  assert.equal(done.result.test?.files, [join(root, 'news-bydate-test')]);
+  assert.is(done.result.test?.metrics['accuracy'], 1);
 });
 
 test.run();

@@ -39,8 +39,8 @@ for (const [model, data, options] of cases) {
 test('steps on disk: dnn learns a class and a number together, as well as from memory', async () => {
   const input = { format: undefined, label: 'class,c7', delimiter: undefined, header: undefined };
   const job = { data: cells, test: cells, passes: 6, input, options: { layers: '16' } };
-  const readErrors = ({ unseen }: TrainDone) => {
-    const [label, number] = unseen!.targets!.map((target) => target.metrics);
+  const readErrors = ({ test: holdout }: TrainDone) => {
+    const [label, number] = holdout!.targets!.map((target) => target.metrics);
     return [1 - Number(label!['accuracy']), Number(number!['rmse'])] as const;
   };
   const errors = readErrors(await trainOn('dnn', job));

@@ -51,24 +51,24 @@ test('targets: rows that lack one are left out, and each is reported beside a ba
     const { done, said } = await run(`train ${model} @known.csv ${options} --out ${out}`);
     assert.match(said, /10 rows with no grade or price/);
     if (done.command !== 'train') throw new Error('no training');
-    const { unseen, learnt } = done.result;
+    const { test: holdout, training } = done.result;
     assert.equal(
-      learnt?.targets?.map(({ name, classes }) => [name, classes?.join()]),
+      training?.targets?.map(({ name, classes }) => [name, classes?.join()]),
       [
         ['grade', '1,2,3'],
         ['price', undefined],
       ],
     );
-    const [grade, price] = unseen?.targets ?? [];
+    const [grade, price] = holdout?.targets ?? [];
     if (grade?.report?.kind !== 'classes' || price?.report?.kind !== 'numbers') {
       throw new Error('a report for each');
     }
     assert.is(grade.report.rows, 38);
-    assert.ok(grade.report.accuracy > grade.report.guess.accuracy + 0.2, model);
-    assert.ok(price.report.rmse < price.report.guess.rmse / 2, model);
+    assert.ok(grade.report.accuracy > grade.report.baseline.accuracy + 0.2, model);
+    assert.ok(price.report.rmse < price.report.baseline.rmse / 2, model);
     const again = await run(`evaluate ${out} @fresh.csv`);
     if (again.done.command !== 'evaluate') throw new Error('no evaluation');
-    assert.equal(again.done.targets, unseen?.targets, 'evaluate says what --test said');
+    assert.equal(again.done.targets, holdout?.targets, 'evaluate says what --test said');
   }
 });
 

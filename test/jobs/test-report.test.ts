@@ -37,17 +37,17 @@ function check(run: typeof longTest, model: string, data = 'train.csv', rows = '
       const files = `${at(data)} --test ${at(rows)} --out ${at('model')}`;
       const [name, ...options] = model.split(' ');
       const line = [name, files, '--partitions 6', ...options].join(' ');
-      const { unseen, metrics } = await trainWithCheckpoints(at('state'), line, hosts);
+      const { test: holdout, metrics } = await trainWithCheckpoints(at('state'), line, hosts);
       const { done } = await runLine(folder, `evaluate @model ${at(rows)}`);
       if (done.command !== 'evaluate') throw new Error('evaluate has evaluated nothing');
       assert.ok(done.report ?? done.targets?.[0]?.report);
-      assert.equal([unseen?.report, unseen?.targets], [done.report, done.targets]);
+      assert.equal([holdout?.report, holdout?.targets], [done.report, done.targets]);
       // Perplexity is summed by host, which changes its last bits.
       const expected = {
         ...done.metrics,
         ...(name === 'medlda' && { perplexity: metrics['perplexity'] }),
       };
-      assert.equal(unseen?.metrics, expected);
+      assert.equal(holdout?.metrics, expected);
       assert.equal({ ...metrics, ...expected }, metrics);
     }),
   );
@@ -72,8 +72,8 @@ test('--test on three hosts: test rows that were trained on are counted, whereve
     const [head, ...lines] = readFileSync(data, 'utf8').trim().split('\n');
     writeFileSync(copies, [head, ...lines.slice(-30).reverse(), ''].join('\n'));
     const line = `logistic ${data} --label kind --test ${copies} --partitions 6`;
-    const { unseen } = await trainWithCheckpoints(join(folder, 'state'), line, hosts);
-    assert.is(unseen?.learntFrom, 30);
+    const { test: holdout } = await trainWithCheckpoints(join(folder, 'state'), line, hosts);
+    assert.is(holdout?.overlapRows, 30);
   }));
 
 test.run();

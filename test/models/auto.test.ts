@@ -196,7 +196,7 @@ test('auto: the model is that of `train` with its options, also with categories 
   for (const label of ['price', 'kind']) {
     const asked = `${data} --label ${label} --drop ${label === 'price' ? 'kind' : 'price'}`;
     const { done, card } = await run(`auto ${asked} --folds 2`);
-    const { model, options } = done.chosen!;
+    const { model, options } = done.bestModel!;
     assert.match(model, /random-forest|boosting/);
     const given = Object.entries(options).map(([name, value]) =>
       typeof value === 'boolean' ? `--${value ? '' : 'no-'}${name}` : `--${name} ${value}`,
@@ -212,8 +212,8 @@ longTest('auto: days of a month are classes to all kinds of models', async () =>
   const data = join(folder, 'days.csv');
   const lines = Array.from({ length: 155 }, (_, i) => `${i % 7},${1 + (i % 31)}`);
   writeFileSync(data, `wind,day\n${lines.join('\n')}\n`);
-  const { chosen } = await train({ model: 'auto', data });
-  assert.ok(chosen !== undefined);
+  const { bestModel } = await train({ model: 'auto', data });
+  assert.ok(bestModel !== undefined);
 });
 
 test('auto: the best probabilities win where few rows are of one class; --by names another metric', async () => {

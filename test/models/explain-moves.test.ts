@@ -86,11 +86,11 @@ function checkCurves(
   { most, what }: { readonly most: number; readonly what: string },
 ) {
   assert.ok(columns.length >= 3, `${what}: ${columns.length} columns`);
-  for (const { name, curve } of columns) {
-    const ends = [curve[0]!, curve.at(-1)!];
+  for (const { name, partialDependence } of columns) {
+    const ends = [partialDependence[0]!, partialDependence.at(-1)!];
     const found: number[] = [];
-    for (const { at } of ends) {
-      found.push(mean(table.map((row) => predict({ ...row, [name]: parseCell(name, at) }))));
+    for (const { value } of ends) {
+      found.push(mean(table.map((row) => predict({ ...row, [name]: parseCell(name, value) }))));
     }
     const said = ends.map(({ score }) => shownAs(unit, score));
     const text = `${what}, ${name}: says ${said.join(' to ')}, is ${found.join(' to ')}`;
@@ -110,8 +110,10 @@ function checkEffects(
     if (effect === undefined) continue;
     const [before, after] = changed(name, effect.change).map((rows) => rows.map(predict));
     const told = before!.map((x) => {
-      if (unit === 'logarithm') return x * Math.exp(effect.adds);
-      return unit === 'log odds' ? shownAs(unit, logOdds(x) + effect.adds) : x + effect.adds;
+      if (unit === 'logarithm') return x * Math.exp(effect.scoreChange);
+      return unit === 'log odds'
+        ? shownAs(unit, logOdds(x) + effect.scoreChange)
+        : x + effect.scoreChange;
     });
     const [own, real] = [mean(told) - mean(before!), mean(after!) - mean(before!)];
     const text = `${what}, ${name}: ${effect.change} adds ${own}, is ${real}`;
@@ -154,13 +156,13 @@ for (const [name, make] of Object.entries(classifiers)) {
         const byRows = await model.explain(table, { label, row: 7 });
         checkCurves(byRows, predict, { most: 1e-3, what });
         checkEffects(byRows, predict, { most: 0.05, what });
-        const { row, unit, mean: own } = byRows;
+        const { row, unit, baseValue: own } = byRows;
         sums.mean += shownAs(unit, own!);
         sums.row += shownAs(unit, row!.score);
-        sums.start += shownAs(unit, row!.mean);
+        sums.start += shownAs(unit, row!.baseValue);
         const chance = predict(table[6]!);
         assert.ok(Math.abs(shownAs(unit, row!.score) - chance) < 1e-3, `${what}: row 7`);
-        const adds = row!.parts.reduce((sum, part) => sum + part.adds, row!.mean);
+        const adds = row!.shapValues.reduce((sum, part) => sum + part.value, row!.baseValue);
         assert.ok(Math.abs(adds - row!.score) < 1e-6, `${what}: its parts add up`);
         const most = alone[name];
         if (most === undefined) continue;

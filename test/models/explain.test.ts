@@ -80,7 +80,7 @@ test('explain: rows without a label are not counted as wrong', async () => {
   await trainOn('logistic', { data, out });
   const qualityOn = async (path: string) => {
     const { explanation } = await explainFile(out, path);
-    return [explanation.quality, explanation.tried];
+    return [explanation.baselineScore, explanation.nSamples];
   };
   const unknown = lines.map((line) => line.replace(/\w+$/, ''));
   const known = await qualityOn(data);
@@ -91,7 +91,7 @@ test('explain: rows without a label are not counted as wrong', async () => {
 
 test('explain: coefficients are those of the columns as they are, also of scaled ones', async () => {
   const fitted = { ...options, lambda: 1e-4, standardize: true };
-  const { columns, intercept, score, mean } = await (
+  const { columns, intercept, score, baseValue } = await (
     await new Lasso(fitted).fit(flats, 'price')
   ).explain();
   assert.is(score, 'price');
@@ -100,12 +100,12 @@ test('explain: coefficients are those of the columns as they are, also of scaled
   );
   near(area!.coefficient!, 3, 0.01, 'area');
   assert.is(area!.effect!.change, '10 more');
-  near(area!.effect!.adds, 30, 0.1, 'ten more');
+  near(area!.effect!.scoreChange, 30, 0.1, 'ten more');
   assert.is(place!.effect!.change, 'town, not woods');
-  near(place!.effect!.adds, 60, 0.5, 'town');
+  near(place!.effect!.scoreChange, 60, 0.5, 'town');
   assert.equal([area!.minor, noise!.minor], [undefined, true]);
   const prices = flats.map(({ price }) => price);
-  near(mean!, prices.reduce((sum, x) => sum + x, 0) / prices.length, 0.01, 'mean');
+  near(baseValue!, prices.reduce((sum, x) => sum + x, 0) / prices.length, 0.01, 'mean');
   // Flat regions remain: the penalty decides how places share them.
   const village = place!.categories!.find(({ value }) => value === 'village')!.coefficient;
   near(intercept! + village, 50, 0.5, 'intercept');
@@ -141,9 +141,12 @@ test('explain: shuffling finds the only column that decides, and a row adds up',
   const found = await model.explain(rows, { row: 1 });
   assert.equal([found.columns[0]!.name, found.metric], ['x', 'accuracy']);
   const [x, ...others] = found.columns;
-  assert.ok(x!.lost! > 0.3 && x!.spread! > 0, JSON.stringify(x));
-  assert.equal([x!.minor, ...others.map(({ lost = 1 }) => lost < 0.1)], [undefined, true, true]);
-  assert.ok(x!.curve.at(-1)!.score > 0.8 && x!.curve[0]!.score < 0.2);
+  assert.ok(x!.importanceMean! > 0.3 && x!.importanceStd! > 0, JSON.stringify(x));
+  assert.equal(
+    [x!.minor, ...others.map(({ importanceMean = 1 }) => importanceMean < 0.1)],
+    [undefined, true, true],
+  );
+  assert.ok(x!.partialDependence.at(-1)!.score > 0.8 && x!.partialDependence[0]!.score < 0.2);
   near(
     x!.rows!.reduce((sum, share) => sum + share, 0),
     1,
@@ -153,7 +156,7 @@ test('explain: shuffling finds the only column that decides, and a row adds up',
   const { row } = found;
   assert.is(row!.prediction, String(rows[0]!.late));
   near(row!.score, model.probabilitiesOf(rows[0]!)[1]!, 1e-4, 'score');
-  assert.is(row!.parts[0]!.name, 'x');
+  assert.is(row!.shapValues[0]!.name, 'x');
 
   const numbers = await new NeighboursRegressor(options).fit(flats, 'price');
   assert.is((await numbers.explain(flats)).columns[0]!.name, 'area');
@@ -185,7 +188,10 @@ test('explain: columns count that say where a class is rare', async () => {
   ]) {
     const [night, ...others] = (await model.explain(rare)).columns;
     assert.is(night!.name, 'night');
-    assert.ok(Math.abs(night!.lost!) < 0.01, `accuracy says nothing: ${night!.lost}`);
+    assert.ok(
+      Math.abs(night!.importanceMean!) < 0.01,
+      `accuracy says nothing: ${night!.importanceMean}`,
+    );
     assert.ok(night!.share! - night!.margin! > 0.3, JSON.stringify(night));
     assert.is(night!.minor, undefined);
     for (const { share = 1 } of others) assert.ok(share < night!.share! / 2, String(share));
@@ -199,7 +205,7 @@ test('explain: what few rows have matters if it changes much', async () => {
   });
   const model = await new Lasso({ ...options, lambda: 0.1 }).fit(rows, 'price');
   const pool = (await model.explain()).columns.find(({ name }) => name === 'pool')!;
-  assert.ok(pool.gain < 0.1 && pool.effect!.adds > 150, JSON.stringify(pool));
+  assert.ok(pool.gain < 0.1 && pool.effect!.scoreChange > 150, JSON.stringify(pool));
   assert.is(pool.minor, undefined);
 });
 
@@ -213,14 +219,14 @@ test('explain: clusters have their rows and their centres, in the units of the f
   const model = await new Kmeans(fitted).fit(rows);
   const { clusters = [], columns } = await model.explain();
   assert.equal([columns, clusters.map((one) => one.rows)], [[], [30, 30, 30]]);
-  const young = clusters.find(({ centre }) => Number(centre[0]!.value) < 40)!;
+  const young = clusters.find(({ center }) => Number(center[0]!.value) < 40)!;
   assert.equal(
-    young.centre.map(({ name }) => name),
+    young.center.map(({ name }) => name),
     ['age', 'visits', 'member'],
   );
-  near(Number(young.centre[0]!.value), 22, 2, 'age');
-  assert.is(young.centre[2]!.value, 'yes please 100%');
-  assert.is(young.centre[2]!.overall, 'never 67%');
+  near(Number(young.center[0]!.value), 22, 2, 'age');
+  assert.is(young.center[2]!.value, 'yes please 100%');
+  assert.is(young.center[2]!.overall, 'never 67%');
   const few = await model.explain(rows.slice(0, 3));
   assert.equal(
     few.clusters!.map((one) => one.rows),

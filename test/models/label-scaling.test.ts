@@ -179,10 +179,10 @@ test('label scaling: printed predictions, intervals and explanations have the of
   const { value, low, high } = (await model.predictIntervals(X))[0]!;
   assert.ok(low < value && value < high && high - low < 0.2, `${low} ${value} ${high}`);
   assertNear(model.intervalOf(X[0]!).low, low, 1e-4);
-  const { row, mean = NaN } = await model.explain(X, { row: 1 });
+  const { row, baseValue = NaN } = await model.explain(X, { row: 1 });
   assertNear(row!.score, value, 1e-3);
   assertNear(Number(row!.prediction), value, 1e-2);
-  assertNear(mean, FAR + 4, 0.3);
+  assertNear(baseValue, FAR + 4, 0.3);
   await model.save(join(folder, 'model'));
   const text = formatExplanation(await model.explain(X, { row: 1 }), { width: 200, all: false });
   assertNear(Number(/Row 1: predicted ([\d.]+)/.exec(text)?.[1]), value, 0.1);

@@ -47,7 +47,7 @@ const search = (changes: Partial<Tuning<number>> & Pick<Tuning<number>, 'runTria
 test('search: halving gives the next fold to the better half, on any number of lanes', async () => {
   for (const lanes of [1, 3]) {
     let [running, most] = [0, 0];
-    const { params, results, score } = await search({
+    const { bestParams, cvResults, bestScore } = await search({
       method: 'halving',
       lanes,
       async runTrial(size, fold) {
@@ -58,20 +58,20 @@ test('search: halving gives the next fold to the better half, on any number of l
         return { rmse: size + fold };
       },
     });
-    assert.equal([params, score, most], [1, 2.5, lanes]);
+    assert.equal([bestParams, bestScore, most], [1, 2.5, lanes]);
     assert.equal(
-      results.map(({ folds }) => folds.length),
+      cvResults.map(({ folds }) => folds.length),
       [1, 4, 1, 2, 1, 4, 1, 2],
     );
   }
 });
 
 test('search: a diverged candidate drops out; a wrong metric is reported after one trial', async () => {
-  const { params, results } = await search({
+  const { bestParams, cvResults } = await search({
     runTrial: (size, fold) =>
       Promise.resolve(size === 1 && fold === 2 ? 'diverged' : { rmse: size }),
   });
-  assert.equal([params, results[1]!.error, results[1]!.folds.length], [2, 'diverged', 2]);
+  assert.equal([bestParams, cvResults[1]!.error, cvResults[1]!.folds.length], [2, 'diverged', 2]);
   const none = await search({ runTrial: () => Promise.resolve('NaN') }).catch(String);
   assert.match(none as string, /every candidate of the search diverged/);
   let trials = 0;
@@ -89,7 +89,7 @@ test('search: after the budget no trial starts, and an unfinished candidate cann
     return Promise.resolve({ rmse: size });
   };
   const found = await search({ budgetSeconds: 6, runTrial }).finally(() => (performance.now = now));
-  assert.equal([found.params, ...found.results.map(({ folds }) => folds.length)], [5, 4, 2]);
+  assert.equal([found.bestParams, ...found.cvResults.map(({ folds }) => folds.length)], [5, 4, 2]);
 });
 
 test('search: it resumes after any trial without repeating one, and keeps the time spent', async () => {
@@ -108,7 +108,7 @@ test('search: it resumes after any trial without repeating one, and keeps the ti
       assert.is(trials, states.length - index - 1);
     }
     const resume = { ...states[7]!, elapsedMs: 60_000 };
-    assert.is((await search({ method, runTrial, resume, budgetSeconds: 60 })).params, 1);
+    assert.is((await search({ method, runTrial, resume, budgetSeconds: 60 })).bestParams, 1);
     assert.is(trials, 0);
   }
 });

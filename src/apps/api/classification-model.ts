@@ -4,10 +4,8 @@ import { configError, SystemError } from '../../base/errors.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { readClassLabels } from '../../models/anywhere/labels.ts';
 import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
-import type { ClassificationReport } from '../../models/metrics/report.ts';
 import type { ClassPredictions, Predictions } from '../../models/core/predictions.ts';
 import type { ShapValues } from '../../models/explain/shap-values.ts';
-import type { Explanation } from '../../models/explain/explanation.ts';
 import { explainUncalibrated } from '../../models/linear/svm/calibrated.ts';
 import type { FitOptions } from './estimator.ts';
 import type { ExplainOptions, ShapOptions } from './explain-request.ts';
@@ -37,6 +35,7 @@ import {
 } from './attributes.ts';
 import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
 import { createMarginScorer } from '../../models/explain/raw-scores.ts';
+import { toPublicResult, type ClassificationReport, type Explanation } from './results.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 async function copyRows<T>(
@@ -215,7 +214,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     options?: WeightOptions,
   ): Promise<ClassificationReport> {
     const { report } = await this.#predictor.evaluate(X, y, options);
-    if (report?.kind === 'classes') return report;
+    if (report?.kind === 'classes') return toPublicResult('report', report) as ClassificationReport;
     throw configError('at least one row must have a label', 'none');
   }
 

@@ -21,6 +21,7 @@ import { getScoreSign, resolveScoring, scorePart, toMetricKey, type Scorer } fro
 import { countRows, type Target } from './selection.ts';
 import { captureForEstimator } from './capture-input.ts';
 import { toThreadCount } from './option-values.ts';
+import type { Metrics } from '../../models/core/options.ts';
 
 /** Options of `crossValidate`. */
 export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
@@ -82,6 +83,7 @@ type ScoresOf<Fitted extends Evaluated> = Awaited<ReturnType<Fitted['score']>>;
 /**
  * Evaluates an estimator by k-fold cross-validation, and returns the metrics of each fold. `y` is the name of the label
  * column, or a label for each row. Folds are stratified by class, and metrics are weighted if the fit is.
+ * The list's `testScore` has one number for each fold, like `crossValScore`.
  * @example const scores = await crossValidate(new Logistic(), customers, 'churned', { cv: 10 });
  */
 export async function crossValidate<
@@ -94,7 +96,7 @@ export async function crossValidate<
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: CrossValidateOptions<NoInfer<Fitted>, R> = {},
-): Promise<ScoresOf<Fitted>[]> {
+): Promise<ScoresOf<Fitted>[] & { readonly testScore: number[] }> {
   const resolved = resolveCallOptions(
     'crossValidate',
     options as CrossValidateOptions<Evaluated, unknown>,
@@ -114,7 +116,10 @@ export async function crossValidate<
       `crossValidate has no metric ${name} here: it reports ${Object.keys(results[0]!).join(', ')}`,
     );
   }
-  return results as ScoresOf<Fitted>[];
+  const [first] = [scoring].flat();
+  return Object.defineProperty(results, 'testScore', {
+    get: () => listFoldScores(results, first),
+  }) as never;
 }
 
 /**
@@ -134,13 +139,18 @@ export async function crossValScore<
   options: CrossValScoreOptions<NoInfer<Fitted>, R> = {},
 ): Promise<number[]> {
   rejectUnknownOptions('crossValScore', options, { ...foldKeys, scoring: true });
-  const named = resolveScoring(options.scoring);
+  resolveScoring(options.scoring);
   const { scoring } = options as CrossValScoreOptions<Evaluated, unknown>;
   const { results } = await mapFolds({ model, X, y }, options, (fitted, test, positive) =>
     scorePart(fitted, test, { scoring, positive }),
   );
+  return listFoldScores(results, scoring);
+}
+
+/** One score for each fold, by default the one of scikit-learn's `score`. @throws ERR_CONFIG for an unknown metric */
+function listFoldScores(results: readonly Metrics[], scoring: unknown): number[] {
   const all = Object.fromEntries(results.flatMap((metrics) => Object.entries(metrics)));
-  const by = named ?? ('r2' in all ? 'r2' : undefined);
+  const by = resolveScoring(scoring) ?? ('r2' in all ? 'r2' : undefined);
   const key = chooseSearchMetric([all], { space: {}, by, byOption: 'scoring' });
   return results.map((metrics) => getScoreSign(scoring) * (metrics[key] ?? NaN));
 }

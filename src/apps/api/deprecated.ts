@@ -3,7 +3,7 @@ import type { LocalRows, LocalState } from '../../engine/program/program.ts';
 import type { PredictionInterval } from '../../models/anywhere/row-model.ts';
 import type { CustomProgram } from '../../models/custom/define.ts';
 import type { Id } from '../../models/factors/mf/ids.ts';
-import type { ClassificationReport, RegressionReport } from '../../models/metrics/report.ts';
+import type { ClassificationReport, RegressionReport } from './results.ts';
 import type { CandidateResult } from '../../models/search/tune.ts';
 import { ClassificationModel } from './classification-model.ts';
 import { KMeansModel } from './kmeans.ts';

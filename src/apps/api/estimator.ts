@@ -20,6 +20,7 @@ import { toLibraryWording } from './option-names.ts';
 import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { OptionKeys } from './resolve-options.ts';
 import type { ReleasedRunOptions } from '../../base/compat/option-types.ts';
+import { toPublicResult } from './results.ts';
 
 /** The common part of all fitted and loaded models. */
 type FittedModel = { readonly summary: object; save(directory: string): Promise<void> };
@@ -121,7 +122,11 @@ export const listWarnings = (session: Session): readonly string[] => [
  */
 export function runOnSharedHost<D, T>(
   job: 'fit' | 'predict',
-  options: FitOptions & { readonly isCustomProgram?: boolean; readonly isInline?: boolean },
+  options: FitOptions & {
+    readonly isCustomProgram?: boolean;
+    readonly hasCustomMetrics?: boolean;
+    readonly isInline?: boolean;
+  },
   data: D,
   body: (host: JobHost, session: Session, data: D) => Promise<T>,
 ): Promise<T> {
@@ -135,7 +140,12 @@ export function runOnSharedHost<D, T>(
     isInline,
   };
   return withCallbacks(options.signal, (signal, call) => {
-    const reportProgress = (values: Metrics) => call(() => options.onProgress?.(values));
+    const reportProgress = (values: Metrics) =>
+      call(() =>
+        options.onProgress?.(
+          options.hasCustomMetrics ? values : toPublicResult('progress', values, 'built-in'),
+        ),
+      );
     let [snapshot, hasStarted] = [data, false];
     const result = sharedHostPool.use(hostRequest, signal, (host) => {
       hasStarted = true;

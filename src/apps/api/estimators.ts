@@ -41,12 +41,12 @@ export {
   type Grid,
   type GridOptions,
   type SearchOptions,
-  type SearchResult,
   type SearchSpace,
 } from './search.ts';
 export * from './search-estimators.ts';
 export type { SearchRange } from '../../models/search/space.ts';
-export type { CandidateResult, SearchSummary } from '../../models/search/tune.ts';
+export type { SearchResult, SearchSummary } from './results.ts';
+export type { CandidateResult } from '../../models/search/tune.ts';
 export * from './cross-validation.ts';
 export type { Estimator, FoldOptions } from './folds.ts';
 export type { DependenceOptions, WeightOptions } from './row-values.ts';

@@ -33,22 +33,32 @@ import { runOnSharedHost, type FitOptions, listWarnings } from './estimator.ts';
 import type { TrainingHistory } from './history.ts';
 import { toLibraryWording } from './option-names.ts';
 import type { LoadedSamples } from '../../data/load/sample-options.ts';
+import { toPublicResult, type FitSummary } from './results.ts';
+import { resultShapes, translateResult } from '../../base/compat/results.ts';
 
 declare const PERPETUUM_VERSION: string;
 
-/** Summary of a training run. */
-export type FitSummary = Pick<
+export type { FitSummary };
+
+type StoredSummary = Pick<
   TrainOutcome,
   'objective' | 'metrics' | 'converged' | 'gap' | 'tolerance' | 'passes' | 'clocks'
-> & {
-  /** Notes about the data, and warnings of the training. */
-  readonly notes: readonly string[];
-};
+>;
+
+/** Undefined for a custom program, whose name may be that of a built-in model. */
+const findBuiltInName = ({ model, facts }: Pick<Fitted, 'model' | 'facts'>): string | undefined =>
+  'program' in facts ? undefined : model;
 
 const createSummary = (
-  { objective, metrics, converged, gap, tolerance, passes, clocks }: Omit<FitSummary, 'notes'>,
+  { objective, metrics, converged, gap, tolerance, passes, clocks }: StoredSummary,
   notes: readonly string[],
-): FitSummary => ({ objective, metrics, converged, gap, tolerance, passes, clocks, notes });
+  trained: TrainedModel,
+): FitSummary =>
+  toPublicResult(
+    'summary',
+    { objective, metrics, converged, gap, tolerance, passes, clocks, notes },
+    findBuiltInName(trained),
+  );
 
 export type Fitted = {
   readonly model: string;
@@ -102,7 +112,7 @@ export function extractFitted(
     ...copy,
     facts: schema === undefined ? facts : { ...facts, schema },
     options,
-    summary: createSummary(outcome, notes),
+    summary: createSummary(outcome, notes, outcome.trained),
     training: { seed: fit.randomState ?? 1, threads: host.threads, ...outcome.policy },
   };
 }
@@ -280,10 +290,17 @@ export function readFloatTensor({ tensors }: Fitted, name: string): Float32Array
   return tensor?.values instanceof Float32Array ? tensor.values : undefined;
 }
 
-const createModelCard = ({ options, summary, training }: Fitted) => ({
+const createModelCard = ({ model, facts, options, summary, training }: Fitted) => ({
   version: PERPETUUM_VERSION,
   options,
-  training: { data: [], ...summary, ...training },
+  training: {
+    data: [],
+    ...(translateResult(summary, resultShapes.summary, {
+      to: 'released',
+      model: findBuiltInName({ model, facts }),
+    }) as object),
+    ...training,
+  },
 });
 
 /** Saves a model like `perpetuum train --out`. @throws ERR_CONFIG, ERR_LIMIT */
@@ -314,12 +331,12 @@ export function loadFitted(
     const { training } = card;
     const options = readCardOptions(card);
     // Models that the command line has saved have no notes.
-    const summary = training as unknown as Omit<FitSummary, 'notes'> & Partial<FitSummary>;
+    const summary = training as unknown as StoredSummary & Partial<FitSummary>;
     return {
       ...copyModelFromHost(host, trained),
       ...(code && { code }),
       options,
-      summary: createSummary(summary, summary.notes ?? []),
+      summary: createSummary(summary, summary.notes ?? [], trained),
       ...('history' in training && { history: training['history'] as TrainingHistory }),
       training,
     };

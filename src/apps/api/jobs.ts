@@ -14,6 +14,8 @@ import { createTrainJob } from './train-job.ts';
 import type { TrainFilesOptions } from './train-options.ts';
 import { checkExtraArguments } from './resolve-options.ts';
 import { resolveTrainOptions } from './train-option-keys.ts';
+import { toPublicResult, type TrainResult } from './results.ts';
+import { getTrainedModel } from '../../base/compat/results.ts';
 
 /** Converts messages of a job from names of the command line to names of the library. */
 function translateEvent(event: JobEvent): JobEvent {
@@ -89,12 +91,16 @@ async function launchTraining(request: TrainFilesOptions, run: Run): Promise<Tra
  * @example const done = await train({ model: 'boosting', data: 'churn.csv', label: 'churned', out: 'model' });
  * @throws SystemError; match its `code`.
  */
-export function train(options: TrainFilesOptions): Promise<TrainDone> {
+export function train(options: TrainFilesOptions): Promise<TrainResult> {
   const request = resolveTrainOptions(options);
   return withCallbacks(request.signal, async (signal, call) => {
-    const onEvent = (event: JobEvent) => call(() => options.onEvent?.(translateEvent(event)));
+    const onEvent = (event: JobEvent) =>
+      call(() => options.onEvent?.(toPublicResult('event', translateEvent(event), request.model)));
     const run = { job: await createTrainJob(request), hooks: { signal, onEvent } };
-    return request.hosts === undefined ? trainHere(request, run) : launchTraining(request, run);
+    const result = await (request.hosts === undefined
+      ? trainHere(request, run)
+      : launchTraining(request, run));
+    return toPublicResult('training', result, getTrainedModel(result));
   });
 }
 

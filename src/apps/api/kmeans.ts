@@ -3,7 +3,6 @@
 //     const model = await new KMeans({ clusters: 4 }).fit(rows);    // objects, arrays, typed arrays
 //     const numbers = await model.predict(rows);                    // 0 to 3
 import { kmeans } from '../../models/clusters/kmeans.ts';
-import type { Explanation } from '../../models/explain/explanation.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
@@ -19,6 +18,7 @@ import type { NaturalSettings } from './option-values.ts';
 import type { Clusterer } from './estimator-types.ts';
 import { countIterations, listFeatureNames, throwMissingMember } from './attributes.ts';
 import { createDistanceScorer } from '../../models/explain/raw-scores.ts';
+import type { Explanation } from './results.ts';
 
 /** Options of `KMeans`. */
 export type KMeansOptions = CommonOptions & NaturalSettings<typeof kmeans>;

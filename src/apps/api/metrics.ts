@@ -12,7 +12,7 @@ import {
 } from '../../models/metrics/classes.ts';
 import { evaluateNumbers } from '../../models/metrics/numbers.ts';
 import { rankInSteps } from '../../models/metrics/ranking.ts';
-import type { ClassificationReport, RegressionReport } from '../../models/metrics/report.ts';
+import type * as reports from '../../models/metrics/report.ts';
 import { summarizeWeights } from '../../models/metrics/weights.ts';
 import { checkLabel, type LabelList, type NumberList } from './labels.ts';
 import {
@@ -28,6 +28,7 @@ import {
 } from './metric-inputs.ts';
 import { warnOnce } from './resolve-options.ts';
 import { limits } from '../../base/limits.ts';
+import { toPublicResult, type ClassificationReport, type RegressionReport } from './results.ts';
 
 export type { ClassMetricOptions, ClassScores, MetricOptions };
 
@@ -49,7 +50,7 @@ export type RankingMetricOptions = ClassMetricOptions & {
   readonly average?: 'macro' | 'weighted';
 };
 
-function reportClasses(rows: PredictedRows): ClassificationReport {
+function reportClasses(rows: PredictedRows): reports.ClassificationReport {
   const evaluator = createClassEvaluator(rows, rows.truth, { maxBytes: 0 });
   evaluator.add(rows, 0);
   return runToCompletion(evaluator.end()).report;
@@ -71,9 +72,10 @@ export function classificationReport(
   predicted: LabelList,
   options: ClassMetricOptions = {},
 ): ClassificationReport {
-  return reportClasses(
+  const report = reportClasses(
     encodePredictions(actual, predicted, resolveClassOptions('classificationReport', options)),
   );
+  return toPublicResult('report', report) as ClassificationReport;
 }
 
 /**
@@ -127,12 +129,15 @@ function averageClasses(
   }
   const listed = classes.slice(0, rows.listed);
   if (average === 'micro') {
-    const sum = (count: 'rows' | 'said' | 'right') => sumBy(listed, (entry) => entry[count]);
-    return computeRates(sum('rows'), sum('said'), sum('right'))[metric] ?? undefinedScore;
+    const sum = (count: 'support' | 'predicted' | 'truePositives') =>
+      sumBy(listed, (entry) => entry[count]);
+    return (
+      computeRates(sum('support'), sum('predicted'), sum('truePositives'))[metric] ?? undefinedScore
+    );
   }
   const terms = listed.map((entry) => ({
     value: entry[metric] ?? undefinedScore,
-    weight: average === 'macro' ? 1 : entry.rows,
+    weight: average === 'macro' ? 1 : entry.support,
   }));
   return averageTerms(terms.filter(({ value }) => !Number.isNaN(value)));
 }
@@ -239,7 +244,7 @@ function reportProbabilities(
   caller: string,
   [actual, scores]: readonly [LabelList, ClassScores],
   options: ClassMetricOptions,
-): ClassificationReport {
+): reports.ClassificationReport {
   const { values, ...rows } = encodeScores(actual, scores, {
     ...resolveClassOptions(caller, sortLabelsOption(options)),
     caller,
@@ -272,7 +277,7 @@ function reportNumbers(
   caller: string,
   [actual, predicted]: readonly [NumberList, ArrayLike<number>],
   options: MetricOptions,
-): RegressionReport {
+): reports.RegressionReport {
   const { rows, weights } = listLabelledRows(
     actual,
     predicted,
@@ -298,7 +303,8 @@ export function regressionReport(
   predicted: ArrayLike<number>,
   options: MetricOptions = {},
 ): RegressionReport {
-  return reportNumbers('regressionReport', [actual, predicted], options);
+  const report = reportNumbers('regressionReport', [actual, predicted], options);
+  return toPublicResult('report', report) as RegressionReport;
 }
 
 /** The root mean squared error (RMSE). */

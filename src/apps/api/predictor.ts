@@ -19,7 +19,6 @@ import { evaluateModel, predictRows, type Evaluation } from '../../models/core/e
 import type { Model, Session, TrainedModel } from '../../models/core/model.ts';
 import { restoreUnits, type Predictions } from '../../models/core/predictions.ts';
 import { computeShapValues, explainModel } from '../../models/explain/explain.ts';
-import type { Explanation } from '../../models/explain/explanation.ts';
 import type { ShapValues } from '../../models/explain/shap-values.ts';
 import { predictionOptions, type FitOptions } from './estimator.ts';
 import {
@@ -60,6 +59,7 @@ import { predictOptionKeys, type PredictOptions } from './predict-options.ts';
 import { isLinear } from './attributes.ts';
 import { sampleRows, type SampleRow } from '../../engine/dataset/rows/samples.ts';
 import { forEachCooperatively } from './slices.ts';
+import { toPublicResult, type Explanation } from './results.ts';
 
 /** Copies predictions of all rows out of the host's memory. */
 type PredictionReader<T> = (predictions: Predictions) => T[] | Promise<T[]>;
@@ -297,8 +297,11 @@ export class Predictor<P> {
   ): Promise<Explanation> {
     const { y, ...options } = resolveOptions('explain', given, { ...explainOptionKeys, y: true });
     const request = createExplainRequest(this.fitted, options, X !== undefined);
-    const explain = (session: Session, trained: TrainedModel, data?: Samples) =>
-      explainModel(session, { model: this.#model, trained }, { ...request, data });
+    const explain = async (session: Session, trained: TrainedModel, data?: Samples) =>
+      toPublicResult(
+        'explanation',
+        await explainModel(session, { model: this.#model, trained }, { ...request, data }),
+      );
     if (X === undefined) {
       return withModelOnHost({ fitted: this.fitted, options: this.#options }, explain);
     }

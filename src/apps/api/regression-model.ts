@@ -1,11 +1,8 @@
 // A fitted regressor. It predicts many rows on threads, or one synchronously. Linear models have coefficients.
 import type { PredictionInterval } from '../../models/anywhere/row-model.ts';
 import { configError } from '../../base/errors.ts';
-import type { RegressionReport } from '../../models/metrics/report.ts';
 import type { Predictions } from '../../models/core/predictions.ts';
-import type { PathPoint } from '../../models/core/options.ts';
 import type { ShapValues } from '../../models/explain/shap-values.ts';
-import type { Explanation } from '../../models/explain/explanation.ts';
 import { copyNumbers, type FitOptions } from './estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
@@ -29,6 +26,12 @@ import {
   readCoefficients,
   readOobScore,
 } from './attributes.ts';
+import {
+  toPublicResult,
+  type Explanation,
+  type PathPoint,
+  type RegressionReport,
+} from './results.ts';
 
 /** Options of a prediction that also returns its interval. */
 export type WithInterval = PredictOptions & { readonly interval: true };
@@ -101,7 +104,10 @@ export class RegressionModel {
 
   /** The regularization path of a lasso or an elastic net, the largest λ first. */
   get path(): readonly PathPoint[] {
-    return this.#predictor.fitted.facts['path'] as readonly PathPoint[];
+    const { facts, model } = this.#predictor.fitted;
+    return (facts['path'] as readonly object[])?.map((point) =>
+      toPublicResult('pathPoint', point, model),
+    );
   }
 
   /**
@@ -166,7 +172,7 @@ export class RegressionModel {
     options?: WeightOptions,
   ): Promise<RegressionReport> {
     const { report } = await this.#predictor.evaluate(X, y, options);
-    if (report?.kind === 'numbers') return report;
+    if (report?.kind === 'numbers') return toPublicResult('report', report) as RegressionReport;
     throw configError('scoring needs a regression model and at least one labeled row', 'none');
   }
 

@@ -95,7 +95,12 @@ function withProgramHost<T>(
   { options, input }: { readonly options: FitOptions; readonly input: ProgramInput },
   body: (session: Session, input: ProgramInput) => Promise<T>,
 ): Promise<T> {
-  const hostOptions = { ...options, isCustomProgram: !here, ...(here && { threads: 1 }) };
+  const hostOptions = {
+    ...options,
+    isCustomProgram: !here,
+    hasCustomMetrics: true,
+    ...(here && { threads: 1 }),
+  };
   // Arrays are captured already. Row objects are read only when the job starts.
   const rows = Array.isArray(input.data) && options.copy !== false ? input : undefined;
   return runOnSharedHost(job, hostOptions, rows, (host, session, snapshot) =>

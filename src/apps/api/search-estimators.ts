@@ -13,10 +13,10 @@ import {
   type Grid,
   type GridOptions,
   type SearchOptions,
-  type SearchResult,
   type SearchSpace,
 } from './search.ts';
 import { unfittedPrototype } from './unfitted.ts';
+import type { SearchResult } from './results.ts';
 
 const delegated = ['predict', 'predictProba', 'decisionFunction', 'transform', 'score'] as const;
 
@@ -48,7 +48,7 @@ function createFit<Params, Fitted>(
       ...options,
       ...call,
     });
-    const best = result.model as unknown as Record<string, (() => unknown) | undefined>;
+    const best = result.bestEstimator as unknown as Record<string, (() => unknown) | undefined>;
     for (const method of delegated) {
       if (best[method]) Object.defineProperty(result, method, { value: best[method].bind(best) });
     }

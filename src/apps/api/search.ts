@@ -14,7 +14,6 @@ import {
   reportDivergence,
   tune,
   type CandidateResult,
-  type SearchSummary,
 } from '../../models/search/tune.ts';
 import { estimatorInfos, setInAllParts } from './estimator-info.ts';
 import { createInputCache } from './input-cache.ts';
@@ -30,10 +29,11 @@ import {
   type Evaluated,
   type FoldOptions,
 } from './folds.ts';
-import { resolveScoring, scorePart, type Scorer } from './scoring.ts';
+import { getScoreSign, resolveScoring, scorePart, type Scorer } from './scoring.ts';
 import { resolveCallOptions, type CallKeys } from './resolve-options.ts';
 import { captureForEstimator } from './capture-input.ts';
 import { toThreadCount } from './option-values.ts';
+import { toPublicResult, type SearchResult } from './results.ts';
 
 /** The values to try for each option. */
 export type Grid<Params> = { readonly [Name in keyof Params]?: readonly Params[Name][] };
@@ -73,12 +73,6 @@ export type SearchOptions<Fitted = never, Row = never> = GridOptions<Fitted, Row
   readonly nIter?: number;
   /** @deprecated Use `nIter`. */
   readonly trials?: number;
-};
-
-/** The outcome of a hyperparameter search, with the best model. */
-export type SearchResult<Params, Fitted> = SearchSummary<Params> & {
-  /** The best candidate, fitted to all rows. */
-  readonly model: Fitted;
 };
 
 type AnyEstimator = Estimator<object, Evaluated>;
@@ -188,14 +182,17 @@ async function searchRows<Params, Fitted>(
   });
   // Frees the copies of the folds for the final fit.
   selected.length = 0;
-  const winner = model.clone({ ...refitSettings, ...summary.params });
+  const winner = model.clone({ ...refitSettings, ...summary.bestParams });
   const best = await winner.fit(folds.features as never, y as never);
-  return { model: best, ...summary } as SearchResult<Params, Fitted>;
+  const result = toPublicResult('search', { bestEstimator: best, ...summary });
+  // The released `score` is never negated.
+  const bestScore = getScoreSign(scoring) * summary.bestScore;
+  return Object.assign(result, { bestScore }) as SearchResult<Params, Fitted>;
 }
 
 /**
  * Cross-validates every combination of the listed values, and fits the best one to all rows.
- * @example const { model, params } = await gridSearch(new Boosting(), { depth: [4, 6, 8] }, customers, 'churned');
+ * @example const { bestEstimator, bestParams } = await gridSearch(new Boosting(), { depth: [4, 6, 8] }, customers, 'churned');
  * @throws ERR_CONFIG for a grid without values, or a metric that cannot compare all candidates
  */
 export function gridSearch<

@@ -1,10 +1,11 @@
 // The options of `train`. test/apps/api/parity.test.ts holds them against those of `perpetuum train` and `launch`.
 import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { Consistency } from '../../engine/parameter-server/freshness.ts';
-import type { InputOptions, JobEvent } from '../../jobs/job.ts';
+import type { InputOptions } from '../../jobs/job.ts';
 import type { ModelOptions } from '../../models/core/options.ts';
 import type { SearchMethod, SearchRange } from '../../models/search/space.ts';
 import type { ThresholdOptions } from './threshold.ts';
+import type { JobEvent } from './results.ts';
 
 /** Where and how often checkpoints are written. */
 export type CheckpointOptions = {

@@ -175,7 +175,8 @@ export async function runCommandLine(
     const screen = createScreen(environment, argv.includes('--no-color'));
     const style = { verbose, color: screen.color, ...lineWidth(screen) };
     environment.streams.err.write(formatFailure(fault, style));
-    if (argv.includes('--json')) environment.streams.out.write(formatFailureJson(fault, exitCode));
+    if (argv.some((argument) => /^--json($|-version($|=))/.test(argument)))
+      environment.streams.out.write(formatFailureJson(fault, exitCode));
     return exitCode;
   }
 }

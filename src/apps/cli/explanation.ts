@@ -30,18 +30,20 @@ type Extent = readonly [least: number, most: number];
 
 /** The lowest and the highest score of all columns: their curves share one scale. */
 function computeExtent(columns: readonly ColumnExplanation[]): Extent {
-  const scores = columns.flatMap(({ curve }) => curve.map(({ score }) => score));
+  const scores = columns.flatMap(({ partialDependence }) =>
+    partialDependence.map(({ score }) => score),
+  );
   return [Math.min(...scores), Math.max(...scores)];
 }
 
-function formatCurve({ curve }: ColumnExplanation, [min, max]: Extent): string {
+function formatCurve({ partialDependence }: ColumnExplanation, [min, max]: Extent): string {
   const level = (score: number) =>
     max > min ? Math.round(((score - min) / (max - min)) * (bars.length - 1)) : 0;
-  const line = curve.map(({ score }) => bars[level(score)]).join('');
-  const [first, last] = [curve[0], curve.at(-1)];
+  const line = partialDependence.map(({ score }) => bars[level(score)]).join('');
+  const [first, last] = [partialDependence[0], partialDependence.at(-1)];
   return first === undefined || last === undefined
     ? ''
-    : `${line}  ${printable(first.at)} … ${printable(last.at)}`;
+    : `${line}  ${printable(first.value)} … ${printable(last.value)}`;
 }
 
 /** A table of the effect of changing each column. `all` adds minor columns, and a line for each category. */
@@ -59,14 +61,16 @@ function formatEffects(explanation: Explanation, { width, all }: Layout): string
   ];
   const rows = shown.flatMap((column) => {
     const { name, effect, coefficient, categories = [] } = column;
-    const { change, adds, margin } = effect ?? { change: '', adds: 0 };
-    const value = coefficient ?? adds;
+    const { change, scoreChange, margin } = effect ?? { change: '', scoreChange: 0 };
+    const value = coefficient ?? scoreChange;
     const scaledMargin =
-      !all || margin === undefined || adds === 0 ? undefined : (margin * value) / adds;
+      !all || margin === undefined || scoreChange === 0
+        ? undefined
+        : (margin * value) / scoreChange;
     const line = [
       printable(name),
       printable(change),
-      formatContributionWithMargin(unit, adds, margin),
+      formatContributionWithMargin(unit, scoreChange, margin),
       ...lastCells(formatWithMargin(value, scaledMargin), formatImportance(column)),
     ];
     const categoryLines = categories.map(
@@ -109,7 +113,7 @@ function formatCurves(explanation: Explanation, { width }: Layout): string {
 }
 
 function formatRow(
-  { number, prediction, mean, score, parts }: RowExplanation,
+  { number, prediction, baseValue, score, shapValues }: RowExplanation,
   explanation: Explanation,
   { width }: Layout,
 ): string {
@@ -119,13 +123,13 @@ function formatRow(
     unit === 'number'
       ? scoreLabel
       : `${printable(prediction)}; ${describeSubject(explanation)} is ${scoreLabel}`;
-  const head = `Row ${number}: predicted ${outcome} (base value ${formatScore(unit, mean, resolution)}).${parts.length === 0 ? '' : ' SHAP values:'}`;
-  const rows = parts
+  const head = `Row ${number}: predicted ${outcome} (base value ${formatScore(unit, baseValue, resolution)}).${shapValues.length === 0 ? '' : ' SHAP values:'}`;
+  const rows = shapValues
     .slice(0, 20)
-    .map(({ name, cell, adds }) => [
-      formatContribution(unit, adds),
+    .map(({ name, featureValue, value }) => [
+      formatContribution(unit, value),
       printable(name),
-      printable(cell),
+      printable(featureValue),
     ]);
   const table =
     rows.length === 0
@@ -136,14 +140,14 @@ function formatRow(
 
 /** Notes below a table. */
 function formatNotes(explanation: Explanation, { width, all }: Layout): string {
-  const { columns, intercept, unit, mean = 0, resolution } = explanation;
+  const { columns, intercept, unit, baseValue = 0, resolution } = explanation;
   const minor = columns.filter((column) => column.minor === true && column.effect !== undefined);
   const names = minor.map(({ name }) => printable(name));
   const quality = formatQuality(explanation);
   const notes = [
     !all && names.length > 0 && `Negligible effect: ${names.join(', ')}.`,
     intercept !== undefined &&
-      `Intercept ${formatSignificant(intercept, resolution)}; mean prediction ${formatScore(unit, mean, resolution)}.`,
+      `Intercept ${formatSignificant(intercept, resolution)}; mean prediction ${formatScore(unit, baseValue, resolution)}.`,
     quality !== undefined && `${quality} ${describeImportance(explanation)}`,
   ].filter((note) => note !== false);
   return notes.length === 0 ? '' : `\n${wrapText(notes.join('\n'), width)}\n`;

@@ -20,19 +20,19 @@ const kinds: Readonly<Record<string, string>> = {
 const gap = '  ';
 
 /** Formats a mean with three significant digits, or more if the column's range is narrow. */
-function formatMean({ least, largest, mean }: NonNullable<InspectedColumn['range']>): string {
-  const step = (largest - least) / 10 || Infinity;
+function formatMean({ min, max, mean }: NonNullable<InspectedColumn['range']>): string {
+  const step = (max - min) / 10 || Infinity;
   const isWhole = Math.abs(mean) >= 100 && step >= 1;
   return formatNumber(isWhole ? Math.round(mean) : Number(formatSignificant(mean, step)));
 }
 
 /** The most frequent texts, as many as fit; for a label also their counts. */
 function formatTopValues(
-  { commonest = [], distinct, role }: InspectedColumn,
+  { mostFrequent = [], distinct, role }: InspectedColumn,
   width: number,
 ): string {
-  const names = commonest.map(({ text, cells }) => {
-    return truncate(text, 20) + (role === 'label' ? ` ${formatCount(cells)}` : '');
+  const names = mostFrequent.map(({ value, count }) => {
+    return truncate(value, 20) + (role === 'label' ? ` ${formatCount(count)}` : '');
   });
   for (let shown = names.length; shown > 0; shown -= 1) {
     const rest = distinct === undefined ? Infinity : distinct - shown;
@@ -50,16 +50,16 @@ function formatValues(column: InspectedColumn, width: number): string {
   if (role === 'out') return use.split('; keep it')[0] ?? use;
   if (dates !== undefined) return `${dates.first} to ${dates.last}`;
   if (range !== undefined) {
-    const { least, largest } = range;
-    return `${formatNumber(least)} to ${formatNumber(largest)}, mean ${formatMean(range)}`;
+    const { min, max } = range;
+    return `${formatNumber(min)} to ${formatNumber(max)}, mean ${formatMean(range)}`;
   }
-  return column.commonest === undefined ? (sample ?? '') : formatTopValues(column, width);
+  return column.mostFrequent === undefined ? (sample ?? '') : formatTopValues(column, width);
 }
 
 const formatKind = ({ role, kind }: InspectedColumn) =>
   role === 'feature' ? (kinds[kind] ?? kind) : role === 'label' ? 'label' : '-';
 
-const formatName = ({ name, at }: InspectedColumn) => (name === '' ? String(at) : name);
+const formatName = ({ name, index }: InspectedColumn) => (name === '' ? String(index) : name);
 
 function formatColumns(columns: readonly InspectedColumn[], width: number): string {
   const names = columns.map((column) => truncate(formatName(column), Math.floor(width / 4)));
@@ -87,15 +87,15 @@ function formatColumns(columns: readonly InspectedColumn[], width: number): stri
   return line(['column', 'type', 'values'], missingWidth === 0 ? '' : 'missing') + rows.join('');
 }
 
-function formatHeading({ path, was, format, rows, columns, names }: Inspection): string {
+function formatHeading({ path, encodings, format, rows, columns, hasHeader }: Inspection): string {
   const parts = [
-    ...was,
+    ...encodings,
     ...(format === 'csv' ? [] : [format]),
     `${formatCount(rows)} ${rows === 1 ? 'row' : 'rows'}`,
     ...(columns === undefined
       ? []
       : [`${formatCount(columns.length)} ${columns.length === 1 ? 'column' : 'columns'}`]),
-    ...(names === false ? ['no header'] : []),
+    ...(hasHeader === false ? ['no header'] : []),
   ];
   return `${path}: ${parts.join(', ')}`;
 }
@@ -116,7 +116,7 @@ export function formatInspection(
   inspection: Inspection,
   { width, details }: { readonly width: number; readonly details: boolean },
 ): string {
-  const { columns = [], delimiter = '', facts, doubts } = inspection;
+  const { columns = [], delimiter = '', metadata, warnings } = inspection;
   const formatList = (texts: readonly string[]) =>
     texts.map((text) => `${wrapHanging(gap, text, width)}\n`).join('');
   const isTable = columns.length > 0;
@@ -125,9 +125,9 @@ export function formatInspection(
   return [
     `${wrapText(formatHeading(inspection), width)}\n`,
     isTable ? `\n${formatColumns(columns, width)}` : '',
-    formatList(facts),
+    formatList(metadata),
     isTable && details ? formatDetails(columns, delimiter, width) : '',
-    doubts.length > 0 ? `\nTo check\n${formatList(doubts)}` : '',
+    warnings.length > 0 ? `\nTo check\n${formatList(warnings)}` : '',
     isTable ? `\n${wrapText(otherwise, width)}\n` : '',
     inspection.ratings === true ? `${wrapText(recommends, width)}\n` : '',
   ].join('');

@@ -12,6 +12,8 @@ import { printable, printableLines } from '../../base/printable.ts';
 import { wrapHanging, widthMax } from './results/text-layout.ts';
 import { createResultEvents, formatResult } from './result.ts';
 import { StatusLines } from './status-lines.ts';
+import { formatJsonLine } from './json-line.ts';
+import { getTrainedModel } from '../../base/compat/results.ts';
 
 export type Screen = {
   out(text: string): void;
@@ -73,13 +75,16 @@ export function lineWidth({ terminal, columns }: Screen, before = ''): { width?:
 /** Escapes control characters in users' texts, except line breaks and tabs. */
 const escapeForTerminal = (text: string) => text.replace(/[^\n\t]+/g, printable);
 
-/** `printable` is needed because JSON.stringify does not escape DEL, C1 and direction marks. */
-const jsonLine = (value: object) => `${printable(JSON.stringify(value))}\n`;
+/** The model whose metrics and options a result has. */
+function findResultModel(done: JobDone): string | undefined {
+  if (done.command === 'train') return getTrainedModel(done.result);
+  return 'model' in done ? done.model : undefined;
+}
 
 /** The error event of `--json`. */
 export function formatFailureJson(fault: Fault, exitCode: number): string {
   const { code, message } = fault;
-  return jsonLine({ event: 'error', code, message, exitCode });
+  return formatJsonLine({ event: 'error', code, message, exitCode });
 }
 
 /** Names the thread that printed a program's output. Every line gets this prefix, so that tables stay aligned. */
@@ -215,7 +220,7 @@ export class Renderer {
 
   result(done: JobDone, job: Job): void {
     this.#end();
-    if (this.#view.json) for (const line of createResultEvents(done)) this.#json(line);
+    if (this.#view.json) for (const line of createResultEvents(done)) this.#json(line, done);
     else {
       const { details, quiet } = this.#view;
       const { program } = this.#screen;
@@ -245,8 +250,11 @@ export class Renderer {
     if (json) this.#screen.out(formatFailureJson(fault, exitCode));
   }
 
-  #json(value: object): void {
-    this.#out(jsonLine(value));
+  #json(line: object, done?: JobDone): void {
+    const source = done
+      ? { command: done.command, model: findResultModel(done) }
+      : { model: this.#model };
+    this.#out(formatJsonLine(line, { jsonVersion: this.#view.jsonVersion, ...source }));
   }
 
   /** If both streams go to one terminal, results are printed above the progress, too. */

@@ -34,7 +34,7 @@ function policyName({ consistency, staleness }: SimulatedPolicy): string {
 }
 
 function formatReplay({ model, hosts, objective, modelHash, runs }: ReplayDone): string {
-  const order = `${runs.replayed} in recorded order, ${runs.plain} deterministic`;
+  const order = `${runs.replayed} in recorded order, ${runs.deterministic} deterministic`;
   const rows = [
     ['objective', formatNumber(objective)],
     ['model hash', `${modelHash.slice(0, 12)}, matches the recording`],
@@ -60,7 +60,7 @@ function formatSimulation(done: SimulateDone): string {
       Number.isNaN(row.objective) ? 'none' : formatNumber(row.objective),
       String(row.clocks),
       row.meanStaleness.toFixed(2),
-      formatPercent(row.waited),
+      formatPercent(row.waitFraction),
       formatBytes(row.bytesSentPerHost),
     ];
   });

@@ -16,7 +16,7 @@ export type CostFunction = (args: readonly number[], result: number) => Cost;
 export type KernelTimes = {
   readonly name: string;
   /** True if the kernel comes from the program's own module. */
-  readonly own: boolean;
+  readonly isCustom: boolean;
   readonly calls: number;
   readonly ms: number;
   /** Cost of all calls together; undefined if unknown. */
@@ -43,7 +43,7 @@ const maxInstrumentedMs = 200;
 
 type KernelStats = {
   readonly name: string;
-  readonly own: boolean;
+  readonly isCustom: boolean;
   readonly slot: number;
   readonly computeCost: CostFunction | undefined;
   instrument: (() => InstrumentedKernel | undefined) | undefined;
@@ -61,7 +61,7 @@ type KernelStats = {
 
 export type WatchOptions = {
   /** True if they are the program's own. */
-  readonly own: boolean;
+  readonly isCustom: boolean;
   /** The slot for the time of a kernel, which is the i-th export. */
   readonly findSlot: (name: string, i: number) => number;
   readonly findCostFunction?: (name: string) => CostFunction | undefined;
@@ -88,7 +88,7 @@ function extrapolateCost(counted: KernelStats['counted'], calls: number): Work |
 }
 
 const createStats = (
-  kernel: Pick<KernelStats, 'name' | 'own' | 'slot' | 'computeCost'>,
+  kernel: Pick<KernelStats, 'name' | 'isCustom' | 'slot' | 'computeCost'>,
 ): KernelStats => ({
   ...kernel,
   instrument: undefined,
@@ -154,9 +154,9 @@ export class KernelMeter {
   rows(): readonly KernelTimes[] {
     return [...this.#stats.values()]
       .map((stats) => {
-        const { name, own, ms } = stats;
+        const { name, isCustom, ms } = stats;
         const calls = stats.calls + stats.interval - stats.untilSample;
-        return { name, own, calls, ms, cost: extrapolateCost(stats.counted, calls) };
+        return { name, isCustom, calls, ms, cost: extrapolateCost(stats.counted, calls) };
       })
       .filter(({ calls }) => calls > 0);
   }
@@ -178,12 +178,17 @@ export class KernelMeter {
   #register(
     name: string,
     i: number,
-    { own, findSlot, findCostFunction, instrument }: WatchOptions,
+    { isCustom, findSlot, findCostFunction, instrument }: WatchOptions,
   ): KernelStats {
-    const key = `${name} ${own}`;
+    const key = `${name} ${isCustom}`;
     const stats =
       this.#stats.get(key) ??
-      createStats({ name, own, slot: findSlot(name, i), computeCost: findCostFunction?.(name) });
+      createStats({
+        name,
+        isCustom,
+        slot: findSlot(name, i),
+        computeCost: findCostFunction?.(name),
+      });
     stats.instrumented = undefined;
     stats.instrument = instrument && (() => instrument(name));
     this.#stats.set(key, stats);

@@ -13,9 +13,9 @@ export type ScheduleEvent = {
   readonly size: number;
   readonly picked: readonly number[];
   readonly priorities: readonly number[];
-  /** The first rejected variables, each with the one that it conflicts with; `turnedDown` counts all. */
+  /** The first rejected variables, each with the one that it conflicts with; `rejectedCount` counts all. */
   readonly rejected: readonly Rejection[];
-  readonly turnedDown: number;
+  readonly rejectedCount: number;
   /** Phases since the last event that were not reported. */
   readonly skipped: number;
 };
@@ -30,7 +30,7 @@ export type WaitTarget =
 export type WorkerStatus = {
   /** Finished clocks. */
   readonly clock: number;
-  readonly doing: 'push' | 'fold' | 'schedule' | 'wait' | 'idle';
+  readonly activity: 'push' | 'fold' | 'schedule' | 'wait' | 'idle';
   readonly waitsFor?: WaitTarget;
   /** Waiting time since the run began. */
   readonly waitedMs: number;

@@ -3,7 +3,7 @@
 import type { WaitTarget, WorkerStatus } from '../program/events.ts';
 import type { Activity } from '../parameter-server/control.ts';
 
-export const activityStatus: Readonly<Record<Activity, WorkerStatus['doing']>> = {
+export const activityStatus: Readonly<Record<Activity, WorkerStatus['activity']>> = {
   idle: 'idle',
   starting: 'idle',
   waitingForClocks: 'wait',
@@ -17,7 +17,7 @@ export type ThreadState = {
   readonly clock: number;
   /** In lock-step runs: number of finished pushes. It exceeds `clock` until the last push is folded. */
   readonly finishedPushes: number;
-  readonly doing: WorkerStatus['doing'];
+  readonly activity: WorkerStatus['activity'];
 };
 
 export type HostState = {
@@ -29,7 +29,7 @@ export type HostState = {
   readonly host: { readonly rank: number; readonly clock: number } | undefined;
 };
 
-const isBusy = ({ doing }: ThreadState) => doing !== 'wait' && doing !== 'idle';
+const isBusy = ({ activity }: ThreadState) => activity !== 'wait' && activity !== 'idle';
 
 /** Number of clocks that a worker has finished. A push that is done but not yet folded counts as half a clock. */
 const measureProgress = ({ clock, finishedPushes }: ThreadState) =>

@@ -33,7 +33,7 @@ export type VirtualRun = {
   readonly clocks: number;
   readonly lags: readonly number[];
   /** Share of their time that the workers have waited. */
-  readonly waited: number;
+  readonly waitFraction: number;
   /** Mean number of bytes that a host has sent. */
   readonly bytesSent: number;
   /** The most that a host has sent or received. */
@@ -205,7 +205,7 @@ export async function simulateRun(
       clocks: results[0]?.clocks ?? 0,
       pushesMs,
       lags: sumLags(results.map(({ stalenessHistogram }) => stalenessHistogram)),
-      waited: endMs > 0 ? waitedMs / (workers * endMs) : 0,
+      waitFraction: endMs > 0 ? waitedMs / (workers * endMs) : 0,
       ...summarizeTraffic(network, threads.length),
       schedulerMs: hosts[0]?.schedulerMs ?? 0,
       traceHash: network.trace.hash,

@@ -182,8 +182,8 @@ export class Reporter {
     const statuses = states.map((state, thread): WorkerStatus => {
       const gauge = this.#readGauge(thread, state, nowMs);
       lags = addLists(lags, gauge.lags);
-      const waitsFor = state.doing === 'wait' ? findWaitTarget(hostState, thread) : undefined;
-      const status = { clock: state.clock, doing: state.doing, waitedMs: gauge.waitedMs };
+      const waitsFor = state.activity === 'wait' ? findWaitTarget(hostState, thread) : undefined;
+      const status = { clock: state.clock, activity: state.activity, waitedMs: gauge.waitedMs };
       return waitsFor === undefined ? status : { ...status, waitsFor };
     });
     return { workers: statuses.slice(0, threads), scheduler: scheduler && statuses[threads], lags };
@@ -191,24 +191,24 @@ export class Reporter {
 
   #readState(thread: number): ThreadState {
     const { control, threads } = this.#options;
-    const doing = activityStatus[control.activityOf(thread).now];
+    const activity = activityStatus[control.activityOf(thread).now];
     const finishedPushes = thread < threads ? control.pushed(thread) : 0;
     const isFinal = this.#run?.addsToTotals !== true;
     return {
       clock: isFinal ? (this.#final.clocks[thread] ?? 0) : control.clock(thread),
       finishedPushes,
-      doing,
+      activity,
     };
   }
 
-  #readGauge(thread: number, { doing }: ThreadState, nowMs: number) {
+  #readGauge(thread: number, { activity }: ThreadState, nowMs: number) {
     const wait = this.#waits[thread]!;
     const { steps } = this.#options.control.activityOf(thread);
     if (wait.steps !== steps) Object.assign(wait, { steps, sinceMs: nowMs });
     if (this.#run === undefined) return { waitedMs: Math.round(wait.reportedMs), lags: [] };
     const reading = readGauge(this.#options.arena, this.#run.gaugesAt, thread);
     this.#tables.addUpdates(reading.changedRows);
-    const ongoingMs = doing === 'wait' ? nowMs - wait.sinceMs : 0;
+    const ongoingMs = activity === 'wait' ? nowMs - wait.sinceMs : 0;
     // A waiting time never decreases, not even by rounding.
     wait.reportedMs = Math.max(wait.reportedMs, wait.earlierMs + reading.waitedMs + ongoingMs);
     return { waitedMs: Math.round(wait.reportedMs), lags: reading.lags };

@@ -4,6 +4,7 @@ import { printable } from '../../base/printable.ts';
 import type { ScoredItem } from '../../models/core/model.ts';
 import type { RecommendJob } from '../job.ts';
 import type { RowLayout, TypedRows } from '../writers/table-writer.ts';
+import { toJsonFields } from '../../base/compat/results.ts';
 
 /** The best items for a user, or the items most similar to an item. */
 export type RankedList = {
@@ -56,16 +57,24 @@ const formatJsonValue = (value: unknown): string => printable(JSON.stringify(val
 const formatScore = (score: number, offsetDigits = 0) =>
   Number.isFinite(score) ? Number(score.toPrecision(6 + offsetDigits)) : null;
 
-/** An object for each item: { event, user, known, place, item, score }, or with `like` in place of the user. */
+/** An object for each item: { event, user, known, rank, item, score }, or with `similarTo` in place of the user. */
 function* formatJson(
   { lists, getItemId, offsetDigits }: ListBatch,
-  isEvent = true,
+  {
+    isEvent,
+    jsonVersion,
+  }: { readonly isEvent: boolean; readonly jsonVersion: RecommendJob['jsonVersion'] },
 ): Generator<string> {
+  const rename = (fields: object) => toJsonFields('item', fields, { jsonVersion });
+  const [rank] = Object.keys(rename({ rank: 0 }));
   const formatItem = cacheItems((item) => formatJsonValue(getItemId(item)));
   for (const { of, items } of lists) {
-    const head = formatJsonValue(isEvent ? { event: 'item', ...of } : of).slice(0, -1);
+    const head = formatJsonValue({
+      ...(isEvent && { event: 'item' }),
+      ...('like' in of ? rename(of) : of),
+    }).slice(0, -1);
     for (const [i, { item, score }] of items.entries()) {
-      yield `${head},"place":${i + 1},"item":${formatItem(item)},"score":${formatScore(score, offsetDigits)}}`;
+      yield `${head},"${rank}":${i + 1},"item":${formatItem(item)},"score":${formatScore(score, offsetDigits)}}`;
     }
   }
 }
@@ -136,9 +145,10 @@ export const createLastBatch = (done: object): ListBatch => ({
 export function layOutLists({
   as,
   json,
+  jsonVersion,
   raw,
   items = [],
-}: Pick<RecommendJob, 'as' | 'json' | 'raw' | 'items'>): RowLayout<ListBatch> {
+}: Pick<RecommendJob, 'as' | 'json' | 'jsonVersion' | 'raw' | 'items'>): RowLayout<ListBatch> {
   const isSimilar = items.length > 0;
   function* listLines(batch: ListBatch, isFirst: boolean): Generator<string> {
     if (as === 'csv') {
@@ -147,10 +157,12 @@ export function layOutLists({
           .map(({ name }) => name)
           .join(',');
       yield* formatCsv(batch, raw === true ? escapes.rawCsv : escapes.csv);
-    } else if (as === 'jsonl') yield* formatJson(batch, false);
+    } else if (as === 'jsonl') yield* formatJson(batch, { isEvent: false, jsonVersion });
     else if (!json) yield* formatText(batch, isFirst);
     else
-      yield* batch.done ? [formatJsonValue({ event: 'done', ...batch.done })] : formatJson(batch);
+      yield* batch.done
+        ? [formatJsonValue({ event: 'done', ...batch.done })]
+        : formatJson(batch, { isEvent: true, jsonVersion });
   }
   return {
     toText: (batch, isFirst) => toChunks(listLines(batch, isFirst)),

@@ -200,7 +200,7 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
       // The shares of the time would describe the refit alone.
       const { timeShares: _, ...done } = await train({
         ...loaded,
-        job: applyCandidate(loaded.job, model, summary!.params),
+        job: applyCandidate(loaded.job, model, summary!.bestParams),
       });
       return { ...done, search: summary! };
     };

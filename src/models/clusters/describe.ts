@@ -100,11 +100,11 @@ export function describeClusters(
   return centres.slice(0, maxClusters).map((centre, cluster) => ({
     cluster,
     ...(sizes && areRows && { rows: sizes[cluster]! }),
-    centre: fields.map((field) => ({
+    center: fields.map((field) => ({
       name: field.name,
       value: formatField(field, centre),
       overall: formatField(field, mean),
-      apart: Number(computeZScore(field, centre).toPrecision(3)),
+      zScore: Number(computeZScore(field, centre).toPrecision(3)),
     })),
   }));
 }

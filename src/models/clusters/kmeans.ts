@@ -160,14 +160,14 @@ async function trainAuto(session: Session, request: Request): Promise<ClusterFit
   const { nInit = Math.max(autoRestarts, defaultRestarts(data)) } = values;
   const train = (clusters: number) =>
     trainClusters(session, { ...request, options: { ...values, nInit, nClusters: clusters } });
-  const tried = await chooseClusterCount(data.rows, async (clusters) => {
+  const optionSearch = await chooseClusterCount(data.rows, async (clusters) => {
     if (clusters > 2 && (await hasEndedEarly(session))) return undefined;
     const mark = host.arena.mark();
     const { objective } = await train(clusters);
     host.arena.release(mark);
     return objective;
   });
-  return { ...(await train(tried.chosen)), tried };
+  return { ...(await train(optionSearch.bestValue)), optionSearch };
 }
 
 async function trainClusters(session: Session, request: Request): Promise<ClusterFitResult> {

@@ -40,7 +40,7 @@ export type TopicDetail = {
     readonly relevance: number;
   }[];
   /** The most similar topics among the largest ones, with their Hellinger distances, 0 … 1. */
-  readonly near: readonly { readonly topic: number; readonly distance: number }[];
+  readonly nearest: readonly { readonly topic: number; readonly distance: number }[];
   /** The documents with the largest shares of the topic. */
   readonly documents: readonly { readonly document: string; readonly share: number }[];
   readonly coherence?: number;
@@ -87,7 +87,7 @@ export type CentreCell = {
   /** The mean or most frequent category over all rows, in the same format. */
   readonly overall: string;
   /** Distance of the centre from the mean, in standard deviations. */
-  readonly apart: number;
+  readonly zScore: number;
 };
 
 export type Cluster = {
@@ -95,5 +95,5 @@ export type Cluster = {
   /** Number of rows; absent if the model does not store it and no rows were given. */
   readonly rows?: number;
   /** Cells of the centre, in the order of the file's columns. */
-  readonly centre: readonly CentreCell[];
+  readonly center: readonly CentreCell[];
 };

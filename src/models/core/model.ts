@@ -201,7 +201,7 @@ export type TrainOutcome = {
   /** Present if the model was trained for several λ. */
   readonly path?: Path;
   /** Present if an option was chosen among several values. */
-  readonly tried?: OptionSearch;
+  readonly optionSearch?: OptionSearch;
   /** Present for topic models. */
   readonly topics?: TopicsSummary;
   /** Number of iterations of the parameter server. */

@@ -201,15 +201,15 @@ export type PathPoint = {
 };
 
 /** A λ path, largest λ first, and the index of the chosen one. */
-export type Path = { readonly values: readonly PathPoint[]; readonly chosen: number };
+export type Path = { readonly values: readonly PathPoint[]; readonly bestIndex: number };
 
 /** The values that a training tried for an option, in order, with their scores. A larger score is better. */
 export type OptionSearch = {
   readonly option: string;
   /** Name of the score. */
-  readonly measure: string;
+  readonly metric: string;
   readonly values: readonly { readonly value: number; readonly score: number }[];
-  readonly chosen: number;
+  readonly bestValue: number;
 };
 
 /** Why a solver ended early: no step lowered the objective by more than rounding errors, or the objective grew. */

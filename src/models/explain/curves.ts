@@ -67,7 +67,7 @@ export async function predictScores(
 }
 
 /** A value to which a field is set in all rows. `cells`: its encoding, one number per column of the field. */
-type GridValue = { readonly at: string; readonly x?: number; readonly cells: readonly number[] };
+type GridValue = { readonly value: string; readonly x?: number; readonly cells: readonly number[] };
 
 /** Values for the curve of a field. `cells`: the field's columns in the sample. */
 function chooseGrid(
@@ -80,8 +80,8 @@ function chooseGrid(
     if (columns.length > 1) return [];
     const nonzero = cells[0]!.filter((x) => x !== 0);
     return [
-      { at: wordTexts[0], cells: [0] },
-      { at: wordTexts[1], cells: [nonzero.length > 0 ? computeMean(nonzero) : 1] },
+      { value: wordTexts[0], cells: [0] },
+      { value: wordTexts[1], cells: [nonzero.length > 0 ? computeMean(nonzero) : 1] },
     ];
   }
   if (feature?.kind === 'category') {
@@ -90,11 +90,11 @@ function chooseGrid(
     order.sort((a, b) => counts[b]! - counts[a]!);
     return order
       .slice(0, categoriesShown)
-      .map((i) => ({ at: feature.categories[i]!, cells: flags(i) }));
+      .map((i) => ({ value: feature.categories[i]!, cells: flags(i) }));
   }
   const plain = (x: number) => columns.map((_, i) => (i === 0 ? x : 0));
-  const numbers = modelCurve.flatMap(({ at, x }) =>
-    x === undefined ? [] : [{ at, x, cells: plain(x) }],
+  const numbers = modelCurve.flatMap(({ value, x }) =>
+    x === undefined ? [] : [{ value, x, cells: plain(x) }],
   );
   if (numbers.length > 0) return numbers;
   const known = cells[0]!.filter((x, row) => !Number.isNaN(x) && !((cells[1]?.[row] ?? 0) > 0.5));
@@ -108,7 +108,7 @@ function chooseGrid(
   );
   const isPlain = feature?.kind !== 'truth' && feature?.kind !== 'code';
   return [...values].map((x) => ({
-    at: formatValue(feature, x),
+    value: formatValue(feature, x),
     cells: plain(x),
     ...(isPlain && { x }),
   }));
@@ -163,7 +163,7 @@ export async function createPartialDependence(
       for (let i = 0; i < grid.length; i += batchSize) {
         const batch = grid.slice(i, i + batchSize);
         const scores = await computeMeans(field, batch);
-        points.push(...batch.map(({ cells: _, ...value }, j) => ({ ...value, score: scores[j]! })));
+        points.push(...batch.map(({ cells: _, ...point }, j) => ({ ...point, score: scores[j]! })));
       }
       const isOrdered = feature?.kind !== 'category' && feature?.kind !== 'code';
       return isOrdered ? points : points.sort((a, b) => a.score - b.score);

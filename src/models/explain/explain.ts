@@ -94,12 +94,12 @@ async function explainRow(
 ): Promise<RowExplanation> {
   const { mean, adds } = await sharesOf(cells);
   const parts = fields.map((field, i) => {
-    return { name: field.name, cell: formatCell(field, cells), adds: adds[i]! };
+    return { name: field.name, featureValue: formatCell(field, cells), value: adds[i]! };
   });
   const score = adds.reduce((sum, x) => sum + x, mean);
-  const nonzero = parts.filter((part) => part.adds !== 0);
-  nonzero.sort((a, b) => Math.abs(b.adds) - Math.abs(a.adds));
-  return { number, prediction, mean, score, parts: nonzero };
+  const nonzero = parts.filter((part) => part.value !== 0);
+  nonzero.sort((a, b) => Math.abs(b.value) - Math.abs(a.value));
+  return { number, prediction, baseValue: mean, score, shapValues: nonzero };
 }
 
 /** For each point of a curve, the share of rows whose value is nearest to it. */
@@ -109,7 +109,7 @@ function computeHistogram(
   curve: readonly CurvePoint[],
 ): readonly number[] {
   const counts = curve.map(() => 0);
-  const indexByValue = new Map(curve.map(({ at }, i) => [at, i]));
+  const indexByValue = new Map(curve.map(({ value }, i) => [value, i]));
   const isLine = curve.length > 0 && curve.every(({ x }) => x !== undefined);
   for (const cells of rows) {
     const x = cells[field.columns[0]!]!;
@@ -201,7 +201,7 @@ async function describeColumns(
       ...effects,
       ...cost?.shown,
       ...(minor && cost?.isCertain !== true && { minor: true }),
-      curve: curve.map((point) =>
+      partialDependence: curve.map((point) =>
         point.x === undefined ? point : { ...point, x: point.x + getOffset(field.feature) },
       ),
       ...(rows && { rows: computeHistogram(rows, field, curve) }),
@@ -239,18 +239,18 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
     score: what === '' ? subject : `${what} "${facts.classes[context.classIndex]}"`,
     unit,
     subject,
-    mean: curves?.mean ?? explainer.mean,
+    baseValue: curves?.mean ?? explainer.mean,
     ...(intercept !== undefined && { intercept }),
     ...(labelOffset !== undefined && { resolution: labelScale / 10 }),
     importanceMeasure: importance?.measure ?? explainer.gainMeasure,
     ...(importance && {
       metric: importance.metric,
-      quality: importance.quality,
-      tried: importance.rows,
+      baselineScore: importance.quality,
+      nSamples: importance.rows,
     }),
     columns,
     ...(row && { row: await explainRow(explainer, row) }),
-    ...(file !== undefined && { rows: file }),
+    ...(file !== undefined && { shapFile: file }),
   };
 }
 

@@ -7,7 +7,7 @@ import type { Field } from './fields.ts';
 /** The score for a value of a column. */
 export type CurvePoint = {
   /** The value as written in the data file. */
-  readonly at: string;
+  readonly value: string;
   readonly score: number;
   /** Position of a number or date on the axis; absent for categories. */
   readonly x?: number;
@@ -24,14 +24,14 @@ export type ColumnExplanation = {
   readonly share?: number;
   readonly margin?: number;
   /** How much worse `metric` (accuracy, RMSE or NDCG) gets when the column is shuffled: mean of several shuffles, and standard deviation. */
-  readonly lost?: number;
-  readonly spread?: number;
+  readonly importanceMean?: number;
+  readonly importanceStd?: number;
   /** The same change for the first shuffle alone. */
-  readonly shuffled?: number;
+  readonly firstImportance?: number;
   /** True if the column may have no influence at all, or a tiny effect compared with other columns. */
   readonly minor?: true;
   /** The mean score for each value of the column: numbers in ascending order, categories by ascending score. */
-  readonly curve: readonly CurvePoint[];
+  readonly partialDependence: readonly CurvePoint[];
   /** For each point of the curve, the share of the given rows whose value is nearest to it. */
   readonly rows?: readonly number[];
   /** For linear models: change of the score when the column increases by 1. */
@@ -46,7 +46,11 @@ export type ColumnExplanation = {
    * For linear models: a typical change of the column, its effect on the score, and half the width of the effect's
    * 95 % interval. The relative uncertainty of the coefficient is the same.
    */
-  readonly effect?: { readonly change: string; readonly adds: number; readonly margin?: number };
+  readonly effect?: {
+    readonly change: string;
+    readonly scoreChange: number;
+    readonly margin?: number;
+  };
 };
 
 export type RowExplanation = {
@@ -54,13 +58,13 @@ export type RowExplanation = {
   readonly number: number;
   readonly prediction: string;
   /** Score of the mean row, and score of this row. */
-  readonly mean: number;
+  readonly baseValue: number;
   readonly score: number;
   /** Contributions of the row's cells, the largest first. */
-  readonly parts: readonly {
+  readonly shapValues: readonly {
     readonly name: string;
-    readonly cell: string;
-    readonly adds: number;
+    readonly featureValue: string;
+    readonly value: number;
   }[];
 };
 
@@ -76,7 +80,7 @@ export type Explanation = {
   /** The explained prediction: `churned = yes`, or the predicted number. */
   readonly subject?: string;
   /** The mean score; for linear models the score of a row of zeros. */
-  readonly mean?: number;
+  readonly baseValue?: number;
   /** The intercept of a linear model. */
   readonly intercept?: number;
   /** For labels far from 0: a difference of scores that printed numbers must show. */
@@ -86,12 +90,12 @@ export type Explanation = {
    * feature is shuffled, otherwise a quantity of the model such as split gain.
    */
   readonly importanceMeasure?: string;
-  /** The metric of `quality` and of the columns' `lost`. Importance (`share`) is not measured in it: see `importanceMeasure`. */
+  /** The metric of `baselineScore` and of the columns' `importanceMean`. Importance (`share`) is not measured in it: see `importanceMeasure`. */
   readonly metric?: string;
   /** The value of `metric` without any permutation. */
-  readonly quality?: number;
+  readonly baselineScore?: number;
   /** Number of rows on which `metric` was measured. */
-  readonly tried?: number;
+  readonly nSamples?: number;
   /** Columns, the most important first. */
   readonly columns: readonly ColumnExplanation[];
   /** The contributions of the features to the prediction for the requested row. */
@@ -103,7 +107,7 @@ export type Explanation = {
   /** Path of the HTML page, if one was written. */
   readonly page?: string;
   /** Path of the CSV file of SHAP values, if one was written. */
-  readonly rows?: string;
+  readonly shapFile?: string;
 };
 
 export type PageTexts = {

@@ -85,10 +85,14 @@ export function describeSubject({ unit, subject = '' }: Explanation): string {
 }
 
 /** Quality of the model on the rows with which it is explained; undefined without labels. */
-export function formatQuality({ metric, quality = 0, tried = 0 }: Explanation): string | undefined {
+export function formatQuality({
+  metric,
+  baselineScore = 0,
+  nSamples = 0,
+}: Explanation): string | undefined {
   if (metric === undefined) return undefined;
-  const rows = `${formatCount(tried)} rows`;
-  if (metric === 'accuracy') return `Accuracy ${formatShare(quality)} on ${rows}.`;
+  const rows = `${formatCount(nSamples)} rows`;
+  if (metric === 'accuracy') return `Accuracy ${formatShare(baselineScore)} on ${rows}.`;
   const name = metric === 'rmse' ? 'RMSE' : 'NDCG';
-  return `${name} ${formatSignificant(quality)} on ${rows}.`;
+  return `${name} ${formatSignificant(baselineScore)} on ${rows}.`;
 }

@@ -107,7 +107,11 @@ function computeCost({ metric, quality, losses }: Measurement, trials: readonly 
   return {
     loss: computeMean(rows),
     margin: Math.max(computeMargin(rows), computeMargin(means)),
-    shown: { lost: mean, spread: Math.sqrt(squares / (trials.length - 1)), shuffled: drops[0]! },
+    shown: {
+      importanceMean: mean,
+      importanceStd: Math.sqrt(squares / (trials.length - 1)),
+      firstImportance: drops[0]!,
+    },
   };
 }
 

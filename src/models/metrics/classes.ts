@@ -13,7 +13,7 @@ import { addExactly, mergeSums, roundSum, type ExactSum } from './exact-sum.ts';
 import { rankClasses, type Ranking } from './ranking.ts';
 import { localReducer, reduceSums, type Reducer } from './reducer.ts';
 import type { ScoreList } from './sorted-scores.ts';
-import type { ClassificationReport, Mistake, ClassMetrics } from './report.ts';
+import type { ClassificationReport, Misclassification, ClassMetrics } from './report.ts';
 import { choosePositiveClass } from './positive-class.ts';
 import { reduceWeights, type RowWeights } from './weights.ts';
 
@@ -166,13 +166,17 @@ function* reduceCells({ gather }: Reducer, { counts }: Sums, classes: number): S
   return [...merged]
     .sort(([a], [b]) => a - b)
     .map(([cell, count]) => {
-      return { from: Math.floor(cell / classes), to: cell % classes, rows: roundSum(count) };
+      return {
+        actual: Math.floor(cell / classes),
+        predicted: cell % classes,
+        rows: roundSum(count),
+      };
     });
 }
 
-function buildConfusionMatrix(classes: number, cells: readonly Mistake[]): number[][] {
+function buildConfusionMatrix(classes: number, cells: readonly Misclassification[]): number[][] {
   const matrix = Array.from({ length: classes }, () => new Array<number>(classes).fill(0));
-  for (const { from, to, rows } of cells) matrix[from]![to] = rows;
+  for (const { actual, predicted, rows } of cells) matrix[actual]![predicted] = rows;
   return matrix;
 }
 
@@ -188,7 +192,7 @@ export const averageClassMetrics = (classes: readonly Pick<ClassMetrics, 'recall
   macroF1: meanOfDefined(classes.map(({ f1 }) => f1)) ?? 0,
 });
 
-type Cells = readonly Mistake[];
+type Cells = readonly Misclassification[];
 
 type Rankings = readonly (Ranking | undefined)[];
 
@@ -218,7 +222,7 @@ function computeClassMetrics(
   const actual = new Float64Array(labels.length);
   const predicted = new Float64Array(labels.length);
   const right = new Float64Array(labels.length);
-  for (const { from, to, rows: count } of cells) {
+  for (const { actual: from, predicted: to, rows: count } of cells) {
     actual[from]! += count;
     predicted[to]! += count;
     if (from === to) right[from]! += count;
@@ -229,9 +233,9 @@ function computeClassMetrics(
       rankings && (k < rankings.length ? rankings[k] : rankUnknownClass(actual[k]!, total));
     return {
       label,
-      rows: actual[k]!,
-      said: predicted[k]!,
-      right: right[k]!,
+      support: actual[k]!,
+      predicted: predicted[k]!,
+      truePositives: right[k]!,
       ...computeRates(actual[k]!, predicted[k]!, right[k]!),
       auc: ranking?.auc ?? null,
       averagePrecision: ranking?.averagePrecision ?? null,
@@ -253,7 +257,7 @@ function* buildClassReport(
   const [totals] = yield* reduceSums(reducer, [sums.totals]);
   const { rows, known, withProbabilities, logLossSum, brierSum } = totals!;
   const cells = yield* reduceCells(reducer, sums, labels.length);
-  const length = cells.reduce((count, { from }) => Math.max(count, from + 1), labels.length);
+  const length = cells.reduce((count, { actual }) => Math.max(count, actual + 1), labels.length);
   const names = Array.from(
     { length },
     (_, k) => labels[k] ?? unknownClasses[k - labels.length] ?? unnamedClass,
@@ -261,14 +265,14 @@ function* buildClassReport(
   const rankings =
     (scored.probabilities ?? scored.scores) && (yield* rankAllClasses(reducer, scored));
   const classes = computeClassMetrics(names, cells, rankings);
-  const present = classes.filter((entry) => entry.rows > 0);
+  const present = classes.filter((entry) => entry.support > 0);
   const majority = classes
     .slice(0, labels.length)
-    .reduce((best, entry) => (entry.rows > best.rows ? entry : best));
+    .reduce((best, entry) => (entry.support > best.support ? entry : best));
   const ranked = labels.length === 2 ? classes.slice(wanted, wanted + 1) : present;
   const auc = meanOfDefined(ranked.map((entry) => entry.auc));
   const averagePrecision = meanOfDefined(ranked.map((entry) => entry.averagePrecision));
-  const right = classes.reduce((sum, entry) => sum + entry.right, 0);
+  const right = classes.reduce((sum, entry) => sum + entry.truePositives, 0);
   const { total, effectiveRows } = yield* reduceWeights(reducer, weights, rows);
   // Weights that are summed in different orders may differ by rounding.
   const accuracy = Math.min(1, right / total);
@@ -276,16 +280,16 @@ function* buildClassReport(
     kind: 'classes',
     rows,
     ...(weights && { weighted: true }),
-    unknown: rows - known,
+    unknownClassRows: rows - known,
     accuracy,
     margin: proportionMargin(accuracy, effectiveRows),
-    guess: { label: majority.label, accuracy: majority.rows / total },
+    baseline: { label: majority.label, accuracy: majority.support / total },
     classes,
-    ...(wanted >= 0 && { wanted: labels[wanted]! }),
-    ...(length <= confusionMax && { confusion: buildConfusionMatrix(length, cells) }),
-    mistakes: cells
-      .filter(({ from, to }) => from !== to)
-      .sort((a, b) => b.rows - a.rows || a.from - b.from || a.to - b.to)
+    ...(wanted >= 0 && { positiveClass: labels[wanted]! }),
+    ...(length <= confusionMax && { confusionMatrix: buildConfusionMatrix(length, cells) }),
+    misclassifications: cells
+      .filter(({ actual, predicted }) => actual !== predicted)
+      .sort((a, b) => b.rows - a.rows || a.actual - b.actual || a.predicted - b.predicted)
       .slice(0, mistakesMax),
     ...averageClassMetrics(classes),
     ...(auc !== undefined && { auc }),

@@ -118,7 +118,9 @@ export function computeClassCurves(
   scored: ScoredRows,
   { classes }: ClassificationReport,
 ): readonly ClassCurves[] {
-  const largest = [...scored.classes.keys()].sort((a, b) => classes[b]!.rows - classes[a]!.rows);
+  const largest = [...scored.classes.keys()].sort(
+    (a, b) => classes[b]!.support - classes[a]!.support,
+  );
   const { probabilities } = scored;
   return largest.slice(0, classesMax).flatMap((classIndex): ClassCurves[] => {
     // A class without an AUC has no curve either.

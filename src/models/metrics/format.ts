@@ -25,13 +25,13 @@ export function formatSignificant(value: number, step = Infinity): string {
 /** Formats a true value with enough digits to tell it from the other values of the report. */
 const formatTrueValue = (
   value: number,
-  { guess, dated }: Pick<RegressionReport, 'guess' | 'dated'>,
-) => (dated ? formatDay(value) : formatSignificant(value, guess.rmse / 30 || Infinity));
+  { baseline, isDate }: Pick<RegressionReport, 'baseline' | 'isDate'>,
+) => (isDate ? formatDay(value) : formatSignificant(value, baseline.rmse / 30 || Infinity));
 
 /** The range of a decile's true values: `18 to 18.4`. */
 function formatDecileRange(
   { from, to }: Decile,
-  report: Pick<RegressionReport, 'guess' | 'dated'>,
+  report: Pick<RegressionReport, 'baseline' | 'isDate'>,
 ): string {
   const ends = from === to ? [from] : [from, to];
   return ends.map((end) => formatTrueValue(end, report)).join(' to ');
@@ -42,11 +42,11 @@ export const formatRowCount = (rows: number) =>
 
 /** Undefined if the model knows all classes of the rows. */
 export const describeUnknownClasses = ({
-  unknown,
-}: Pick<ClassificationReport, 'unknown'>): string | undefined =>
-  unknown === 0
+  unknownClassRows,
+}: Pick<ClassificationReport, 'unknownClassRows'>): string | undefined =>
+  unknownClassRows === 0
     ? undefined
-    : `Counted as errors: ${formatRowCount(unknown)} of a class that is not in the training set.`;
+    : `Counted as errors: ${formatRowCount(unknownClassRows)} of a class that is not in the training set.`;
 
 const labelMax = 16;
 /** Labels in tables; long ones are cut. */
@@ -57,12 +57,12 @@ export function formatClassLabel({ label }: Pick<ClassMetrics, 'label'>): string
 
 /** Precision and recall of the positive class. */
 export function describePrecisionRecall(report: ClassificationReport): string | undefined {
-  const positive = report.classes.find(({ label }) => label === report.wanted);
-  if (positive === undefined || positive.rows === 0) return undefined;
-  const { rows, said, right } = positive;
+  const positive = report.classes.find(({ label }) => label === report.positiveClass);
+  if (positive === undefined || positive.support === 0) return undefined;
+  const { support, predicted: said, truePositives } = positive;
   const name = `"${formatClassLabel(positive)}"`;
   if (said === 0) return `Recall ${formatShare(0)}: ${name} is never predicted`;
-  return `Precision ${formatShare(right / said)}, recall ${formatShare(right / rows)} for ${name}`;
+  return `Precision ${formatShare(truePositives / said)}, recall ${formatShare(truePositives / support)} for ${name}`;
 }
 
 /** The misclassification cost, with the cheaper constant prediction as its baseline. */
@@ -70,11 +70,11 @@ export function describeCost(
   report: ClassificationReport,
   { missed, falseAlarm }: Costs,
 ): string | undefined {
-  const positive = report.classes.find(({ label }) => label === report.wanted);
+  const positive = report.classes.find(({ label }) => label === report.positiveClass);
   if (positive === undefined) return undefined;
-  const { rows, said, right } = positive;
-  const cost = missed * (rows - right) + falseAlarm * (said - right);
-  const [never, always] = [missed * rows, falseAlarm * (report.rows - rows)];
+  const { support, predicted, truePositives } = positive;
+  const cost = missed * (support - truePositives) + falseAlarm * (predicted - truePositives);
+  const [never, always] = [missed * support, falseAlarm * (report.rows - support)];
   const rule = `${always < never ? 'always' : 'never'} predict "${formatClassLabel(positive)}"`;
   return `Misclassification cost ${formatSignificant(cost)} (baseline ${formatSignificant(Math.min(never, always))}: ${rule})`;
 }
@@ -85,13 +85,13 @@ const deviationsMax = 4;
 /** Coverage and width of a model's prediction intervals. */
 export function describeCoverage({ interval, rows }: RegressionReport): string | undefined {
   if (interval === undefined) return undefined;
-  const { percent: target, inside, meanWidth } = interval;
+  const { percent: target, covered, meanWidth } = interval;
   const share = target / 100;
-  const isTooFew = inside < rows * share - deviationsMax * Math.sqrt(rows * share * (1 - share));
+  const isTooFew = covered < rows * share - deviationsMax * Math.sqrt(rows * share * (1 - share));
   const warning = isTooFew
     ? ' Coverage is too low: these rows may be distributed differently from the training set.'
     : '';
-  return `${target}% prediction intervals: coverage ${formatShare(inside / rows)}, mean width ${formatSignificant(meanWidth)}.${warning}`;
+  return `${target}% prediction intervals: coverage ${formatShare(covered / rows)}, mean width ${formatSignificant(meanWidth)}.${warning}`;
 }
 
 /** Joins a number to its sign with non-breaking spaces, for pages. */
@@ -104,18 +104,18 @@ const formatMargin = (margin: number | undefined, text: (margin: number) => stri
 /** The primary metric with its confidence interval, and the baseline's score. */
 export function formatPrimaryMetric(report: Report): readonly [model: string, baseline: string] {
   if (report.kind === 'classes') {
-    const { accuracy, margin, guess } = report;
+    const { accuracy, margin, baseline: guess } = report;
     const points = formatMargin(margin, (share) => (100 * share).toFixed(1));
     return [`Accuracy ${formatShare(accuracy)}${points}`, formatShare(guess.accuracy)];
   }
-  const { meanAbsoluteError, margin, guess, loss, dated } = report;
+  const { meanAbsoluteError, margin, baseline: guess, loss, isDate } = report;
   const size = (x: number) => String(Number(x.toPrecision(2)));
   if (loss !== undefined) {
     const value = `${formatSignificant(loss.value)}${formatMargin(loss.margin, size)}`;
-    return [`${lossLabels[loss.name]} ${value}`, formatSignificant(loss.guess)];
+    return [`${lossLabels[loss.name]} ${value}`, formatSignificant(loss.baseline)];
   }
   return [
-    `MAE ${formatSignificant(meanAbsoluteError)}${formatMargin(margin, size)}${dated ? ' days' : ''}`,
+    `MAE ${formatSignificant(meanAbsoluteError)}${formatMargin(margin, size)}${isDate ? ' days' : ''}`,
     formatSignificant(guess.meanAbsoluteError),
   ];
 }
@@ -128,9 +128,9 @@ export function formatScoreLine(report: Report): string {
 
 /** What the baseline predicts: `always predict "no"`. */
 export function describeBaseline(report: Report): string {
-  if (report.kind === 'classes') return `always predict "${formatClassLabel(report.guess)}"`;
+  if (report.kind === 'classes') return `always predict "${formatClassLabel(report.baseline)}"`;
   if (report.loss !== undefined) return 'predict a constant';
-  return `always predict ${formatTrueValue(report.guess.value, report)}`;
+  return `always predict ${formatTrueValue(report.baseline.value, report)}`;
 }
 
 /** The two lines that head a page: the model's score, and the baseline's. `which` follows the row count: "of a.csv". */

@@ -13,5 +13,5 @@ export type LossReport = {
   /** Half the width of the 95 % confidence interval of `value`. */
   readonly margin?: number;
   /** Loss of always predicting the best constant; with exposures, the best constant per unit of exposure. */
-  readonly guess: number;
+  readonly baseline: number;
 };

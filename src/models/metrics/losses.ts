@@ -94,6 +94,6 @@ export function* evaluateLoss(
     name: lossNames[loss.kind],
     value,
     margin: meanMargin(value, yield* mean(prediction, 2), rows.effectiveRows),
-    guess: yield* mean((row) => baseline * exposure(row)),
+    baseline: yield* mean((row) => baseline * exposure(row)),
   };
 }

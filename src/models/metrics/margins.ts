@@ -25,12 +25,12 @@ export const meanMargin = (mean: number, squares: number, rows: number): number 
  */
 export function isNoBetterThanBaseline({
   classes,
-  guess,
-}: Pick<ClassificationReport, 'classes' | 'guess'>): boolean {
+  baseline,
+}: Pick<ClassificationReport, 'classes' | 'baseline'>): boolean {
   let [gained, lost] = [0, 0];
-  for (const { label, rows, right } of classes) {
-    if (label === guess.label) lost += rows - right;
-    else gained += right;
+  for (const { label, support, truePositives } of classes) {
+    if (label === baseline.label) lost += support - truePositives;
+    else gained += truePositives;
   }
   return gained - lost <= Z_95 * Math.sqrt(gained + lost);
 }

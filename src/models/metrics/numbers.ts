@@ -84,7 +84,7 @@ function* evaluateIntervals(
   const isInside = (row: number) => truth(row) >= low[row]! && truth(row) <= high[row]!;
   return {
     percent,
-    inside: yield* sum((row) => (isInside(row) ? 1 : 0)),
+    covered: yield* sum((row) => (isInside(row) ? 1 : 0)),
     meanWidth: (yield* sum((row) => high[row]! - low[row]!)) / total,
   } satisfies IntervalReport;
 }
@@ -120,7 +120,7 @@ function* buildNumberReport(
     margin: meanMargin(meanAbsoluteError, squares / total, effectiveRows),
     medianAbsoluteError: yield* computeMedian(labelled, size),
     r2: totalSquares > 0 ? 1 - squares / totalSquares : null,
-    guess: {
+    baseline: {
       value: mean,
       rmse: Math.sqrt(totalSquares / total),
       meanAbsoluteError: (yield* sum((row) => Math.abs(truth(row) - mean))) / total,
@@ -129,7 +129,7 @@ function* buildNumberReport(
       loss: yield* evaluateLoss(loss, { rows: labelled, truth }, { predicted, exposures }),
     }),
     ...(ends && { interval: yield* evaluateIntervals(labelled, ends, truth) }),
-    ...(dated && { dated }),
+    ...(dated && { isDate: dated }),
     deciles: yield* computeDeciles(labelled, truth, error),
   };
 }

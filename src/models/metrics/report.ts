@@ -1,15 +1,20 @@
 // The evaluation of a model on labelled rows, as plain data, with a trivial baseline for comparison.
 import type { LossReport } from './loss-report.ts';
 
-/** Number of rows of class `from` that were predicted as class `to`. Both are class indices. */
-export type Mistake = { readonly from: number; readonly to: number; readonly rows: number };
+/** Number of rows of class `actual` that were predicted as class `predicted`. Both are class indices. */
+export type Misclassification = {
+  readonly actual: number;
+  readonly predicted: number;
+  readonly rows: number;
+};
 
 export type ClassMetrics = {
   readonly label: string;
-  /** `rows`: rows that belong to this class. `said`: rows predicted as this class. `right`: rows that are both. */
-  readonly rows: number;
-  readonly said: number;
-  readonly right: number;
+  /** Number of rows of this class. */
+  readonly support: number;
+  /** Number of rows that are predicted as this class. */
+  readonly predicted: number;
+  readonly truePositives: number;
   /** Precision: the share of predictions of this class that are right. Null if there are none. */
   readonly precision: number | null;
   /** Recall: the share of this class's rows that are found. Null if there are none. */
@@ -29,21 +34,21 @@ export type ClassificationReport = {
   /** Set if the rows have sample weights. Metrics are then weighted, and so are the counts that they are based on. */
   readonly weighted?: true;
   /** Number of rows whose class did not occur in training. They count as misclassified. */
-  readonly unknown: number;
+  readonly unknownClassRows: number;
   /** Fraction of rows that are classified correctly. */
   readonly accuracy: number;
   /** Half-width of the 95% confidence interval of the accuracy. */
   readonly margin?: number;
   /** The baseline that always predicts the most frequent class, and its accuracy. */
-  readonly guess: { readonly label: string; readonly accuracy: number };
+  readonly baseline: { readonly label: string; readonly accuracy: number };
   /** Metrics per class: first the model's classes, then those that did not occur in training. */
   readonly classes: readonly ClassMetrics[];
   /** The positive class; absent for more than two classes, unless the training named one. */
-  readonly wanted?: string;
+  readonly positiveClass?: string;
   /** Confusion matrix: true classes by predicted ones; absent above 100 classes. */
-  readonly confusion?: readonly (readonly number[])[];
+  readonly confusionMatrix?: readonly (readonly number[])[];
   /** The 20 most frequent misclassifications, in descending order. */
-  readonly mistakes: readonly Mistake[];
+  readonly misclassifications: readonly Misclassification[];
   /** Mean recall of the classes that have rows. */
   readonly balancedAccuracy: number;
   /** Mean F1 of the classes that have rows or are predicted. */
@@ -71,7 +76,7 @@ export type Decile = {
 export type IntervalReport = {
   /** Share of rows that the intervals are meant to contain, in percent. */
   readonly percent: number;
-  readonly inside: number;
+  readonly covered: number;
   readonly meanWidth: number;
 };
 
@@ -94,7 +99,7 @@ export type RegressionReport = {
   /** Coefficient of determination; null if all targets are equal. */
   readonly r2: number | null;
   /** The baseline that always predicts the mean, and its errors. */
-  readonly guess: {
+  readonly baseline: {
     readonly value: number;
     readonly rmse: number;
     readonly meanAbsoluteError: number;
@@ -104,7 +109,7 @@ export type RegressionReport = {
   /** Coverage and width of the prediction intervals, if the model has them. */
   readonly interval?: IntervalReport;
   /** The numbers are dates, in days since 1970. */
-  readonly dated?: true;
+  readonly isDate?: true;
   /** Deciles of the true values, ascending. */
   readonly deciles: readonly Decile[];
 };

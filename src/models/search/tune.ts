@@ -23,13 +23,13 @@ export type CandidateResult<Params> = {
 /** The outcome of a hyperparameter search. */
 export type SearchSummary<Params> = {
   /** The best values of the searched options. */
-  readonly params: Params;
+  readonly bestParams: Params;
   /** Name of the metric that compared the candidates. */
-  readonly by: string;
-  /** The best candidate's mean of this metric. */
-  readonly score: number;
+  readonly scoring: string;
+  /** The best candidate's mean of this metric. The search functions negate it for a `scoring` such as `'neg_log_loss'`. */
+  readonly bestScore: number;
   /** The candidates that were tried, in their order. */
-  readonly results: readonly CandidateResult<Params>[];
+  readonly cvResults: readonly CandidateResult<Params>[];
 };
 
 /** The metrics of a trial, or the message of `reportDivergence`. */
@@ -154,5 +154,10 @@ export async function tune<Params>(
   const metric = chooseMetric(finalists);
   const { params, metrics } = toResult(pickBestEntry(finalists, metric));
   const tried = entries.filter(({ scores, error }) => scores.length > 0 || error !== undefined);
-  return { params, by: metric, score: metrics[metric]!, results: tried.map(toResult) };
+  return {
+    bestParams: params,
+    scoring: metric,
+    bestScore: metrics[metric]!,
+    cvResults: tried.map(toResult),
+  };
 }

@@ -5,6 +5,7 @@ import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { printable } from '../../base/printable.ts';
 import type { RunStartLine, LogLine } from './log-line.ts';
+import { logLineShape, translateResult } from '../../base/compat/results.ts';
 
 const logNamePattern = /^events(-(\d+))?\.jsonl$/;
 
@@ -60,7 +61,7 @@ function parseLog(text: string, path: string): readonly [RunStartLine, ...LogLin
   const lines = texts.map((one, i) => {
     const line = attempt(() => JSON.parse(one) as unknown);
     if (!isLine(line)) throw damagedLineError(`${path}:${i + 1}`, one);
-    return line;
+    return translateResult(line, logLineShape, { to: 'internal' }) as LogLine;
   });
   const [first, ...rest] = lines;
   if (first?.kind !== 'begin') throw damagedLineError(`${path}:1`, texts[0] ?? '');

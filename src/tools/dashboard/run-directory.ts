@@ -25,6 +25,7 @@ import { cardName, createRunCard, type RunCard } from './run-card.ts';
 import type { LineListener } from './run-lines.ts';
 import { EventRecords, tensorBoardName } from './tfevents.ts';
 import { LogDownsampler } from './log-downsampler.ts';
+import { getTrainedModel, logLineShape, translateResult } from '../../base/compat/results.ts';
 
 type RunLogOptions = LogClaim & {
   /** Reports problems during the run. */
@@ -99,7 +100,9 @@ export async function openRunLog(options: RunLogOptions): Promise<LineListener> 
       hasTrained ||= trainingKinds.has(line.kind);
       failed = line.kind === 'end' && line.exitCode !== 0;
       for (const one of downsampler.step(line)) {
-        files.write(0, `${JSON.stringify(one)}\n`);
+        const model = one.kind === 'end' ? one.done && getTrainedModel(one.done) : undefined;
+        const stored = translateResult(one, logLineShape, { to: 'released', model });
+        files.write(0, `${JSON.stringify(stored)}\n`);
         for (const record of records.encode(one)) files.write(1, record);
       }
     },

@@ -75,9 +75,9 @@ export async function createProfileCollector(options: CollectorOptions): Promise
     event(rank, event) {
       if (event.kind !== 'profile') return;
       // Thread names are unique only within a host.
-      const qualifyName = (whom: string) =>
-        hosts > 1 && whom.startsWith('worker') ? `rank ${rank}, ${whom}` : whom;
-      const waits = event.waits.map(({ whom, ms }) => ({ whom: qualifyName(whom), ms }));
+      const qualifyName = (target: string) =>
+        hosts > 1 && target.startsWith('worker') ? `rank ${rank}, ${target}` : target;
+      const waits = event.waits.map(({ target, ms }) => ({ target: qualifyName(target), ms }));
       // Resolve source maps while the hosts shut down: both take about the same time.
       threads.push(resolveSources({ ...event, waits, rank }, resolveFrame));
     },

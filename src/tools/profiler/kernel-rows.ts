@@ -8,7 +8,7 @@ import type { MachineLimits } from './rates.ts';
 export type KernelRow = {
   readonly name: string;
   /** True if the kernel comes from the program's own module. */
-  readonly own: boolean;
+  readonly isCustom: boolean;
   readonly calls: number;
   readonly seconds: number;
   /** The kernel's share of the threads' busy time. */
@@ -36,12 +36,12 @@ function addWork(a: Work | undefined, b: Work | undefined): Work | undefined {
 
 function sumByKernel(threads: readonly RankProfile[]): readonly Sums[] {
   const sums = new Map<string, Sums>();
-  for (const { name, own, calls, ms, cost } of threads.flatMap(({ kernels }) => kernels)) {
-    const key = `${name} ${own}`;
+  for (const { name, isCustom, calls, ms, cost } of threads.flatMap(({ kernels }) => kernels)) {
+    const key = `${name} ${isCustom}`;
     const before = sums.get(key);
     sums.set(key, {
       name,
-      own,
+      isCustom,
       calls: calls + (before?.calls ?? 0),
       ms: ms + (before?.ms ?? 0),
       threads: 1 + (before?.threads ?? 0),
@@ -87,8 +87,8 @@ export function kernelRows(
   return [...sumByKernel(threads)]
     .sort((a, b) => b.ms - a.ms)
     .map((sums): KernelRow => {
-      const { name, own, calls, ms } = sums;
+      const { name, isCustom, calls, ms } = sums;
       const cost = computeCost(sums, machine);
-      return { name, own, calls, seconds: ms / 1000, share: ms / busy, ...(cost && { cost }) };
+      return { name, isCustom, calls, seconds: ms / 1000, share: ms / busy, ...(cost && { cost }) };
     });
 }

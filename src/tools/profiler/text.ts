@@ -70,8 +70,8 @@ function limitText({ share, by }: Limit): string {
   return by === 'arithmetic' ? 'over 100%: skips zeros' : 'over 100%: in caches';
 }
 
-const cells = ({ name, own, calls, seconds, share, cost }: KernelRow): readonly string[] => [
-  own ? `${name} (custom)` : name,
+const cells = ({ name, isCustom, calls, seconds, share, cost }: KernelRow): readonly string[] => [
+  isCustom ? `${name} (custom)` : name,
   formatCount(calls),
   seconds.toFixed(2),
   percent(share),
@@ -100,8 +100,8 @@ export const kernelHeads: readonly string[] = [
 
 export function kernelCells({ kernels }: Profile): readonly (readonly string[])[] {
   // A program's own kernels are always listed, since their author looks for them.
-  const isShown = ({ share, own }: KernelRow, i: number) =>
-    i < minKernels || share >= minShare || own;
+  const isShown = ({ share, isCustom }: KernelRow, i: number) =>
+    i < minKernels || share >= minShare || isCustom;
   const shown = kernels.filter(isShown);
   const others = kernels.filter((row, i) => !isShown(row, i));
   const seconds = others.reduce((sum, row) => sum + row.seconds, 0);

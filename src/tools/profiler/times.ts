@@ -21,12 +21,12 @@ const sum = (values: readonly number[]) => values.reduce((all, value) => all + v
 
 function sumWaits(threads: readonly RankProfile[]): readonly TimeRow[] {
   const sums = new Map<string, number>();
-  for (const { whom, ms } of threads.flatMap(({ waits }) => waits)) {
-    sums.set(whom, (sums.get(whom) ?? 0) + ms);
+  for (const { target, ms } of threads.flatMap(({ waits }) => waits)) {
+    sums.set(target, (sums.get(target) ?? 0) + ms);
   }
   return [...sums]
     .sort(([, a], [, b]) => b - a)
-    .map(([whom, ms]) => ({ name: `waiting for ${whom}`, ms }));
+    .map(([target, ms]) => ({ name: `waiting for ${target}`, ms }));
 }
 
 function timeColumn(role: ThreadRole, threads: readonly RankProfile[]): TimeColumn {

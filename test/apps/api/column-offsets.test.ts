@@ -133,8 +133,8 @@ test('intercepts, explanations, centres and restored rows are in the units of th
   assertNear(line.intercept + line.coefficients[1]! * (BASE + 3), 11, 0.05);
   assertNear(intercept!, line.intercept, 1e-3);
   assert.is(columns[0]!.effect!.change, '10 more');
-  for (const { at, x } of columns[0]!.curve)
-    assert.ok(at === String(x) && Math.abs(x! - BASE) <= 10, at);
+  for (const { value, x } of columns[0]!.partialDependence)
+    assert.ok(value === String(x) && Math.abs(x! - BASE) <= 10, value);
 
   const classes = await new Mlr(oneThread).fit(X, y);
   const score = (k: number, level: number) =>

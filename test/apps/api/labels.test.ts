@@ -80,7 +80,7 @@ test('without a label: folds and grids of every kind of model have finite scores
     for (const score of scores) assert.ok(Object.values(score).every(Number.isFinite));
   }
   const found = await gridSearch(new Lasso(unscaled), { lambda: [10, 0.01] }, rows, 'size', folds);
-  assert.is(found.params.lambda, 0.01);
+  assert.is(found.bestParams.lambda, 0.01);
 });
 
 test('a wrong value is reported with its place among all rows', async () => {

@@ -136,7 +136,7 @@ test('metrics: of predicted numbers', () => {
   isNear(library.rootMeanSquaredError(actual, predicted), Math.sqrt(30 / 4));
   isNear(library.meanAbsoluteError(actual, predicted), 2);
   isNear(library.medianAbsoluteError(actual, predicted), 1.5);
-  assert.is(library.regressionReport(actual, predicted).guess.value, 3);
+  assert.is(library.regressionReport(actual, predicted).baseline.value, 3);
   isNear(library.r2Score(actual, predicted), 1 - 30 / 14);
 });
 

@@ -77,8 +77,8 @@ test('unknown classes: each counts, for arrays and for tables', async () => {
       report.classes.map(({ label }) => label),
       ['a', 'b', 'c', 'd'],
     );
-    assert.equal(report.confusion?.map(String), ['2,0,0,0', '0,2,0,0', '1,1,0,0', '1,0,0,0']);
-    assert.is(report.unknown, 3);
+    assert.equal(report.confusionMatrix?.map(String), ['2,0,0,0', '0,2,0,0', '1,1,0,0', '1,0,0,0']);
+    assert.is(report.unknownClassRows, 3);
     near(report.balancedAccuracy, 2 / 4, 'balanced accuracy');
     near(report.macroF1, (4 / 6 + 4 / 5) / 4, 'macro F1');
     near(report.logLoss, (3 * clipped) / 7, 'log loss');
@@ -105,7 +105,7 @@ test('a grid over losses: r2 decides, and a loss that not all share is refused',
       folds: 2,
       ...by,
     });
-  assert.equal((await search({})).params, { loss: 'squared' });
+  assert.equal((await search({})).bestParams, { loss: 'squared' });
   assert.match(
     await captureRefusal(() => search({ by: 'deviance' })),
     /^ERR_CONFIG .*deviance.*loss/,
@@ -129,15 +129,15 @@ test('a grid: a loss decides only if it is the same for all, and NaN never wins'
     huberLoss: delta * depth,
     r2: delta * depth,
   }));
-  assert.equal((await gridSearch(huber, { delta: [0.1, 1] }, X, y)).params, { delta: 1 });
-  assert.equal((await gridSearch(huber, { depth: [NaN, 2, 1] }, X, y)).params, { depth: 1 });
+  assert.equal((await gridSearch(huber, { delta: [0.1, 1] }, X, y)).bestParams, { delta: 1 });
+  assert.equal((await gridSearch(huber, { depth: [NaN, 2, 1] }, X, y)).bestParams, { depth: 1 });
 });
 
 test('a grid: a metric that some folds lack is averaged over the others', async () => {
   const model = fakeModel(({ depth = 0 }, label) => (label === 'yes' ? { auc: depth } : {}));
   const found = await gridSearch(model, { depth: [1, 2] }, X, y, { by: 'auc', folds: 120 });
   assert.equal(
-    found.results.map(({ metrics }) => metrics),
+    found.cvResults.map(({ metrics }) => metrics),
     [{ auc: 1 }, { auc: 2 }],
   );
 });

@@ -34,13 +34,13 @@ test('report: class by class, beside a baseline', async () => {
   const report = await model.report(columns);
   const yes = people.filter(({ left }) => left === 'yes').length;
   assert.equal(
-    report.classes.map(({ label, rows }) => [label, rows]),
+    report.classes.map(({ label, support }) => [label, support]),
     [
       ['no', 300 - yes],
       ['yes', yes],
     ],
   );
-  assert.is(report.guess.accuracy, (300 - yes) / 300);
+  assert.is(report.baseline.accuracy, (300 - yes) / 300);
   const { accuracy, auc } = await model.score(columns);
   assert.equal([accuracy, auc], [report.accuracy, report.auc]);
   assert.ok(auc > 0.6 && auc < 0.95);
@@ -48,8 +48,10 @@ test('report: class by class, beside a baseline', async () => {
     people.map(({ idle }) => ({ idle, twice: 2 * idle })),
     'twice',
   );
-  const { guess, rmse } = await line.report(people.map(({ idle }) => ({ idle, twice: 2 * idle })));
-  assert.ok(rmse < guess.rmse / 10);
+  const { baseline, rmse } = await line.report(
+    people.map(({ idle }) => ({ idle, twice: 2 * idle })),
+  );
+  assert.ok(rmse < baseline.rmse / 10);
 });
 
 test('report: an operating point is saved with the model, and decides everywhere', async () => {

@@ -124,7 +124,7 @@ test('records within rows are columns, as in a file of JSON', async () => {
     many.forEach((chance, i) => assert.ok(Math.abs(chance - chances[i]!) < 1e-6));
   }
   const { row: why } = await found.explain([row], { row: 1 });
-  assert.equal(why?.parts.map(({ name }) => name).sort(), ['home.at.age', 'home.city']);
+  assert.equal(why?.shapValues.map(({ name }) => name).sort(), ['home.at.age', 'home.city']);
   assert.equal(outOfRangeFeatures(found, { home: { city: 'Rome', at: { age: 99 } } }).length, 2);
   assert.is(typeof found.predictOne({ home: null }), 'boolean');
   const withoutAge = { home: { city: 'Oslo', at: null } };

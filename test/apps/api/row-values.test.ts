@@ -96,7 +96,7 @@ test('search: fits and scores are weighted, wherever the weights come from', asy
       { scoring },
     ),
   ];
-  for (const { params } of searches) assert.equal(Object.values(params), [1e-3]);
+  for (const { bestParams } of searches) assert.equal(Object.values(bestParams), [1e-3]);
 });
 
 test('pipeline: the weights reach the final model, and are no input of the transformer', async () => {
@@ -142,11 +142,11 @@ test('groups and times reach the inner splits of each fold and of the refit', as
     }),
   ];
   for (const { logLoss = NaN } of results.flat()) assert.ok(logLoss < 4, `log loss ${logLoss}`);
-  const { model } = await gridSearch(estimator, { votes: ['equal'] }, visits, 'y', {
+  const { bestEstimator } = await gridSearch(estimator, { votes: ['equal'] }, visits, 'y', {
     group: 'patient',
     cv: 2,
   });
-  assert.ok(model.summary.objective > 0.2);
+  assert.ok(bestEstimator.summary.objective > 0.2);
   assert.is((await estimator.fit(anonymous, 'y')).summary.objective, 0);
 });
 

@@ -35,11 +35,11 @@ test('random search: the folds of crossValidate, whatever the threads; integer o
   const options = { trials: 3, folds: 3, by: 'logLoss' };
   const one = await randomSearch(trees, space, rows, 'sick', { ...options, threads: 1 });
   const two = await randomSearch(trees, space, rows, 'sick', { ...options, threads: 2 });
-  assert.equal(two.results, one.results);
-  assert.is(one.score, Math.min(...one.results.map(({ metrics }) => metrics['logLoss']!)));
-  const last = one.results.at(-1)!;
+  assert.equal(two.cvResults, one.cvResults);
+  assert.is(one.bestScore, Math.min(...one.cvResults.map(({ metrics }) => metrics['logLoss']!)));
+  const last = one.cvResults.at(-1)!;
   assert.equal(last.folds, await crossValidate(trees.clone(last.params), rows, 'sick', options));
-  assert.equal(one.model.params, { trees: 5, earlyStopping: 'no', ...one.params });
+  assert.equal(one.bestEstimator.params, { trees: 5, earlyStopping: 'no', ...one.bestParams });
 });
 
 test('search: more candidates do not read the rows more often', async () => {
@@ -73,8 +73,11 @@ test('search: a scoring function decides, and gets the labels of its rows', asyn
       return recallScore(y, await fitted.predict(X));
     },
   });
-  assert.equal([found.params, found.by, found.score], [{ threshold: 0.01 }, 'score', 1]);
-  assert.is(found.results[0]!.folds.length, 1);
+  assert.equal(
+    [found.bestParams, found.scoring, found.bestScore],
+    [{ threshold: 0.01 }, 'score', 1],
+  );
+  assert.is(found.cvResults[0]!.folds.length, 1);
 });
 
 const reduced = () =>
@@ -83,8 +86,8 @@ const reduced = () =>
 test('pipeline: a search varies both parts, and the step never sees the label column', async () => {
   const grid = { 'step.components': [1, 3], 'model.lambda': [1e3, 1e-4] };
   const found = await gridSearch(reduced(), grid, rows, 'sick', { folds: 3 });
-  assert.equal(found.params, { 'step.components': 3, 'model.lambda': 1e-4 });
-  assert.equal((found.model.step as unknown as { columns: string[] }).columns, [
+  assert.equal(found.bestParams, { 'step.components': 3, 'model.lambda': 1e-4 });
+  assert.equal((found.bestEstimator.step as unknown as { columns: string[] }).columns, [
     'wide',
     'middle',
     'narrow',
@@ -100,9 +103,9 @@ test('search and pipeline: a stream is read once, and gives the results of its l
   const grid = { 'step.components': [3] };
   const expected = await gridSearch(reduced(), grid, rows, 'sick', { folds: 2 });
   const found = await gridSearch(reduced(), grid, stream(), 'sick', { folds: 2 });
-  assert.equal(found.results, expected.results);
-  const model = await reduced().clone(found.params).fit(stream(), 'sick');
-  assert.equal(await model.score(stream()), await expected.model.score(rows));
+  assert.equal(found.cvResults, expected.cvResults);
+  const model = await reduced().clone(found.bestParams).fit(stream(), 'sick');
+  assert.equal(await model.score(stream()), await expected.bestEstimator.score(rows));
 });
 
 test('pipeline: validation rows are transformed for the final model', async () => {

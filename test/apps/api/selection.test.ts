@@ -78,14 +78,14 @@ test('folds: labels, groups and times may be in a record of the row', async () =
 test('a grid: the best options by the metric, and a model of all rows', async () => {
   const grid = { lambda: [10, 1e-4], intercept: [true] };
   const found = await gridSearch(new Logistic(options), grid, rows, 'kind', { folds: 3 });
-  assert.equal(found.params, { lambda: 1e-4, intercept: true });
-  assert.is(found.results.length, 2);
-  const [strong, weak] = found.results;
+  assert.equal(found.bestParams, { lambda: 1e-4, intercept: true });
+  assert.is(found.cvResults.length, 2);
+  const [strong, weak] = found.cvResults;
   assert.ok(weak!.metrics['accuracy']! > strong!.metrics['accuracy']!);
   assert.is(weak!.folds.length, 3);
   assert.equal(
-    await found.model.predict(rows),
-    await new Logistic({ ...options, ...found.params })
+    await found.bestEstimator.predict(rows),
+    await new Logistic({ ...options, ...found.bestParams })
       .fit(rows, 'kind')
       .then((model) => model.predict(rows)),
   );
@@ -93,7 +93,7 @@ test('a grid: the best options by the metric, and a model of all rows', async ()
     by: 'rmse',
     folds: 2,
   });
-  assert.is(numbers.params.lambda, 1e-4);
+  assert.is(numbers.bestParams.lambda, 1e-4);
   const clusters = await crossValidate(new Kmeans({ ...options, clusters: 2 }), rows, undefined, {
     folds: 2,
   });
@@ -116,8 +116,8 @@ test('a grid: the smallest loss, error or distance is the best', async () => {
   for (const metric of ['loss', ...metrics]) {
     const by = metrics.includes(metric) ? { by: metric } : {};
     const sizes = { size: [3, 1, 2] };
-    const { params } = await gridSearch(measuredBy(metric), sizes, rows, undefined, by);
-    assert.is(params.size, 1, metric);
+    const { bestParams } = await gridSearch(measuredBy(metric), sizes, rows, undefined, by);
+    assert.is(bestParams.size, 1, metric);
   }
 });
 

@@ -59,8 +59,8 @@ for (const [name, estimator, link] of [
       values: [all.values[63]],
     });
     const { row } = await model.explain(some, { ...options, row: 64, show: 1 });
-    for (const part of row!.parts)
-      assert.is(part.adds, all.values[63]![all.features.indexOf(part.name)]);
+    for (const part of row!.shapValues)
+      assert.is(part.value, all.values[63]![all.features.indexOf(part.name)]);
   });
 }
 

@@ -136,11 +136,11 @@ test('sources: the siblings of fit and predict read a stream once', async () => 
   const [fromStream, fromList] = [await chain.fit(stream(points), y), await chain.fit(points, y)];
   assert.equal(await fromStream.predict(stream(points)), await fromList.predict(points));
   const grid = { lambda: [0.01, 1] };
-  const { results } = await gridSearch(logistic, grid, stream(customers), 'left', { folds: 2 });
+  const { cvResults } = await gridSearch(logistic, grid, stream(customers), 'left', { folds: 2 });
   const expected = await gridSearch(logistic, grid, customers, 'left', { folds: 2 });
   assert.equal(
-    results.map(({ metrics }) => metrics),
-    expected.results.map(({ metrics }) => metrics),
+    cvResults.map(({ metrics }) => metrics),
+    expected.cvResults.map(({ metrics }) => metrics),
   );
 });
 

@@ -51,7 +51,7 @@ test('an interface is a row, with optional and nullable fields', async () => {
   const folds = { folds: 2 };
   assert.is((await crossValidate(new Logistic(options), customers, 'churned', folds)).length, 2);
   const found = await gridSearch(new Lasso(options), { lambda: [1] }, customers, 'age', folds);
-  assert.is(found.params.lambda, 1);
+  assert.is(found.bestParams.lambda, 1);
   await new Kmeans({ ...options, clusters: 2 }).fit(customers);
   const column: string = ['churned'][0]!;
   await new Logistic(options).fit(customers, column);

@@ -159,8 +159,8 @@ test("train: scikit-learn's names give the results of ours", () =>
   withFile(async (data) => {
     const request = { ...one, model: 'random-forest', data };
     const summarize = async (options: Partial<library.TrainFilesOptions>) => {
-      const { modelHash, unseen } = await train({ ...request, ...options });
-      return { modelHash, unseen };
+      const { modelHash, test: holdout } = await train({ ...request, ...options });
+      return { modelHash, holdout };
     };
     const warnings = await captureWarnings(async () => {
       assert.equal(

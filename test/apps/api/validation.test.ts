@@ -118,8 +118,8 @@ test('threshold: costs choose the one that they choose for the same table as a f
   await withFolder(async (folder) => {
     const data = join(folder, 'rows.csv');
     writeFileSync(data, toCsv(rows));
-    const { unseen } = await train({ ...threads, model: 'logistic', data, costs });
-    assert.equal(unseen!.operatingPoint, { label: 'yes', threshold });
+    const { test: holdout } = await train({ ...threads, model: 'logistic', data, costs });
+    assert.equal(holdout!.operatingPoint, { label: 'yes', threshold });
   });
 });
 

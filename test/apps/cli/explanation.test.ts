@@ -6,19 +6,19 @@ import type { ColumnExplanation, Explanation } from '../../../src/models/explain
 
 const usual = { width: 80, all: false };
 
-const effect = (change: string, adds: number) => ({ change, adds });
+const effect = (change: string, scoreChange: number) => ({ change, scoreChange });
 const columns: readonly ColumnExplanation[] = [
   {
     name: 'last_login_days',
     gain: 0.4,
-    curve: [],
+    partialDependence: [],
     coefficient: 0.0588,
     effect: effect('10 more', 0.588),
   },
   {
     name: 'plan',
     gain: 0.3,
-    curve: [],
+    partialDependence: [],
     categories: [
       { value: 'free', coefficient: 1 },
       { value: 'team', coefficient: -0.76 },
@@ -28,7 +28,7 @@ const columns: readonly ColumnExplanation[] = [
   {
     name: 'age',
     gain: 0.01,
-    curve: [],
+    partialDependence: [],
     minor: true,
     coefficient: -0.001,
     effect: effect('10 more', -0.01),
@@ -38,7 +38,7 @@ const churn: Explanation = {
   score: 'log odds of churned = yes',
   unit: 'log odds',
   subject: 'churned = yes',
-  mean: -0.8,
+  baseValue: -0.8,
   intercept: -2.31,
   columns,
 };
@@ -84,22 +84,22 @@ test('explain: a linear model says how sure it is', () => {
 });
 
 const curve = (scores: readonly number[], from: string, to: string) =>
-  scores.map((score, i) => ({ score, at: i === 0 ? from : to, x: i }));
+  scores.map((score, i) => ({ score, value: i === 0 ? from : to, x: i }));
 const forest: Explanation = {
   score: 'share of the trees of churned = yes',
   unit: 'share',
   subject: 'churned = yes',
-  mean: 0.3,
+  baseValue: 0.3,
   metric: 'accuracy',
-  quality: 0.762,
-  tried: 1000,
+  baselineScore: 0.762,
+  nSamples: 1000,
   columns: [
     {
       name: 'last_login_days',
       gain: 0.402,
       share: 0.958,
       margin: 0.041,
-      curve: curve([0.2, 0.4, 0.8], '0', '154'),
+      partialDependence: curve([0.2, 0.4, 0.8], '0', '154'),
     },
     {
       name: 'city',
@@ -107,15 +107,15 @@ const forest: Explanation = {
       share: 0.042,
       margin: 0.06,
       minor: true,
-      curve: curve([0.3, 0.32], 'Rome', 'Paris'),
+      partialDependence: curve([0.3, 0.32], 'Rome', 'Paris'),
     },
   ],
   row: {
     number: 3,
     prediction: 'no',
-    mean: 0.3,
+    baseValue: 0.3,
     score: 0.12,
-    parts: [{ name: 'last_login_days', cell: '4', adds: -0.18 }],
+    shapValues: [{ name: 'last_login_days', featureValue: '4', value: -0.18 }],
   },
 };
 
@@ -140,16 +140,16 @@ Row 3: predicted no; the probability of churned = yes is 12.0% (base value
   );
 });
 
-const centre = (age: string, apart: number, plan: string) => [
-  { name: 'age', value: age, overall: '46', apart },
-  { name: 'plan', value: plan, overall: 'free 40%', apart: 0.1 },
+const centre = (age: string, zScore: number, plan: string) => [
+  { name: 'age', value: age, overall: '46', zScore },
+  { name: 'plan', value: plan, overall: 'free 40%', zScore: 0.1 },
 ];
 const segments: Explanation = {
   score: 'clusters',
   columns: [],
   clusters: [
-    { cluster: 0, rows: 1060, centre: centre('24.6', -1.3, 'free 41%') },
-    { cluster: 1, rows: 940, centre: centre('65', 1.2, 'pro 38%') },
+    { cluster: 0, rows: 1060, center: centre('24.6', -1.3, 'free 41%') },
+    { cluster: 1, rows: 940, center: centre('65', 1.2, 'pro 38%') },
   ],
 };
 
@@ -185,8 +185,11 @@ test('explain: texts fit 60 columns', () => {
 });
 
 test('explain: curves between numbers that are close together say which', () => {
-  const near = { ...forest.columns[0]!, curve: curve([42.013, 42.041], '0', '9') };
-  const text = formatExplanation({ ...forest, unit: 'number', mean: 42, columns: [near] }, usual);
+  const near = { ...forest.columns[0]!, partialDependence: curve([42.013, 42.041], '0', '9') };
+  const text = formatExplanation(
+    { ...forest, unit: 'number', baseValue: 42, columns: [near] },
+    usual,
+  );
   assert.match(text.replaceAll('\n', ' '), 'from 42.013 (▁) to 42.041 (█)');
 });
 

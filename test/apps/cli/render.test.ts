@@ -101,13 +101,12 @@ test('json: phases of schedules are lines of their own, and shown nowhere else',
     priorities: [0.5, 0.25],
     skipped: 3,
     rejected: [{ variable: 2, because: 4, correlation: -0.4, where: 'phase' as const }],
-    turnedDown: 1,
   };
   const json = screen({ json: true });
-  json.renderer.show({ kind: 'schedule', ...phase });
-  assert.equal(JSON.parse(json.now.out), { event: 'schedule', ...phase });
+  json.renderer.show({ kind: 'schedule', ...phase, rejectedCount: 1 });
+  assert.equal(JSON.parse(json.now.out), { event: 'schedule', ...phase, turnedDown: 1 });
   const text = screen();
-  text.renderer.show({ kind: 'schedule', ...phase });
+  text.renderer.show({ kind: 'schedule', ...phase, rejectedCount: 1 });
   text.renderer.tick();
   assert.is(text.now.out + text.now.err, '');
 });
@@ -271,13 +270,13 @@ test('result of train: a relative tolerance says of what; a path shows what was 
     'converged     yes: gap 0.0009 <= tolerance 0.001 × 12.5\n',
   );
   assert.match(read({ passes: 50.2105263 }), '80 (50.2105 epochs)');
-  const long = read({ path: { values, chosen: 31 } });
+  const long = read({ path: { values, bestIndex: 31 } });
   const head = 'Regularization path: 50 values, 19 shown; * marks the selected one';
   assert.match(long, `\n${head}\n     lambda  objective  gap  nonzeros`);
   const row = '69         38  0.5        31  2.25           0.125\n';
   assert.match(long, `\n  *      ${row}`);
   assert.match(long, `\n         51         56  0.5        49 `);
-  assert.not.match(read({ path: { values: values.slice(0, 2), chosen: 1 } }), ' shown');
+  assert.not.match(read({ path: { values: values.slice(0, 2), bestIndex: 1 } }), ' shown');
 });
 
 test('result of train: not converged names the remedy; nothing saved says how', () => {

@@ -70,17 +70,17 @@ const churned = createReport(
 );
 
 test('train: with --cost, what its mistakes cost beside the cheaper baseline', () => {
-  const unseen = createHoldout({ ...churned, wanted: 'yes' } as typeof churned);
+  const holdout = createHoldout({ ...churned, positiveClass: 'yes' } as typeof churned);
   // 157 are missed, and 58 are false alarms; 541 are "no".
   assert.match(
-    train({ unseen }, 'train mlr a --cost fn=5,fp=1'),
+    train({ test: holdout }, 'train mlr a --cost fn=5,fp=1'),
     'cost 843 (baseline 541: always predict "yes")',
   );
-  assert.not.match(train({ unseen }), 'cost');
+  assert.not.match(train({ test: holdout }), 'cost');
 });
 
 test('train: two classes beside a baseline, and what comes next', () => {
-  const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(churned) });
+  const text = train({ training: { rows: 4000, columns: 7, label }, test: createHoldout(churned) });
   assert.is(
     text,
     `Trained in 0.70 s. Saved to churn.
@@ -115,7 +115,7 @@ test('train: the next command has rows where explain needs them', () => {
   assert.is(next({ model: 'svm' }), alone);
   assert.is(next({ model: 'svm' }, { kernel: 'rbf' }), byRows);
   assert.is(next({ model: 'dnn' }), byRows);
-  assert.is(next({ model: 'auto', chosen: { model: 'neighbours', options: {} } }), byRows);
+  assert.is(next({ model: 'auto', bestModel: { model: 'neighbours', options: {} } }), byRows);
 });
 
 test('train: a model that is no better than the baseline is flagged', () => {
@@ -126,12 +126,12 @@ test('train: a model that is no better than the baseline is flagged', () => {
       [258, 1],
     ],
   );
-  const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(report) });
+  const text = train({ training: { rows: 4000, columns: 7, label }, test: createHoldout(report) });
   assert.match(
     text,
     /does not beat the baseline: the features may carry no\sinformation about "churned"/,
   );
-  const good = train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(churned) });
+  const good = train({ training: { rows: 4000, columns: 7, label }, test: createHoldout(churned) });
   assert.not.match(good, 'does not beat');
 });
 
@@ -142,8 +142,8 @@ test('train: a rare class is described by its rows and its ranking, not by the s
     const probabilities = Float32Array.from(chances.flatMap((p) => [1 - p, p]));
     const best = new Int32Array(2000);
     const report = evaluateAllClasses({ classes: ['no', 'yes'], truth, best, probabilities })!;
-    const unseen = { ...createHoldout(report), folds };
-    const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen });
+    const holdout = { ...createHoldout(report), folds };
+    const text = train({ training: { rows: 4000, columns: 7, label }, test: holdout });
     return text.replaceAll('\n', ' ');
   };
   assert.match(
@@ -166,8 +166,8 @@ test('train: numbers of which a few large ones decide alone have another loss', 
       truth.map((y) => 1.3 * y),
     )!;
     const text = train({
-      learnt: { rows: 4000, columns: 7, label },
-      unseen: createHoldout(report),
+      training: { rows: 4000, columns: 7, label },
+      test: createHoldout(report),
     });
     return text.replaceAll('\n', ' ');
   };
@@ -184,7 +184,7 @@ test('train: a model that is hardly ever wrong is questioned', () => {
         [wrong, 259 - wrong],
       ],
     );
-    return train({ learnt: { rows: 4000, columns: 7, label }, unseen: createHoldout(report) });
+    return train({ training: { rows: 4000, columns: 7, label }, test: createHoldout(report) });
   };
   assert.match(renderResult(1), /almost perfect, .*derived\sfrom\s"churned"/s);
   assert.not.match(renderResult(9), 'almost perfect');
@@ -197,8 +197,8 @@ test('train: what holds for rows drawn at random is not said of others', () => {
       by === 'copies'
         ? { by, copies: 1200, rows: 4000, report }
         : { by, column: 'sold on', report };
-    const unseen = { ...createHoldout(churned), others };
-    return train({ unseen }).replaceAll('\n', ' ');
+    const holdout = { ...createHoldout(churned), others };
+    return train({ test: holdout }).replaceAll('\n', ' ');
   };
   assert.match(renderSplit('time'), 'by time ("sold on") scores worse than a random split. On the');
   assert.match(renderSplit('time'), "future rows. Use --time 'sold on' to split this way.");
@@ -208,8 +208,8 @@ test('train: what holds for rows drawn at random is not said of others', () => {
 });
 
 test('train: a test on training rows says so', () => {
-  const unseen = { ...createHoldout(churned), from: 'files' as const, learntFrom: 700 };
-  const text = train({ learnt: { rows: 4000, columns: 7, label }, unseen });
+  const holdout = { ...createHoldout(churned), from: 'files' as const, overlapRows: 700 };
+  const text = train({ training: { rows: 4000, columns: 7, label }, test: holdout });
   assert.match(text, '700 test rows are also in the training set');
 });
 
@@ -253,7 +253,7 @@ test('evaluate: the mean of squared distances is named so', () => {
 });
 
 test('train: without other rows, a hint names --test', () => {
-  const text = train({ learnt: { rows: 4000, columns: 7, label }, out: null });
+  const text = train({ training: { rows: 4000, columns: 7, label }, out: null });
   assert.is(
     text,
     `Trained in 0.70 s. Not saved: add --out DIR to save the model.
@@ -272,13 +272,10 @@ test('train: rows of a file, parts that differ, an end that came early', () => {
     metric: 'accuracy',
     scores: [0.7, 0.76, 0.71],
   };
-  assert.match(train({ unseen: folds }), 'Per-fold accuracy: 70.0% to 76.0%');
-  assert.match(train({ unseen: folds }), '5-fold cross-validation on 800 rows.');
+  assert.match(train({ test: folds }), 'Per-fold accuracy: 70.0% to 76.0%');
+  assert.match(train({ test: folds }), '5-fold cross-validation on 800 rows.');
   const files = { ...createHoldout(churned), from: 'files' as const };
-  assert.match(
-    train({ unseen: files }, 'train mlr a --test b.csv'),
-    'Test set: 800 rows of b.csv.',
-  );
+  assert.match(train({ test: files }, 'train mlr a --test b.csv'), 'Test set: 800 rows of b.csv.');
   assert.match(train({ stoppedEarly: 'SIGTERM' }), 'Stopped by SIGTERM after 9 iterations.');
   const open = train({ converged: false });
   assert.match(open, 'Did not converge in 9 iterations: increase --passes or --tolerance.');
@@ -318,8 +315,8 @@ test('train: numbers, beside their mean', () => {
   const price = { name: 'price', at: 3 };
   const text = train({
     model: 'lasso',
-    learnt: { rows: 400, columns: 3, label: price },
-    unseen: createHoldout(report),
+    training: { rows: 400, columns: 3, label: price },
+    test: createHoldout(report),
   });
   assert.is(
     text.slice(text.indexOf('Target')),
@@ -337,7 +334,7 @@ test('evaluate: true numbers that are close together look different', () => {
     truth,
     truth.map((value) => value + 0.001),
   )!;
-  const text = train({ model: 'lasso', unseen: createHoldout(report) }, 'train mlr a', true);
+  const text = train({ model: 'lasso', test: createHoldout(report) }, 'train mlr a', true);
   assert.match(text, /always predict 42\.00495\.\n.*\(baseline 0\.0025\)\n$/s);
   assert.match(text, /\n  42 to 42\.0009 +10 +0\.001 +\+0\.001\n  42\.001 to 42\.0019 /);
 });
@@ -353,7 +350,7 @@ test('results: a simulated program without a loss has no objective, and no NaN',
     meanStaleness: 0,
     stalenessHistogram: [],
     objectives: [],
-    waited: 0,
+    waitFraction: 0,
     bytesSentPerHost: 0,
     passes: [],
     modelHash: '',

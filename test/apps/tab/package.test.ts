@@ -53,7 +53,7 @@ test('tab: a pipeline with Pca is searched as in Node', async () => {
   const params = await evaluate<object>(`(await tab.gridSearch(${steps}, ${data})).params`);
   const own = library.pipeline(new library.Pca(), new library.Logistic());
   const expected = await library.gridSearch(own, space, rows, 'left', { folds: 2 });
-  assert.equal({ ...params }, expected.params);
+  assert.equal({ ...params }, expected.bestParams);
 });
 
 type Name = 'Boosting' | 'Logistic' | 'RandomForest';

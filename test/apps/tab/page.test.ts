@@ -76,8 +76,8 @@ test('table page: the worker finds the model of `perpetuum train auto`, and desc
   const { text: handed, hasRows } = last.outcome.page!;
   assert.is(handed, renderModelPage(card, files['weights.safetensors']));
   assert.is(hasRows, card.model === 'neighbours');
-  assert.equal([card.model, card.modelHash], [own.chosen?.model, own.modelHash]);
-  assert.is(last.outcome.selected.name, own.chosen?.model);
+  assert.equal([card.model, card.modelHash], [own.bestModel?.model, own.modelHash]);
+  assert.is(last.outcome.selected.name, own.bestModel?.model);
   assert.match(cardsHtml, 'class="steps importance"');
 });
 

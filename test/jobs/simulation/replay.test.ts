@@ -48,7 +48,7 @@ test('replay: several recorded runs of two threads, each with its own hash', asy
       const again = await replay(directory);
       assert.is(again.modelHash, done.modelHash);
       assert.is(again.objective, done.objective);
-      assert.equal(again.runs, { replayed: 1, plain: 2 });
+      assert.equal(again.runs, { replayed: 1, deterministic: 2 });
     }
   });
 });

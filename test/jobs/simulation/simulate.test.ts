@@ -84,7 +84,7 @@ test('simulate: times are those of pushes and stragglers', async () => {
   assert.is(plain.clocks, 64);
   const slow = rowNamed(await simulate({ ...job, network: { straggler: '3x' } }), 'bsp', 0);
   assert.ok(Math.abs(slow.seconds / plain.seconds - 3) < 0.02, `${slow.seconds} s`);
-  assert.ok(Math.abs(slow.waited - 1 / 3) < 0.02, `waited ${slow.waited}`);
+  assert.ok(Math.abs(slow.waitFraction - 1 / 3) < 0.02, `waited ${slow.waitFraction}`);
   const frozen = { straggler: 'frozen:4clocks:50%' };
   const stalled = rowNamed(await simulate({ ...job, network: frozen }), 'bsp', 0);
   assert.ok(stalled.seconds > 1.5 * plain.seconds, `${stalled.seconds} s`);

@@ -230,10 +230,12 @@ test('lightgbm: columns are explained by weights, numbers of rows, or neither', 
   ] as const) {
     const model = await importModel(plain.replace('cat_boundaries', `${lines}cat_boundaries`));
     const { columns } = await model.explain();
-    const { curve = [] } = columns.find(({ name }) => name === 'age') ?? {};
+    const { partialDependence = [] } = columns.find(({ name }) => name === 'age') ?? {};
     const wanted = [2, 3].map((value) => share + (1 - share) * value);
-    curve.forEach(({ score }, i) => assert.ok(Math.abs(score - wanted[i]!) < 1e-6, `${score}`));
-    assert.is(curve.length, 2);
+    partialDependence.forEach(({ score }, i) =>
+      assert.ok(Math.abs(score - wanted[i]!) < 1e-6, `${score}`),
+    );
+    assert.is(partialDependence.length, 2);
   }
 });
 

@@ -176,7 +176,7 @@ registerProperties([
         rows: drawTrainingRows(variant),
         options: `--test ${writeRows(variant, rows)}`,
       });
-      const reported = { ...model.result.metrics, ...model.result.unseen?.metrics };
+      const reported = { ...model.result.metrics, ...model.result.test?.metrics };
       assertSameMetrics(await evaluate(model, rows), reported, 'evaluate');
     },
   },

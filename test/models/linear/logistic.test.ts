@@ -144,8 +144,11 @@ test('logistic: a path is the optimum of each λ, from λmax on', async () => {
       const samples = randomSamples({ storage, columns, rows: 90, seed: columns });
       const asked = { lambda: 0.02, ratio: 0.8, path: 5, tolerance: 1e-7 };
       const { outcome } = await solve(host, samples, asked);
-      const { values = [], chosen } = outcome.path ?? {};
-      assert.ok(outcome.converged && values.length === 5 && chosen === 4, `${storage} ${columns}`);
+      const { values = [], bestIndex } = outcome.path ?? {};
+      assert.ok(
+        outcome.converged && values.length === 5 && bestIndex === 4,
+        `${storage} ${columns}`,
+      );
       assert.is(values[0]?.nonzeros, 0, 'none is in use at λmax');
       assert.is(outcome.metrics['lambda'], values[4]?.lambda);
       for (const { lambda, objective: found, gap, nonzeros } of values) {

@@ -250,7 +250,7 @@ longTest('phases: a path ends at each λ where a run of its own does', async () 
     const values = path?.values ?? [];
     assert.is(converged, true);
     assert.is(values.length, 5);
-    assert.is(path?.chosen, 4);
+    assert.is(path?.bestIndex, 4);
     assert.is(values[0]!.nonzeros, 0, 'λmax');
     assert.ok(Math.abs(values[4]!.lambda / values[0]!.lambda - 0.05) < 1e-12);
     for (const { lambda, objective, nonzeros } of values.slice(1)) {

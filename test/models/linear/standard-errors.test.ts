@@ -109,7 +109,7 @@ for (const [name, fit] of Object.entries(fits)) {
       for (const { name: column, effect } of (await (await fit(drawTable())).explain()).columns) {
         // Which category is the highest changes.
         if (column === 'place') continue;
-        const { adds, margin = NaN } = effect!;
+        const { scoreChange: adds, margin = NaN } = effect!;
         effects.set(column, [...(effects.get(column) ?? []), { adds, margin }]);
       }
     }

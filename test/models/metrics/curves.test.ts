@@ -55,7 +55,7 @@ for (const [rows, K, off] of [
       assert.ok(roc.length <= 202 && precision.length <= 101, `${roc.length} points`);
       assert.equal([roc[0], roc.at(-1), precision.at(-1)![0]], [[0, 0], [1, 1], 1]);
       const binned = calibration!.reduce((sum, bin) => sum + bin.observed * bin.rows, 0);
-      assert.is(Math.round(binned), one.rows, 'every row is in a bin');
+      assert.is(Math.round(binned), one.support, 'every row is in a bin');
     }
   });
 }

@@ -55,7 +55,7 @@ test('report: intervals that hold far too few rows are doubted', () => {
 test('report: intervals hold the rows whose number lies in them', () => {
   const ends = { percent: 50, low: [0, 2, 3, 9], high: [1, 4, 3.5, 10] };
   const report = evaluateNumbers([1, 5, 3.2, NaN], [0.5, 3, 3.2, 9.5], { ends });
-  assert.equal(report?.interval, { percent: 50, inside: 2, meanWidth: 3.5 / 3 });
+  assert.equal(report?.interval, { percent: 50, covered: 2, meanWidth: 3.5 / 3 });
   const said = '50% prediction intervals: coverage 66.7%, mean width 1.17.';
   assert.is(report && describeCoverage(report), said);
 });
@@ -73,14 +73,14 @@ test('report: two classes', () => {
   near(yes.precision, 0.5882352941176471, 'precision');
   near(yes.recall, 0.7142857142857143, 'recall');
   near(yes.f1, 0.6451612903225806, 'F1');
-  assert.equal(report.confusion, [
+  assert.equal(report.confusionMatrix, [
     [19, 7],
     [4, 10],
   ]);
-  assert.equal(report.guess, { label: 'no', accuracy: 26 / 40 });
-  assert.equal(report.mistakes, [
-    { from: 0, to: 1, rows: 7 },
-    { from: 1, to: 0, rows: 4 },
+  assert.equal(report.baseline, { label: 'no', accuracy: 26 / 40 });
+  assert.equal(report.misclassifications, [
+    { actual: 0, predicted: 1, rows: 7 },
+    { actual: 1, predicted: 0, rows: 4 },
   ]);
 });
 
@@ -115,7 +115,7 @@ test('report: three classes, each against the others', () => {
   near(report.brier, 0.30837333333333333, 'Brier');
   near(report.macroF1, 0.9636062861869313, 'macro F1');
   near(report.balancedAccuracy, 0.9523809523809524, 'balanced accuracy');
-  assert.equal(report.confusion, [
+  assert.equal(report.confusionMatrix, [
     [15, 0, 0],
     [1, 6, 0],
     [0, 0, 8],
@@ -127,7 +127,7 @@ test('report: labels that the model does not know are wrong, and have no loss', 
   const best = Int32Array.from([1, 0, 0, 1]);
   const probabilities = Float32Array.from([0.25, 0.75, 0.75, 0.25, 0.5, 0.5, 0.5, 0.5]);
   const report = evaluateAllClasses({ classes: ['no', 'yes'], truth, best, probabilities })!;
-  assert.equal([report.accuracy, report.unknown, report.rows], [0.5, 2, 4]);
+  assert.equal([report.accuracy, report.unknownClassRows, report.rows], [0.5, 2, 4]);
   near(report.logLoss, -Math.log(0.75), 'log loss');
   assert.is(evaluateAllClasses({ classes: ['no'], truth: new Int32Array(0), best }), undefined);
 });
@@ -259,13 +259,13 @@ test('ranking: ties count half', () => {
 test('two classes: scores are about the one that is asked about', () => {
   const of = (wanted: number) => evaluateAllClasses({ ...ofTwo, wanted })!;
   for (const wanted of [0, 1]) {
-    const { averagePrecision, classes, wanted: named } = of(wanted);
+    const { averagePrecision, classes, positiveClass: named } = of(wanted);
     assert.is(named, ofTwo.classes[wanted]);
     assert.is(averagePrecision, classes[wanted]!.averagePrecision);
   }
   assert.ok(of(0).averagePrecision !== of(1).averagePrecision);
   const turned = { ...ofTwo, classes: ['ja', 'nein'] };
-  assert.is(evaluateAllClasses(turned)!.wanted, 'ja');
+  assert.is(evaluateAllClasses(turned)!.positiveClass, 'ja');
 });
 
 test('operating point: no threshold would have cost less', () => {

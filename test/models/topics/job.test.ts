@@ -160,7 +160,7 @@ test('topics: scores are those of the saved counts', async () => {
     .concat([counts.get('topic_totals')!]) as [number[], number[], number[], number[]];
   const tokens = totals.reduce((sum, n) => sum + n, 0);
   const V = starts.length - 1;
-  for (const { topic, share, words, near } of details) {
+  for (const { topic, share, words, nearest } of details) {
     assert.is(share, totals[topic]! / tokens);
     assert.is(words.length, 6);
     for (const { word, weight, lift, relevance } of words) {
@@ -179,9 +179,9 @@ test('topics: scores are those of the saved counts', async () => {
       scores,
       [...scores].sort((a, b) => b - a),
     );
-    assert.is(near.length, 5);
-    assert.not(near.some((other) => other.topic === topic));
-    for (let i = 1; i < 5; i++) assert.ok(near[i]!.distance >= near[i - 1]!.distance);
+    assert.is(nearest.length, 5);
+    assert.not(nearest.some((other) => other.topic === topic));
+    for (let i = 1; i < 5; i++) assert.ok(nearest[i]!.distance >= nearest[i - 1]!.distance);
   }
   // By weight and by lift: other words first, in the order of that score.
   for (const by of ['weight', 'lift'] as const) {

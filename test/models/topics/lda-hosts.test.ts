@@ -214,8 +214,8 @@ test('lda: hosts find the coherence of topics from their own words, as one host 
   const train = (hosts: number) =>
     trainParts(known, { hosts, parts: 3, passes: 6 }, { topics: 'auto' });
   const [alone, three] = [await train(1), await train(3)];
-  assert.is(alone.outcome.tried?.values.length, 2);
-  assert.equal(three.outcome.tried, alone.outcome.tried);
+  assert.is(alone.outcome.optionSearch?.values.length, 2);
+  assert.equal(three.outcome.optionSearch, alone.outcome.optionSearch);
 });
 
 test.run();

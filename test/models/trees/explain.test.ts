@@ -27,18 +27,18 @@ test('explain: a column that is known alone gives its partial dependence', () =>
 
 test('explain: the page shows names and cells as texts, and asks for nothing', () => {
   const odd = '</style><script>window.hacked=1</script>"&\'';
-  const curve = [
-    { at: odd, score: -1 },
-    { at: 'b', score: 2 },
+  const partialDependence = [
+    { value: odd, score: -1 },
+    { value: 'b', score: 2 },
   ];
   const row = {
     number: 3,
     prediction: odd,
-    mean: 1,
+    baseValue: 1,
     score: 4,
-    parts: [{ name: odd, cell: odd, adds: 3 }],
+    shapValues: [{ name: odd, featureValue: odd, value: 3 }],
   };
-  const columns = [{ name: odd, gain: 1, curve }];
+  const columns = [{ name: odd, gain: 1, partialDependence }];
   const page = renderExplanationPage({ score: odd, subject: odd, columns, row }, { title: odd });
   assert.not.match(page, /<script>window/);
   assert.is(page.split('&lt;script&gt;window.hacked=1').length - 1 >= 6, true);
@@ -47,16 +47,16 @@ test('explain: the page shows names and cells as texts, and asks for nothing', (
 
 test('explain: pictures of all columns have one scale', () => {
   const createCurve = (...scores: readonly number[]) =>
-    scores.map((score, x) => ({ at: String(x), score, x }));
+    scores.map((score, x) => ({ value: String(x), score, x }));
   const columns = [
-    { name: 'large', gain: 0.9, curve: createCurve(0, 1) },
-    { name: 'small', gain: 0.1, curve: createCurve(0.5, 0.51) },
+    { name: 'large', gain: 0.9, partialDependence: createCurve(0, 1) },
+    { name: 'small', gain: 0.1, partialDependence: createCurve(0.5, 0.51) },
   ];
   const page = renderExplanationPage({
     score: 'y',
     unit: 'number',
     subject: 'y',
-    mean: 0.5,
+    baseValue: 0.5,
     columns,
   });
   const heights = [...page.matchAll(/<polyline points="[\d.]+,([\d.]+) [\d.]+,([\d.]+)"/g)].map(
@@ -67,12 +67,17 @@ test('explain: pictures of all columns have one scale', () => {
 });
 
 test('explain: the page opens with importance bars, and the waterfall has an axis', () => {
-  const columns = [0.8, 0.2].map((share, i) => ({ name: `x${i}`, gain: 0.5, share, curve: [] }));
-  const parts = [
-    { name: 'x0', cell: '1', adds: 30 },
-    { name: 'x1', cell: '2', adds: -10 },
+  const columns = [0.8, 0.2].map((share, i) => ({
+    name: `x${i}`,
+    gain: 0.5,
+    share,
+    partialDependence: [],
+  }));
+  const shapValues = [
+    { name: 'x0', featureValue: '1', value: 30 },
+    { name: 'x1', featureValue: '2', value: -10 },
   ];
-  const row = { number: 3, prediction: '30', mean: 10, score: 30, parts };
+  const row = { number: 3, prediction: '30', baseValue: 10, score: 30, shapValues };
   const measured = { metric: 'rmse', importanceMeasure: 'increase in squared error' };
   const page = renderExplanationPage({ score: 'y', subject: 'y', columns, row, ...measured });
   const [, importance = '', waterfall = ''] = page.split('<section>');
@@ -116,14 +121,17 @@ test('explain: a saved model is explained by the column that decides, and by its
     assert.is(done.command, 'explain');
     const { columns, row, metric } = (done as { explanation: Explanation }).explanation;
     assert.is(columns[0]!.name, 'x', model);
-    assert.ok(columns[0]!.gain > 0.8 && columns[0]!.shuffled! > 0.3, JSON.stringify(columns[0]));
+    assert.ok(
+      columns[0]!.gain > 0.8 && columns[0]!.firstImportance! > 0.3,
+      JSON.stringify(columns[0]),
+    );
     assert.is(metric, 'accuracy');
     assert.match((done as { explanation: Explanation }).explanation.importanceMeasure!, 'log loss');
-    const scores = columns[0]!.curve.map(({ score }) => score);
+    const scores = columns[0]!.partialDependence.map(({ score }) => score);
     assert.ok(Math.max(...scores.slice(-2)) > scores[0]!, scores.join());
     const isYes = Number(lines[0]!.split(',')[0]) > 60;
-    assert.is(row!.parts[0]!.name, 'x');
-    assert.is(row!.parts[0]!.adds > 0, isYes);
+    assert.is(row!.shapValues[0]!.name, 'x');
+    assert.is(row!.shapValues[0]!.value > 0, isYes);
   }
 });
 
@@ -139,23 +147,26 @@ test('explain: in a program, of rows, of numbers, and without any', async () => 
   assert.is(whole.score, 'share of the trees for "true"');
   assert.is(whole.metric, 'accuracy');
   assert.is(whole.columns[0]!.name, 'x');
-  assert.ok(whole.columns[0]!.shuffled! > 0.2, JSON.stringify(whole.columns[0]));
+  assert.ok(whole.columns[0]!.firstImportance! > 0.2, JSON.stringify(whole.columns[0]));
   assert.is(whole.row!.prediction, String(rows[0]!.large));
   const { metric, columns } = await model.explain();
   assert.is(metric, undefined);
   assert.ok(Math.abs(columns.reduce((sum, { gain }) => sum + gain, 0) - 1) < 1e-12);
-  const [alone, byRows] = [columns, whole.columns].map(([first]) => first!.curve);
+  const [alone, byRows] = [columns, whole.columns].map(([first]) => first!.partialDependence);
   assert.is(byRows!.length, alone!.length);
-  for (const [i, { at, score }] of alone!.entries()) {
-    assert.is(byRows![i]!.at, at);
-    assert.ok(Math.abs(byRows![i]!.score - score) < 0.03, `${at}: ${byRows![i]!.score}, ${score}`);
+  for (const [i, { value, score }] of alone!.entries()) {
+    assert.is(byRows![i]!.value, value);
+    assert.ok(
+      Math.abs(byRows![i]!.score - score) < 0.03,
+      `${value}: ${byRows![i]!.score}, ${score}`,
+    );
   }
 
   const flagged = rows.map(({ z, large }) => ({ z, member: large, large }));
   const flags = await (await new RandomForest(options).fit(flagged, 'large')).explain();
   const flag = flags.columns.find(({ name }) => name === 'member');
   assert.equal(
-    flag!.curve.map(({ at }) => at),
+    flag!.partialDependence.map(({ value }) => value),
     ['no', 'yes'],
   );
 
@@ -165,11 +176,11 @@ test('explain: in a program, of rows, of numbers, and without any', async () => 
   assert.equal([one.metric, one.columns.map(({ name }) => name)], [undefined, ['1']]);
   const predicted = numbers.predictOne(X[1]!);
   assert.ok(Math.abs(one.row!.score - predicted) < 1e-3 * Math.abs(predicted) + 0.1);
-  assert.ok((await numbers.explain(X, { y })).columns[0]!.shuffled! > 1000);
+  assert.ok((await numbers.explain(X, { y })).columns[0]!.firstImportance! > 1000);
 
   const days = rows.map(({ x }) => [20_000 + 3 * x]);
   const dated = await (await new BoostingRegressor(options).fit(days, y)).explain();
-  const ends = dated.columns[0]!.curve.map(({ x = NaN }) => x);
+  const ends = dated.columns[0]!.partialDependence.map(({ x = NaN }) => x);
   const known = days.map(([day]) => day!);
   assert.equal([ends[0], ends.at(-1)], [Math.min(...known), Math.max(...known)], 'seen values');
 

@@ -50,7 +50,7 @@ for (const [label, loss, half] of known) {
     const { loss: found } = await model.report(data);
     assert.is(found?.name, 'deviance');
     assert.ok(Math.abs(found!.value - 2 * half) < 1e-4 * half, `deviance ${found!.value}`);
-    assert.ok(found!.guess > found!.value);
+    assert.ok(found!.baseline > found!.value);
     const all = await model.predict(data);
     data.slice(0, 50).forEach((row, i) => {
       assert.ok(Math.abs(model.predictOne(row) / all[i]! - 1) < 1e-5, `row ${i}`);

@@ -50,7 +50,7 @@ test('log: phases of a schedule that are left out are counted in the next one', 
   };
   const phase = { kind: 'schedule', size: 1, picked: [1], priorities: [1] } as const;
   for (let n = 0; n < phases; n++) {
-    const rest = { clock: n, phase: n, rejected: [], turnedDown: 0, skipped: 2 };
+    const rest = { clock: n, phase: n, rejected: [], rejectedCount: 0, skipped: 2 };
     count(thinner.step({ at: 50 + n / 10_000, rank: 0, ...phase, ...rest }));
   }
   count(thinner.step(end));

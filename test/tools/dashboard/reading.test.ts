@@ -117,7 +117,7 @@ test('verdict: workers that wait for their scheduler, or for each other', () => 
     stalenessBound: null,
     memoryBytes: 1,
     workers: [0, 1].map((worker) => {
-      return { clock: atMs, doing: 'wait', waitsFor: waitsFor(worker), waitedMs: 0.6 * atMs };
+      return { clock: atMs, activity: 'wait', waitsFor: waitsFor(worker), waitedMs: 0.6 * atMs };
     }),
   });
   const describeWaits = (waitsFor: (worker: number) => WaitTarget) =>
@@ -191,10 +191,10 @@ test('verdict: the result first, best on rows that the model has not seen', () =
   const truth = Int32Array.from({ length: 100 }, (_, row) => (row < 30 ? 1 : 0));
   const best = truth.map((label, row) => (row % 10 === 0 ? 1 - label : label));
   const report = evaluateAllClasses({ classes: ['no', 'yes'], truth, best })!;
-  const unseen = { from: 'held back', metrics: { accuracy: 0.9 }, report } as const;
+  const holdout = { from: 'held back', metrics: { accuracy: 0.9 }, report } as const;
   const metrics = { trainAccuracy: 0.99 };
   assert.match(
-    describeResult({ metrics, unseen }),
+    describeResult({ metrics, test: holdout }),
     /^Accuracy 90\.0% ± 7\.4 on 100 rows of the test set; baseline 70\.0% \(always predict "no"\)\. Finished: objective/,
   );
   assert.match(describeResult({ metrics }), /^Accuracy 99\.0% on the training set\. Finished/);

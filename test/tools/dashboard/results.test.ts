@@ -49,8 +49,8 @@ test('run page: the headline has the test score, else a held-out one, else that 
   const [truth, best] = [Int32Array.of(0, 0, 1, 1), Int32Array.of(0, 0, 1, 0)];
   const report = evaluateAllClasses({ classes: ['a', 'b'], truth, best })!;
   const targets = [{ name: 'plan', metrics: {}, report }];
-  const unseen = { from: 'files', metrics: {}, targets } as const;
-  assert.match(writeHeadline({ metrics: { trainAccuracy: 1 }, unseen }), /^plan: .* 75\.0%/);
+  const holdout = { from: 'files', metrics: {}, targets } as const;
+  assert.match(writeHeadline({ metrics: { trainAccuracy: 1 }, test: holdout }), /^plan: .* 75\.0%/);
 });
 
 test('run page: a slow host lags, and a host or a worker that the schedule gives no work does not', () => {
@@ -58,7 +58,7 @@ test('run page: a slow host lags, and a host or a worker that the schedule gives
     computeLags(Run.of(lines).hosts).map(({ points }) => Math.max(...points.map(([, lag]) => lag)));
   const [fast, slow] = largestLags(createLogLines(plan));
   assert.ok(fast === 0 && slow! > 10, `${fast}, ${slow}`);
-  const resting = { clock: 0, doing: 'wait', waitedMs: 0 } as const;
+  const resting = { clock: 0, activity: 'wait', waitedMs: 0 } as const;
   const schedule = (hasWork: boolean) =>
     createLogLines({ ...plan, clockMs: [50, 50] }).map((line): LogLine => {
       if (line.kind !== 'status') return line;

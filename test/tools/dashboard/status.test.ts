@@ -94,10 +94,14 @@ test('status: a scheduled program on two hosts has a scheduler, on rank 0 alone'
   assert.is(sum(first.staleness), 0);
 });
 
-const at = (clock: number, doing: ThreadState['doing'], finishedPushes = clock): ThreadState => ({
+const at = (
+  clock: number,
+  activity: ThreadState['activity'],
+  finishedPushes = clock,
+): ThreadState => ({
   clock,
   finishedPushes,
-  doing,
+  activity,
 });
 const singleHost = { scheduler: undefined, scheduled: false, host: undefined };
 const scheduled = { ...singleHost, scheduled: true };

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
-  formatComparisonJson,
+  toComparisonEvents,
   formatComparison,
   formatRegressions,
 } from '../../../src/tools/profiler/custom/against-text.ts';
@@ -73,7 +73,7 @@ test('against: a commit has its sources, also those that the kernel imports', as
   assert.ok(by.median > 3 && by.median < 14, `eight times the work takes ${by.median} more`);
   // Eight times half of x, against twice x once.
   const { comparison } = change!;
-  assert.ok(!comparison.same && Math.abs(comparison.got / comparison.want - 2) < 0.01);
+  assert.ok(!comparison.same && Math.abs(comparison.actual / comparison.expected - 2) < 0.01);
 });
 
 test('against: people get a table, programs an object, and CI a failure', () => {
@@ -81,7 +81,7 @@ test('against: people get a table, programs an object, and CI a failure', () => 
     formatComparison(compared, 'HEAD'),
     /sums, n 4096, against HEAD: .*slower\nDIFFERENT RES/s,
   );
-  const event = JSON.parse(formatComparisonJson(compared, 'HEAD')) as {
+  const event = toComparisonEvents(compared, 'HEAD')[0] as {
     sizes: { verdict: string }[];
   };
   assert.is(event.sizes[0]!.verdict, 'slower');

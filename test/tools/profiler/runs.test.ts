@@ -97,7 +97,9 @@ test('profile: a planted slow kernel ranks first, bound by what it was made to w
 
 test('profile: bytes and operations of each kernel of the program are counted', async () => {
   const { threads } = await profile({ model: customKernel, options: {} });
-  const rows = kernelRows(threads, { threads: 2, one: rates, all: rates }).filter(({ own }) => own);
+  const rows = kernelRows(threads, { threads: 2, one: rates, all: rates }).filter(
+    ({ isCustom }) => isCustom,
+  );
   const counts = rows.map(({ name, calls, cost }) => {
     assert.is(calls, 16 * 20, 'partitions, clocks');
     return [name, [cost?.bytes, cost?.operations].map((all = NaN) => Math.round(all / calls))];

@@ -25,7 +25,7 @@ const machine: MachineLimits = {
 };
 
 const kernel = (name: string, ms: number, cost?: KernelTimes['cost']): KernelTimes => {
-  return { name, own: cost === undefined, calls: 10, ms, cost };
+  return { name, isCustom: cost === undefined, calls: 10, ms, cost };
 };
 const dot = (ms: number) =>
   kernel('f32_dot', ms, { bytes: 4e6 * ms, operations: 1e6 * ms, loads: 0 });
@@ -35,7 +35,7 @@ const threads = [
     ...({ rank: 0, role: 'worker', number: 0, beganMs: 0 } as const),
     kernels: [dot(500), kernel('mine', 300)],
     causes: { other: 100, waiting: 100 },
-    waits: [{ whom: 'worker 1', ms: 100 }],
+    waits: [{ target: 'worker 1', ms: 100 }],
   }),
   createThreadProfile({
     ...({ rank: 0, role: 'worker', number: 1, beganMs: 0 } as const),

@@ -14,6 +14,8 @@ export type CommandOption = Omit<OptionSpec, 'type'> & {
   /** May be given several times; its value is a list. */
   readonly repeatable?: true;
   readonly short?: string;
+  /** A switch that this option turns on. */
+  readonly implies?: string;
   /**
    * The value of the option if it is typed without one. A numeric option still takes the next argument if that is an
    * integer. A text option takes a value only as `--name=VALUE`.
@@ -62,8 +64,21 @@ export const pickExplicit = <O extends Options>(options: O, flags: Flags): Expli
     }),
   ) as ExplicitValues<O>;
 
+const jsonVersion: CommandOption = {
+  name: 'json-version',
+  type: 'choice',
+  choices: ['1', '2'],
+  default: '1',
+  help: 'like --json; version 2 has the standard field names',
+  implies: 'json',
+};
+
+/** Every --json comes with --json-version. */
 export const toOptionList = (options: Options): readonly CommandOption[] =>
-  Object.entries(options).map(([name, option]) => ({ name: kebabCase(name), ...option }));
+  Object.entries(options).flatMap(([name, option]) => [
+    { name: kebabCase(name), ...option },
+    ...(name === 'json' ? [jsonVersion] : []),
+  ]);
 
 /** An option without a value and without a `--no-` form. */
 export const switchFlag = (help: string) => ({ ...flag(help, false), type: 'switch' as const });

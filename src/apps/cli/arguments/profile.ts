@@ -2,6 +2,7 @@
 import { text } from '../../../models/core/options.ts';
 import {
   createStandaloneRequest,
+  parseJsonFlags,
   parseOutputFlags,
   type Command,
   type Request,
@@ -21,6 +22,7 @@ import {
   usageError,
   type Grammar,
 } from './values.ts';
+import type { JsonFlags } from './request.ts';
 
 const options = {
   out: text('training: output folder for the flame graph and profile files', {
@@ -52,15 +54,16 @@ export type KernelsRequest = Pick<ProfileValues, 'list' | 'json'> & {
 };
 
 /** Profiles kernels of a user's program. */
-export type UserKernelRequest = Pick<ProfileValues, 'watch' | 'json' | 'against'> & {
-  readonly file: string;
-  readonly names: readonly string[];
-  /** Descriptions of arguments, by name. */
-  readonly annotations: ReadonlyMap<string, string>;
-  /** The command fails if a kernel is slower than `against` by more than this fraction. */
-  readonly failAbove: number | undefined;
-  readonly noColor: boolean;
-};
+export type UserKernelRequest = Pick<ProfileValues, 'watch' | 'against'> &
+  JsonFlags & {
+    readonly file: string;
+    readonly names: readonly string[];
+    /** Descriptions of arguments, by name. */
+    readonly annotations: ReadonlyMap<string, string>;
+    /** The command fails if a kernel is slower than `against` by more than this fraction. */
+    readonly failAbove: number | undefined;
+    readonly noColor: boolean;
+  };
 
 const example =
   'for example perpetuum profile -- train mlr data.csv, or perpetuum profile kernels f32_dot';
@@ -77,8 +80,8 @@ function parsePercent(value: string): number {
 
 function parseUserKernel(
   [file, ...names]: readonly string[],
-  { set, against, failAbove, watch, json }: ProfileValues,
-): Omit<UserKernelRequest, 'noColor'> {
+  { set, against, failAbove, watch }: ProfileValues,
+): Omit<UserKernelRequest, 'noColor' | keyof JsonFlags> {
   if (file === undefined || !/\.(ts|wasm)$/.test(file)) {
     const rule = `perpetuum profile kernel needs a file that ends in .ts or .wasm, got "${file ?? ''}"`;
     throw usageError(rule, 'for example perpetuum profile kernel program.kernel.ts --watch');
@@ -101,7 +104,7 @@ function parseUserKernel(
   if (against !== undefined && watch) {
     throw usageError('--watch and --against are mutually exclusive', 'remove one of them');
   }
-  return { file, names, annotations: new Map(notes), watch, against, failAbove: share, json };
+  return { file, names, annotations: new Map(notes), watch, against, failAbove: share };
 }
 
 /** Index at which a training command begins; the length of `args` if there is none. */
@@ -163,7 +166,7 @@ export const profile: Command = {
     if (subcommand === 'kernel') {
       const noColor = given['no-color'] === true;
       return createStandaloneRequest(
-        { ...parseUserKernel(names, values), noColor },
+        { ...parseUserKernel(names, values), ...parseJsonFlags(given), noColor },
         async () => (await import('../commands/profile.ts')).profileKernel,
       );
     }

@@ -2,7 +2,12 @@
 import { parseOutputName, tableFormats } from '../../../base/files/output-formats.ts';
 import { limits } from '../../../base/limits.ts';
 import { choice, dataDependent, integer, text } from '../../../models/core/options.ts';
-import { defineCommand, listNoEffectWarnings, createJobRequest } from './command.ts';
+import {
+  defineCommand,
+  listNoEffectWarnings,
+  createJobRequest,
+  parseJsonFlags,
+} from './command.ts';
 import { fileOptions, parseInputOptions, resolveResources, splitModelArgument } from './input.ts';
 import { switchFlag, repeatable } from './option.ts';
 import { checkRaw, chooseOutputFormat, listExtensionWarnings, rawOption } from './output-format.ts';
@@ -132,7 +137,7 @@ export const recommend = defineCommand({
       top: topK,
       leastRatings,
       out,
-      json,
+      ...parseJsonFlags(given),
       ...(as && { as, raw: options.raw }),
       input: parseInputOptions(inputFlags),
       ...resolveResources(given),

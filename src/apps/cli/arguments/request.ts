@@ -4,6 +4,7 @@ import type { DistributedJob, Job, TrainJob } from '../../../jobs/job.ts';
 import type { JoinOptions } from '../../../jobs/launcher/join.ts';
 import type { Model } from '../../../models/core/model.ts';
 import type { LineListener } from '../../../tools/dashboard/run-lines.ts';
+import type { JsonVersion } from '../../../base/compat/results.ts';
 
 /** The properties of a model that the command line uses. */
 export type ModelInfo = Pick<Model<Dataset>, 'name' | 'summary' | 'options' | 'defaultPasses'> &
@@ -11,8 +12,9 @@ export type ModelInfo = Pick<Model<Dataset>, 'name' | 'summary' | 'options' | 'd
     Pick<Model<Dataset>, 'formula' | 'purpose' | 'everyday' | 'input' | 'labels' | 'tolerance'>
   >;
 
-export type OutputFlags = {
-  readonly json: boolean;
+export type JsonFlags = { readonly json: boolean; readonly jsonVersion?: JsonVersion };
+
+export type OutputFlags = JsonFlags & {
   /** Shows details of the training, in addition to the model's quality. */
   readonly details: boolean;
   readonly quiet: boolean;

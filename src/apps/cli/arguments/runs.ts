@@ -6,6 +6,7 @@ import {
   requireNoArguments,
   requireOneArgument,
   createStandaloneRequest,
+  parseJsonFlags,
   parseOutputFlags,
 } from './command.ts';
 import { switchFlag } from './option.ts';
@@ -45,7 +46,7 @@ export const status = defineCommand({
   read(parsed) {
     requireNoArguments(parsed);
     return createStandaloneRequest(
-      parsed.options,
+      parseJsonFlags(parsed.given),
       async () => (await import('../commands/status.ts')).runStatus,
     );
   },
@@ -61,14 +62,14 @@ export const why = defineCommand({
   ],
   examples: ['why', 'why 4711'],
   options: { json: switchFlag('print the run as one JSON line') },
-  read({ words, options, context }) {
+  read({ words, given, context }) {
     const [run] = words;
     if (words.length > 1) {
       const rule = `${context} takes one run, got ${words.length}`;
       throw usageError(rule, 'perpetuum status lists them');
     }
     return createStandaloneRequest(
-      { run, ...options },
+      { run, ...parseJsonFlags(given) },
       async () => (await import('../commands/status.ts')).runWhy,
     );
   },
@@ -114,13 +115,13 @@ export const diff = defineCommand({
   ],
   examples: ['diff runs/a runs/b'],
   options: { json: switchFlag('print the differences as one JSON line') },
-  read({ words: directories, options, context }) {
+  read({ words: directories, given, context }) {
     if (directories.length !== 2) {
       const next = 'pass two log folders from perpetuum train --log; perpetuum view compares more';
       throw usageError(`${context} needs two runs, got ${directories.length}`, next);
     }
     return createStandaloneRequest(
-      { directories, ...options },
+      { directories, ...parseJsonFlags(given) },
       async () => (await import('../commands/diff.ts')).runDiff,
     );
   },

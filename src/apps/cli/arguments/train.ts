@@ -82,6 +82,7 @@ export const generalTrainOptions: readonly CommandOption[] = groups.flatMap(
 
 /** Options that custom algorithms could declare before `train` had them. The algorithm's own meaning prevails. */
 export const overridableOptions: readonly string[] = [
+  'json-version',
   'rebalance',
   'time-gap',
   'max-iter',
@@ -314,7 +315,10 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
   const search = parseSearch(model, given);
   const all = { ...given, ...listSearchedValues(search) };
   return {
-    ...createJobRequest(given, createTrainJob({ name, model, data, given: all, search }, options)),
+    ...createJobRequest(
+      omitOverridden(given, model),
+      createTrainJob({ name, model, data, given: all, search }, options),
+    ),
     join: parseJoinOptions(given),
     ...parseWatchOptions(given, options.log),
   };

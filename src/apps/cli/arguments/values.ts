@@ -184,6 +184,7 @@ export function readArguments(args: readonly string[], grammar: Grammar) {
     }
     texts.set(name, text);
     flags[name] = value;
+    if (option.implies !== undefined) flags[option.implies] = true;
   }
   return { words, given: flags };
 }

@@ -9,6 +9,8 @@ import type { ComparisonRow } from '../../../tools/dashboard/reading/compare.ts'
 import { Run } from '../../../tools/dashboard/reading/run.ts';
 import { lockName, readCard } from '../../../tools/dashboard/run-card.ts';
 import type { Environment } from '../environment.ts';
+import { formatJsonLine } from '../json-line.ts';
+import type { JsonFlags } from '../arguments/request.ts';
 
 /** Programs read `--json`, so it keeps the names and the format that released versions have. */
 const toJsonRow = ({ name, values }: ComparisonRow): ComparisonRow => ({
@@ -50,12 +52,19 @@ function formatDiff(directories: readonly string[], runs: readonly [LoggedRun, L
 
 /** @throws ERR_DATA */
 export async function runDiff(
-  { directories, json }: { readonly directories: readonly string[]; readonly json: boolean },
+  { directories, json, jsonVersion }: JsonFlags & { readonly directories: readonly string[] },
   { streams }: Environment,
 ): Promise<number> {
   const runs = (await Promise.all(directories.map(load))) as [LoggedRun, LoggedRun];
   const text = json
-    ? `${printable(JSON.stringify({ event: 'diff', asked: diffSettings(runs), found: compareResults(runs).map(toJsonRow) }))}\n`
+    ? formatJsonLine(
+        {
+          event: 'diff',
+          settings: diffSettings(runs),
+          results: compareResults(runs).map((row) => (jsonVersion === '2' ? row : toJsonRow(row))),
+        },
+        { jsonVersion },
+      )
     : formatDiff(directories, runs);
   streams.out.write(text);
   return 0;

@@ -21,6 +21,7 @@ import {
 import type { KernelsRequest, UserKernelRequest } from '../arguments/profile.ts';
 import { createScreen, type Environment } from '../environment.ts';
 import { formatFailure } from '../render.ts';
+import { formatJsonLine } from '../json-line.ts';
 
 /** Polling interval for file changes. Editors replace files on save, which fs.watch reports inconsistently. */
 const pollMs = 200;
@@ -54,10 +55,13 @@ async function compareKernel(
 ): Promise<number> {
   const { against, failAbove = Infinity, json } = request;
   const { compareFiles } = await import('../../../tools/profiler/custom/against.ts');
-  const { formatComparisonJson, formatComparison, formatRegressions } =
+  const { toComparisonEvents, formatComparison, formatRegressions } =
     await import('../../../tools/profiler/custom/against-text.ts');
   const compared = await compareFiles(request, against);
-  out.write((json ? formatComparisonJson : formatComparison)(compared, against));
+  if (json)
+    for (const event of toComparisonEvents(compared, against))
+      out.write(formatJsonLine(event, request));
+  else out.write(formatComparison(compared, against));
   const slower = formatRegressions(compared, failAbove);
   if (slower === undefined) return 0;
   err.write(slower);
@@ -95,7 +99,7 @@ async function profileVersions(
     const lastModifiedMs = modifiedMs(paths);
     try {
       const now = await profileFile(options, first);
-      if (json) for (const event of now.events) streams.out.write(`${JSON.stringify(event)}\n`);
+      if (json) for (const event of now.events) streams.out.write(formatJsonLine(event, request));
       else streams.out.write(now.text);
       if (last && !json) streams.out.write(formatSpeedups(now, last, firstNs));
       for (const kernel of now.kernels) {
@@ -130,7 +134,7 @@ export async function profileKernels(
   const results: KernelTimes[] = [];
   await timeKernels(chosen, (times) => {
     results.push(times);
-    if (json) out.write(`${JSON.stringify({ event: 'kernel', ...times })}\n`);
+    if (json) out.write(formatJsonLine({ event: 'kernel', ...times }));
     else out.write(overview ? kernelLine(times) : kernelText(times));
   });
   if (overview && !json) out.write(furthestText(results));

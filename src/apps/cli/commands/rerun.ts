@@ -12,6 +12,7 @@ import type { Launch, LaunchRequest, TrainingRequest } from '../arguments/reques
 import type { RerunRequest } from '../arguments/runs.ts';
 import { executeRequest } from '../command-line.ts';
 import type { Environment } from '../environment.ts';
+import { formatJsonLine } from '../json-line.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -133,7 +134,7 @@ export async function runRerun(options: RerunRequest, environment: Environment):
   const code = await executeRequest(rerun.request, environment, rerun.command);
   const verdict = rerun.verdict();
   if (verdict === undefined) return code;
-  if (json) out.write(`${printable(JSON.stringify({ event: 'rerun', ...verdict }))}\n`);
+  if (json) out.write(formatJsonLine({ event: 'rerun', ...verdict }));
   else if (!quiet) err.write(`${printable(verdict.text)}\n`);
   return code;
 }

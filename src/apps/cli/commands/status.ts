@@ -5,6 +5,8 @@ import { printable, printableLines } from '../../../base/printable.ts';
 import { readRecords, type RunRecord } from '../../../tools/dashboard/listing/record.ts';
 import { formatTimeSpan, fileName, formatNumber } from '../../../tools/dashboard/reading/format.ts';
 import type { Environment } from '../environment.ts';
+import { formatJsonLine } from '../json-line.ts';
+import type { JsonFlags } from '../arguments/request.ts';
 
 const headers = ['run', 'state', 'model', 'data', 'pass', 'objective', 'since'];
 
@@ -47,13 +49,11 @@ function formatRuns(records: readonly RunRecord[]): string {
 }
 
 export async function runStatus(
-  { json }: { readonly json: boolean },
+  { json, jsonVersion }: JsonFlags,
   { streams }: Environment,
 ): Promise<number> {
   const runs = await readRecords();
-  const text = json
-    ? `${printable(JSON.stringify({ event: 'status', runs }))}\n`
-    : formatRuns(runs);
+  const text = json ? formatJsonLine({ event: 'status', runs }, { jsonVersion }) : formatRuns(runs);
   streams.out.write(text);
   return 0;
 }
@@ -70,7 +70,7 @@ function findRun(records: readonly RunRecord[], requested: string | undefined): 
 
 /** `run`: the run's name, or undefined for the latest run. */
 export async function runWhy(
-  { run, json }: { readonly run: string | undefined; readonly json: boolean },
+  { run, json, jsonVersion }: JsonFlags & { readonly run: string | undefined },
   { streams }: Environment,
 ): Promise<number> {
   const record = findRun(await readRecords(), run);
@@ -78,8 +78,8 @@ export async function runWhy(
   const head = `run ${pid}, ${fileName(model)}: ${state}, ${formatTimeSpan(seconds)}`;
   const lines = [head, ...says, ...waits.map((wait) => `  ${wait}`)];
   const text = json
-    ? printable(JSON.stringify({ event: 'why', ...record }))
-    : printableLines(lines.join('\n'));
-  streams.out.write(`${text}\n`);
+    ? formatJsonLine({ event: 'why', ...record }, { jsonVersion })
+    : `${printableLines(lines.join('\n'))}\n`;
+  streams.out.write(text);
   return 0;
 }

@@ -17,14 +17,14 @@ const truncateCell = (text: string) => truncate(printable(text), cellMax);
 
 /** A centre counts as far if it is at least this many standard deviations from the mean of all rows. */
 const farStdDevs = 0.8;
-const isFar = ({ apart }: CentreCell) => Math.abs(apart) >= farStdDevs;
+const isFar = ({ zScore }: CentreCell) => Math.abs(zScore) >= farStdDevs;
 const formatCell = (cell: CentreCell) => `${truncateCell(cell.value)}${isFar(cell) ? '*' : ' '}`;
 
 /** Column indices, sorted so that the columns in which clusters differ most come first. */
 function rankColumns(clusters: readonly Cluster[]): readonly number[] {
   const far = (i: number) =>
-    clusters.reduce((max, { centre }) => Math.max(max, Math.abs(centre[i]!.apart)), 0);
-  const indices = (clusters[0]?.centre ?? []).map((_, i) => i);
+    clusters.reduce((max, { center }) => Math.max(max, Math.abs(center[i]!.zScore)), 0);
+  const indices = (clusters[0]?.center ?? []).map((_, i) => i);
   return indices.sort((a, b) => far(b) - far(a));
 }
 
@@ -42,7 +42,7 @@ function formatSideBySide(
   columns: readonly number[],
   withAll: boolean,
 ): string {
-  const first = clusters[0]!.centre;
+  const first = clusters[0]!.center;
   const last = (text: string) => (withAll ? [text] : []);
   return formatTable([
     ['cluster', ...clusters.map(({ cluster }) => `${cluster} `), ...last('all')],
@@ -53,27 +53,27 @@ function formatSideBySide(
     ],
     ...columns.map((i) => [
       truncateCell(first[i]!.name),
-      ...clusters.map(({ centre }) => formatCell(centre[i]!)),
+      ...clusters.map(({ center }) => formatCell(center[i]!)),
       ...last(truncateCell(first[i]!.overall)),
     ]),
   ]);
 }
 
 /** The columns that distinguish a cluster most, the clearest first. */
-function formatDistinctive({ centre }: Cluster): string {
-  const far = centre.filter(isFar).sort((a, b) => Math.abs(b.apart) - Math.abs(a.apart));
+function formatDistinctive({ center }: Cluster): string {
+  const far = center.filter(isFar).sort((a, b) => Math.abs(b.zScore) - Math.abs(a.zScore));
   const names = far.slice(0, 2).map(({ name }) => truncateCell(name));
   return names.join(', ');
 }
 
 /** A line for each cluster, and one for all rows. */
 function formatStacked(clusters: readonly Cluster[], columns: readonly number[]): string {
-  const first = clusters[0]!.centre;
+  const first = clusters[0]!.center;
   const head = columns.map((i) => `${truncateCell(first[i]!.name)} `);
   const rows = clusters.map((entry) => [
     String(entry.cluster),
     formatRowCount(entry),
-    ...columns.map((i) => formatCell(entry.centre[i]!)),
+    ...columns.map((i) => formatCell(entry.center[i]!)),
     formatDistinctive(entry),
   ]);
   const mean = columns.map((i) => `${truncateCell(first[i]!.overall)} `);
@@ -111,7 +111,7 @@ export function formatClusters(
   }
   const [more, hidden] = [clusters.length - shown.length, order.length - count];
   const notes = [
-    shown.some(({ centre }) => centre.some(isFar)) && '* far from the overall mean',
+    shown.some(({ center }) => center.some(isFar)) && '* far from the overall mean',
     more > 0 &&
       `${formatCount(more)} more ${more === 1 ? 'cluster' : 'clusters'}: explain --show N`,
     hidden > 0 &&

@@ -36,12 +36,12 @@ import { wrapText } from './text-layout.ts';
 
 /** Confusion matrix: actual classes by predicted ones, with shorter headers if needed. Undefined if it is too wide. */
 function formatConfusion(
-  { classes, confusion }: ClassificationReport,
+  { classes, confusionMatrix }: ClassificationReport,
   width: number,
 ): string | undefined {
-  if (confusion === undefined || classes.length > 10) return undefined;
+  if (confusionMatrix === undefined || classes.length > 10) return undefined;
   const names = classes.map(formatClassLabel);
-  const counts = confusion.map((row) => row.map(formatCount));
+  const counts = confusionMatrix.map((row) => row.map(formatCount));
   const full = [
     ['', ...names.map((name) => `predicted ${name}`)],
     ...counts.map((row, i) => [`actual ${names[i]}`, ...row]),
@@ -59,12 +59,12 @@ function formatConfusion(
 const classesShown = { brief: 5, detailed: 20 };
 
 function formatClasses({ classes }: ClassificationReport, details: boolean): string {
-  const present = classes.filter(({ rows, said }) => rows + said > 0);
+  const present = classes.filter(({ support, predicted }) => support + predicted > 0);
   const max = details ? classesShown.detailed : classesShown.brief;
-  const shown = [...present].sort((a, b) => b.rows - a.rows).slice(0, max);
+  const shown = [...present].sort((a, b) => b.support - a.support).slice(0, max);
   const rows = shown.map((entry) => [
     formatClassLabel(entry),
-    formatCount(entry.rows),
+    formatCount(entry.support),
     formatShare(entry.precision),
     formatShare(entry.recall),
     entry.f1 === null ? '-' : entry.f1.toFixed(3),

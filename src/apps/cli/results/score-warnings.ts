@@ -21,12 +21,12 @@ export type ScoreWarning = {
 
 /** Warns if a score is no better than chance, or so good that a column may leak the label. */
 function findScoreWarning(
-  { report, others, learntFrom, folds }: HoldoutEvaluation,
+  { report, harderSplit, overlapRows, folds }: HoldoutEvaluation,
   label: string,
 ): ScoreWarning | undefined {
   if (report === undefined) return undefined;
-  if (learntFrom !== undefined) {
-    const known = `${formatCount(learntFrom)} test rows are also in the training set`;
+  if (overlapRows !== undefined) {
+    const known = `${formatCount(overlapRows)} test rows are also in the training set`;
     const remedy = 'Use --test 20% for a held-out test set.';
     return { text: `${known}, so the score is optimistic.`, remedy };
   }
@@ -38,7 +38,7 @@ function findScoreWarning(
     const text = `The model does not beat the baseline: the features may carry no information about ${what}.`;
     return { text, remedy: 'Use --label NAME to choose another target.' };
   }
-  if (others !== undefined || !isAlmostPerfect(report)) return undefined;
+  if (harderSplit !== undefined || !isAlmostPerfect(report)) return undefined;
   return {
     text: `The score is almost perfect, which suggests leakage: a feature may be derived from ${what}.`,
     remedy: 'Find it with perpetuum explain, and exclude it with --drop COLUMN.',
@@ -53,17 +53,17 @@ const usefulAucMin = 0.7;
 
 /** Advice for a model that hardly ever predicts the rarer class of two: few rows reach a probability of one half. */
 function findRareClassWarning(report: ClassificationReport, folds = 1): ScoreWarning | undefined {
-  const [rarer, other] = [...report.classes].sort((a, b) => a.rows - b.rows);
+  const [rarer, other] = [...report.classes].sort((a, b) => a.support - b.support);
   if (other === undefined || report.classes.length > 2 || !isNoBetterThanBaseline(report))
     return undefined;
-  const { label, rows, right, auc } = rarer!;
+  const { label, support, truePositives, auc } = rarer!;
   const name = `"${printable(label)}"`;
-  if (rows < rareRowsMin && rows < report.rows / 10) {
-    const few = `The test set has only ${formatRowCount(rows)} of class ${name}`;
+  if (support < rareRowsMin && support < report.rows / 10) {
+    const few = `The test set has only ${formatRowCount(support)} of class ${name}`;
     const text = `${few}, too few to estimate recall.`;
     return folds > 1 ? { text } : { text, remedy: 'Use --cross-validate 5 to test on every row.' };
   }
-  if (auc === null || auc < usefulAucMin || 2 * right > rows) return undefined;
+  if (auc === null || auc < usefulAucMin || 2 * truePositives > support) return undefined;
   const finding = `Recall is low although ROC AUC is ${auc.toFixed(2)}: the probability of ${name} rarely exceeds 50%`;
   const remedy = `Use --cost fn=10,fp=1 --positive ${quoteForShell(printable(label))}`;
   const effect = 'to lower the threshold.';
@@ -90,10 +90,10 @@ function findSkewWarning(
 }
 
 /** Three parts of a warning: why a stricter split scores worse, which rows it tests, and when to rely on it. */
-function explainStricterSplit(others: NonNullable<HoldoutEvaluation['others']>) {
+function explainStricterSplit(others: NonNullable<HoldoutEvaluation['harderSplit']>) {
   if (others.by === 'copies') {
     return [
-      `${formatCount(others.copies)} of ${formatRowCount(others.rows)} are duplicates`,
+      `${formatCount(others.duplicates)} of ${formatRowCount(others.rows)} are duplicates`,
       'On test rows without a duplicate in the training set',
       'Expect this score on new rows, and deduplicate the file.',
     ];
@@ -113,14 +113,14 @@ function explainStricterSplit(others: NonNullable<HoldoutEvaluation['others']>) 
 }
 
 /** Warns if a model does worse on a split by time, by group or without duplicates than on a random split. */
-function findSplitWarning({ others }: HoldoutEvaluation): ScoreWarning | undefined {
-  if (others === undefined) return undefined;
-  const [reason, which, advice] = explainStricterSplit(others);
-  const text = `${reason}. ${which}: ${formatScoreLine(others.report)}. ${advice}`;
-  if (others.by === 'copies') return { text };
+function findSplitWarning({ harderSplit }: HoldoutEvaluation): ScoreWarning | undefined {
+  if (harderSplit === undefined) return undefined;
+  const [reason, which, advice] = explainStricterSplit(harderSplit);
+  const text = `${reason}. ${which}: ${formatScoreLine(harderSplit.report)}. ${advice}`;
+  if (harderSplit.by === 'copies') return { text };
   return {
     text,
-    remedy: `Use --${others.by} ${quoteForShell(printable(others.column))} to split this way.`,
+    remedy: `Use --${harderSplit.by} ${quoteForShell(printable(harderSplit.column))} to split this way.`,
   };
 }
 
@@ -136,16 +136,16 @@ export const listScoreWarnings = (
 /** True if the model makes almost no errors, although the baseline makes many. */
 function isAlmostPerfect(report: Report): boolean {
   if (report.kind === 'numbers') {
-    const { loss, meanAbsoluteError, guess } = report;
-    return loss === undefined && meanAbsoluteError < 0.005 * guess.meanAbsoluteError;
+    const { loss, meanAbsoluteError, baseline } = report;
+    return loss === undefined && meanAbsoluteError < 0.005 * baseline.meanAbsoluteError;
   }
-  return report.accuracy >= 0.995 && report.guess.accuracy < 0.95;
+  return report.accuracy >= 0.995 && report.baseline.accuracy < 0.95;
 }
 
 /** True if a model is not better than the baseline. */
 export function isAtBaseline(report: Report): boolean {
   if (report.kind === 'numbers') {
-    return report.loss ? report.loss.value >= report.loss.guess : (report.r2 ?? 0) <= 0;
+    return report.loss ? report.loss.value >= report.loss.baseline : (report.r2 ?? 0) <= 0;
   }
   // Accuracy alone is not enough: a model may rank a rare class well, yet never give it a probability above one half.
   return isNoBetterThanBaseline(report) && (report.auc ?? 0.5) < 0.6;

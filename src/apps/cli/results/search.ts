@@ -10,24 +10,25 @@ const rowsShown = 10;
 /** `details` shows all candidates. */
 export function formatSearch(search: TrainDone['search'], details: boolean): string {
   if (search === undefined) return '';
-  const { params, by, results } = search;
-  const best = formatOptionFlags(params);
-  const scored = results.filter(({ error }) => error === undefined);
+  const { bestParams, scoring, cvResults } = search;
+  const best = formatOptionFlags(bestParams);
+  const scored = cvResults.filter(({ error }) => error === undefined);
   const ranked = scored.sort(
     (a, b) =>
-      b.folds.length - a.folds.length || signedScore(b.metrics, by) - signedScore(a.metrics, by),
+      b.folds.length - a.folds.length ||
+      signedScore(b.metrics, scoring) - signedScore(a.metrics, scoring),
   );
-  const names = Object.keys(params);
+  const names = Object.keys(bestParams);
   const rows = ranked
     .slice(0, details ? Infinity : rowsShown)
     .map((result) => [
       formatOptionFlags(result.params) === best ? '*' : '',
       ...names.map((name) => String(result.params[name])),
-      formatMetric(by, result.metrics[by] ?? NaN),
+      formatMetric(scoring, result.metrics[scoring] ?? NaN),
       String(result.folds.length),
     ]);
-  const failed = results.length - scored.length;
-  const count = `${results.length} ${results.length === 1 ? 'candidate' : 'candidates'}`;
+  const failed = cvResults.length - scored.length;
+  const count = `${cvResults.length} ${cvResults.length === 1 ? 'candidate' : 'candidates'}`;
   const heading = `Best of ${count}${failed > 0 ? ` (${failed} diverged)` : ''}: ${best}`;
-  return `${heading}\n${formatTable([['', ...names, metricName(by), 'folds'], ...rows])}`;
+  return `${heading}\n${formatTable([['', ...names, metricName(scoring), 'folds'], ...rows])}`;
 }

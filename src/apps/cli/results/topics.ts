@@ -26,7 +26,7 @@ const formatCoherence = ({ coherence }: TopicsSummary) =>
 
 /** One topic: words with their scores, similar topics, documents. */
 function formatTopicDetail(detail: TopicDetail, ofColumns = false): string {
-  const { topic, share, words, near, documents, coherence } = detail;
+  const { topic, share, words, nearest: near, documents, coherence } = detail;
   const coherenceNote = coherence === undefined ? '' : `, coherence ${coherence.toFixed(2)}`;
   const head = [ofColumns ? 'column' : 'word', 'weight', 'lift', 'relevance'];
   const rows = words.map(({ word, weight, lift, relevance }) => {

@@ -34,8 +34,8 @@ import { formatTopics } from './topics.ts';
 import type { HoldoutEvaluation } from '../../../jobs/holdout-types.ts';
 
 /** `37 rounds`, in the unit of the model that was trained. */
-const formatSteps = ({ model, chosen, passes }: TrainDone) =>
-  formatStepCount(chosen?.model ?? model, passes);
+const formatSteps = ({ model, bestModel, passes }: TrainDone) =>
+  formatStepCount(bestModel?.model ?? model, passes);
 
 /** Separates the non-empty blocks by blank lines. */
 const joinBlocks = (blocks: readonly string[]) => blocks.filter((block) => block !== '').join('\n');
@@ -162,13 +162,13 @@ const isCustom = ({ model }: TrainJob) => isProgramPath(model);
 
 /** Metrics of the training data, if there was no test. */
 function formatTrainMetrics(done: TrainDone, job: TrainJob): string {
-  const { metrics, objective, unseen, topics, clusters, factors } = done;
+  const { metrics, objective, test, topics, clusters, factors } = done;
   const isResult = (name: string) => !stepInfoNames.has(name) && !isConvergenceMetric(name);
   const shown = Object.entries(withoutRanking(metrics)).filter(([name]) => isResult(name));
   const rows = shown.map(
     ([name, value]) => [metricName(name, done.model), formatMetric(name, value)] as const,
   );
-  const others = [unseen, topics, clusters, factors];
+  const others = [test, topics, clusters, factors];
   const isOnlyResult = rows.length === 0 && others.every((other) => other === undefined);
   const showsObjective = !Number.isNaN(objective) && (isCustom(job) || isOnlyResult);
   const all = showsObjective ? [['objective', formatNumber(objective)] as const, ...rows] : rows;
@@ -177,18 +177,18 @@ function formatTrainMetrics(done: TrainDone, job: TrainJob): string {
 
 /** Metrics on held-out rows for models without labels. */
 function formatHoldoutMetrics(done: TrainDone): string {
-  const { unseen, metrics } = done;
-  if (unseen === undefined) return '';
-  const where = unseen.from === 'files' ? 'Test set' : 'Held-out test set';
-  const others = Object.entries(withoutRanking(unseen.metrics));
+  const { test, metrics } = done;
+  if (test === undefined) return '';
+  const where = test.from === 'files' ? 'Test set' : 'Held-out test set';
+  const others = Object.entries(withoutRanking(test.metrics));
   // Implicit-feedback models only rank items, so their errors against the counts are meaningless.
-  const isRankingOnly = 'ndcg10' in unseen.metrics && !('trainRmse' in metrics);
+  const isRankingOnly = 'ndcg10' in test.metrics && !('trainRmse' in metrics);
   const shown = isRankingOnly ? [] : others;
   const rows = shown.map(
     ([name, value]) => [metricName(name, done.model), formatMetric(name, value)] as const,
   );
   const errors = rows.length === 0 ? '' : `${where}:\n${formatPairs(rows)}`;
-  return joinBlocks([errors, formatRanking(unseen.metrics)]);
+  return joinBlocks([errors, formatRanking(test.metrics)]);
 }
 
 function formatEnding(done: TrainDone, quiet: boolean): string {
@@ -229,8 +229,8 @@ const nextSteps: Readonly<Record<string, readonly NextStep[]>> = {
 const needsRows = (model: string, { options }: TrainJob) =>
   ['dnn', 'fm', 'neighbours'].includes(model) || options['kernel'] === 'rbf';
 
-function createExplainStep(model: string, { learnt }: TrainDone, job: TrainJob): NextStep {
-  const target = learnt?.targets?.[0];
+function createExplainStep(model: string, { training }: TrainDone, job: TrainJob): NextStep {
+  const target = training?.targets?.[0];
   const labelFlag =
     target === undefined ? '' : `--label ${quoteForShell(target.name || String(target.at))}`;
   if (!needsRows(model, job)) return ['explain', labelFlag, 'feature importance'];
@@ -238,11 +238,11 @@ function createExplainStep(model: string, { learnt }: TrainDone, job: TrainJob):
 }
 
 function formatNextSteps(done: TrainDone, job: TrainJob, program = 'perpetuum'): string {
-  const { out, chosen } = done;
+  const { out, bestModel } = done;
   if (out === null || isCustom(job)) return '';
   const inputFlags = inputArguments(job.input).map(quoteForShell);
   const isAutoencoder = job.options['task'] === 'autoencoder';
-  const model = chosen?.model ?? done.model;
+  const model = bestModel?.model ?? done.model;
   const defaults = isAutoencoder
     ? [predictStep]
     : [createExplainStep(model, done, job), predictStep];
@@ -260,9 +260,9 @@ function formatNextSteps(done: TrainDone, job: TrainJob, program = 'perpetuum'):
 type Predicted = NonNullable<DataSummary['label']>;
 
 /** Names the targets, the number of features, and the positive class. */
-function formatTargetSummary({ learnt }: TrainDone): string {
-  if (learnt === undefined) return '';
-  const { label, targets = label ? [label] : [], columns } = learnt;
+function formatTargetSummary({ training }: TrainDone): string {
+  if (training === undefined) return '';
+  const { label, targets = label ? [label] : [], columns } = training;
   if (targets.length === 0) return '';
   const features = `${formatCount(columns)} ${columns === 1 ? 'feature' : 'features'}`;
   const heading = targets.length === 1 ? 'Target' : 'Targets';
@@ -270,12 +270,12 @@ function formatTargetSummary({ learnt }: TrainDone): string {
 }
 
 /** Names the positive class, and the option that selects the other class. */
-function formatPositiveClass({ wanted, classes = [] }: Partial<Predicted> = {}): string {
-  if (wanted === undefined) return '';
-  const others = classes.filter((label) => label !== wanted);
+function formatPositiveClass({ positiveClass, classes = [] }: Partial<Predicted> = {}): string {
+  if (positiveClass === undefined) return '';
+  const others = classes.filter((label) => label !== positiveClass);
   const other = quoteForShell(printable(others[0] ?? ''));
   const remedy = others.length === 1 ? ` (change with --positive ${other})` : '';
-  return ` Positive class: ${printable(wanted)}${remedy}.`;
+  return ` Positive class: ${printable(positiveClass)}${remedy}.`;
 }
 
 function formatLabel({ name, at, classes }: Predicted): string {
@@ -287,20 +287,20 @@ function formatLabel({ name, at, classes }: Predicted): string {
 
 /** The scores on the test set, or else on the training set. */
 function formatEvaluation(done: TrainDone, job: TrainJob, { width, details }: OutputStyle): string {
-  const { unseen } = done;
-  if (unseen !== undefined) {
-    const describeRows = (rows: number) => describeTestRows(unseen, job, rows);
+  const { test } = done;
+  if (test !== undefined) {
+    const describeRows = (rows: number) => describeTestRows(test, job, rows);
     const style = { width, details, describeRows };
-    if (unseen.targets) return formatTargets(unseen.targets, style);
-    const extraLines = [formatCost(unseen, job), formatFoldRange(unseen)];
-    if (unseen.report) return formatReport(unseen.report, { ...style, extraLines });
+    if (test.targets) return formatTargets(test.targets, style);
+    const extraLines = [formatCost(test, job), formatFoldRange(test)];
+    if (test.report) return formatReport(test.report, { ...style, extraLines });
   }
   return joinBlocks([formatTrainMetrics(done, job), formatHoldoutMetrics(done)]);
 }
 
-function formatScoreWarnings({ unseen, learnt }: TrainDone): string {
-  if (unseen?.report === undefined) return '';
-  return listScoreWarnings(unseen, learnt?.label?.name)
+function formatScoreWarnings({ test, training }: TrainDone): string {
+  if (test?.report === undefined) return '';
+  return listScoreWarnings(test, training?.label?.name)
     .map(({ text, remedy = '' }) => `${`Warning: ${text} ${remedy}`.trim()}\n`)
     .join('');
 }
@@ -308,21 +308,21 @@ function formatScoreWarnings({ unseen, learnt }: TrainDone): string {
 /** The run comes first and the scores last, where the eye is when the command returns. */
 export function formatTraining(done: TrainDone, job: TrainJob, style: OutputStyle): string {
   const { width, details, quiet = false, program } = style;
-  const { chosen, clusters, factors } = done;
+  const { bestModel, clusters, factors } = done;
   // Without --details, the report has to fit on one screen.
-  const topicsShown = done.unseen?.report === undefined ? 10 : 3;
+  const topicsShown = done.test?.report === undefined ? 10 : 3;
   const ending = wrapText(formatEnding(done, quiet), width);
   const advice = wrapText(formatTimeShares(done) + suggestHoldout(done, job), width);
   const model = [
     quiet ? '' : wrapText(formatTargetSummary(done), width),
-    chosen === undefined ? '' : `Best model: ${chosen.model}.\n`,
+    bestModel === undefined ? '' : `Best model: ${bestModel.model}.\n`,
   ].join('');
   return joinBlocks([
     quiet ? ending + model : ending + advice + formatNextSteps(done, job, program),
     details ? formatDetails(done) : '',
-    chosen === undefined || details ? formatPath(done.path) : '',
+    bestModel === undefined || details ? formatPath(done.path) : '',
     formatSearch(done.search, details),
-    formatTrials(done.tried),
+    formatTrials(done.optionSearch),
     formatTopics(done.topics, details ? Infinity : topicsShown),
     clusters === undefined
       ? ''
@@ -335,25 +335,25 @@ export function formatTraining(done: TrainDone, job: TrainJob, style: OutputStyl
 
 /** Suggests --test if the model has only been evaluated on its training rows. */
 function suggestHoldout(done: TrainDone, { warmStart }: TrainJob): string {
-  const { unseen, metrics, learnt, topics, hosts } = done;
+  const { test, metrics, training, topics, hosts } = done;
   const isEvaluated = Object.keys(metrics).some((name) => /^(heldOut|outOfBag)/.test(name));
   const hasLabelledDocuments = topics !== undefined && 'trainAccuracy' in metrics;
-  const isLabelled = hasLabelledDocuments || (learnt?.label ?? learnt?.targets) !== undefined;
-  if (unseen !== undefined || isEvaluated || !isLabelled) return '';
-  const hasEnoughRows = learnt === undefined || learnt.rows >= limits.holdoutRowsMin;
+  const isLabelled = hasLabelledDocuments || (training?.label ?? training?.targets) !== undefined;
+  if (test !== undefined || isEvaluated || !isLabelled) return '';
+  const hasEnoughRows = training === undefined || training.rows >= limits.holdoutRowsMin;
   const canHold = hasEnoughRows && hosts === 1 && warmStart === undefined;
   const advice = canHold ? '--test 20% to hold one out' : '--test FILE to evaluate on one';
   return `No test set: add ${advice}.\n`;
 }
 
 /** Every value that was tried for an option; a star marks the best. */
-function formatTrials(tried: TrainDone['tried']): string {
+function formatTrials(tried: TrainDone['optionSearch']): string {
   if (tried === undefined) return '';
-  const { option, measure, values, chosen } = tried;
+  const { option, metric, values, bestValue } = tried;
   const rows = values.map(({ value, score }) => {
-    return [value === chosen ? '*' : '', String(value), String(Number(score.toPrecision(4)))];
+    return [value === bestValue ? '*' : '', String(value), String(Number(score.toPrecision(4)))];
   });
-  return formatTable([['', option, measure], ...rows]);
+  return formatTable([['', option, metric], ...rows]);
 }
 
 const pathRows = 20;
@@ -361,15 +361,15 @@ const pathRows = 20;
 /** A table of the λ values on the regularization path, thinned out if it is long. A star marks the chosen λ. */
 function formatPath(path: TrainDone['path']): string {
   if (path === undefined) return '';
-  const { values, chosen } = path;
+  const { values, bestIndex } = path;
   const step = Math.max(1, Math.ceil(values.length / pathRows));
   const last = values.length - 1;
-  const shown = [...values.keys()].filter((i) => i % step === 0 || i === chosen || i === last);
+  const shown = [...values.keys()].filter((i) => i % step === 0 || i === bestIndex || i === last);
   const scored = values[0]?.error !== undefined;
   const rows = shown.map((i) => {
     const { lambda, objective, gap, nonzeros, error = 0, standardError = 0 } = values[i]!;
     return [
-      i === chosen ? '*' : '',
+      i === bestIndex ? '*' : '',
       formatNumber(lambda),
       formatNumber(objective),
       formatNumber(gap),

@@ -19,7 +19,7 @@ function findWrittenFiles(done: JobDone): WrittenFiles {
     case 'topics':
       return done.listing;
     case 'explain':
-      return { page: done.explanation.page, file: done.explanation.rows };
+      return { page: done.explanation.page, file: done.explanation.shapFile };
     case 'evaluate':
       return { page: done.page };
     case 'convert':

@@ -37,8 +37,8 @@ function setStatus(text: string, isError = false): void {
 }
 
 /** A checkbox for a column that can be left out. */
-function createCheckbox({ name, at, role }: InspectedColumn, task: Task): HTMLElement | string {
-  const columnId = String(at);
+function createCheckbox({ name, index, role }: InspectedColumn, task: Task): HTMLElement | string {
+  const columnId = String(index);
   const isExcluded = task.without.includes(columnId);
   if (role !== 'feature' && !isExcluded) return '';
   const attributes = {
@@ -57,9 +57,9 @@ function createCheckbox({ name, at, role }: InspectedColumn, task: Task): HTMLEl
 /** Shows the selectors for the target column and the input columns, and how each column is read. */
 function showTable({ rows, columns = [] }: Inspection, task: Task): void {
   const select = h('select', { id: 'label', autocomplete: 'off' });
-  for (const { name, at, role } of columns) {
-    const text = name === '' ? `column ${at + 1}` : name;
-    select.append(h('option', { value: at, selected: role === 'label' }, text));
+  for (const { name, index: value, role } of columns) {
+    const text = name === '' ? `column ${value + 1}` : name;
+    select.append(h('option', { value, selected: role === 'label' }, text));
   }
   select.addEventListener('change', () => {
     const without = task.without.filter((column) => column !== select.value);

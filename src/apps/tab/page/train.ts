@@ -93,9 +93,9 @@ async function train(
   const artifacts: ModelArtifacts[] = [];
   const done = await trainJob(job, {
     ...hooks,
-    async onTrained({ data, session, outcome, end, unseen }) {
+    async onTrained({ data, session, outcome, end, test }) {
       const { trained } = outcome;
-      const training = createTrainingMetadata(job, { ...outcome, ...end, unseen });
+      const training = createTrainingMetadata(job, { ...outcome, ...end, test });
       const card = { version: PERPETUUM_VERSION, options: job.options, training };
       const files = await serializeModelFiles(host.arena, trained, card);
       const model = (await findModel(trained.model))!;
@@ -115,8 +115,8 @@ async function train(
 /** Bar lengths for the model and the baseline: their accuracies, or their errors divided by the larger error. */
 function computeBars(report: Report | undefined): Outcome['bars'] {
   if (report === undefined) return [0, 0];
-  if (report.kind === 'classes') return [report.accuracy, report.guess.accuracy];
-  const errors = [report.meanAbsoluteError, report.guess.meanAbsoluteError] as const;
+  if (report.kind === 'classes') return [report.accuracy, report.baseline.accuracy];
+  const errors = [report.meanAbsoluteError, report.baseline.meanAbsoluteError] as const;
   const max = Math.max(...errors, Number.MIN_VALUE);
   return [errors[0] / max, errors[1] / max];
 }
@@ -125,8 +125,8 @@ const formatWarning = ({ text, suspectsLeakage }: ScoreWarning) =>
   suspectsLeakage ? `${text} Then clear its box under “Features”.` : text;
 
 function describe(done: ModelArtifacts & TrainDone): Outcome {
-  const { unseen, learnt, files, explanation, mayBeNumbers, selected } = done;
-  const { report } = unseen ?? {};
+  const { test, training, files, explanation, mayBeNumbers, selected } = done;
+  const { report } = test ?? {};
   const card = JSON.parse(files['model.json']) as ModelCard;
   const [modelScore, guess] =
     report === undefined ? ['', ''] : formatHeadline(report, 'of the test set');
@@ -137,7 +137,7 @@ function describe(done: ModelArtifacts & TrainDone): Outcome {
     bars: computeBars(report),
     positiveSummary: report?.kind === 'classes' ? describePrecisionRecall(report) : undefined,
     doubts:
-      unseen === undefined ? [] : listScoreWarnings(unseen, learnt?.label?.name).map(formatWarning),
+      test === undefined ? [] : listScoreWarnings(test, training?.label?.name).map(formatWarning),
     isAtBaseline: report !== undefined && isAtBaseline(report),
     mayBeNumbers,
     about: formatHeading(explanation),

@@ -66,7 +66,7 @@ export class Stacks {
       while (next < waits.length && waits[next]!.toMs * 1000 <= fromUs) next += 1;
       const wait = waits[next];
       if (wait !== undefined && wait.fromMs * 1000 <= fromUs) {
-        node = this.#child(node, labelFrame(`waiting for ${wait.whom}`));
+        node = this.#child(node, labelFrame(`waiting for ${wait.target}`));
       }
       this.#appendRun(node, toUs - fromUs);
       fromUs = toUs;

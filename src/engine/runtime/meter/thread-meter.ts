@@ -138,13 +138,13 @@ function createTrack(
 
   const moment = (): Moment => ({ nowMs: nowMs(), kernelMs: meter.totalMs() });
   const describeActivity = () => {
-    const { cause, whom } = sheet;
-    return cause === 'waiting' ? `waiting for ${whom || unknownTarget}` : causeNames[cause];
+    const { cause, target } = sheet;
+    return cause === 'waiting' ? `waiting for ${target || unknownTarget}` : causeNames[cause];
   };
-  const enter = (cause: Cause, whom?: string) => {
+  const enter = (cause: Cause, target?: string) => {
     const now = moment();
     sampler.recordActivity(now, describeActivity);
-    sheet.enter(cause, now, whom);
+    sheet.enter(cause, now, target);
     for (const pause of sampler.tick(now.nowMs)) sheet.recordPause(pause);
   };
   let steps = 0;
@@ -188,9 +188,9 @@ function instrumentActivities(
   const lookUpTarget = (): string | undefined => {
     const fromMs = nowMs();
     if (!throttle.isDue(fromMs)) return undefined;
-    const whom = describeWaitTarget(control, plan, thread);
+    const target = describeWaitTarget(control, plan, thread);
     throttle.record(fromMs, nowMs());
-    return whom;
+    return target;
   };
   return {
     ...control,
@@ -207,8 +207,8 @@ function instrumentActivities(
           if (isWaiting) enter('other');
           return true;
         }
-        const whom = lookUpTarget();
-        if (!isWaiting || whom !== undefined) enter('waiting', whom ?? unnamed);
+        const target = lookUpTarget();
+        if (!isWaiting || target !== undefined) enter('waiting', target ?? unnamed);
         isWaiting = true;
         return false;
       });
@@ -227,13 +227,13 @@ export function createThreadMeter(config: Omit<MeterConfig, 'channel' | 'opened'
   return {
     kernels: (kernels, memory) =>
       meter.watch(kernels, {
-        own: false,
+        isCustom: false,
         findSlot: (name) => findKernelSlot(name, undefined),
         findCostFunction: createCostLookup(memory),
       }),
     ownKernels(kernels, module, arena) {
       return meter.watch(kernels, {
-        own: true,
+        isCustom: true,
         findSlot: findKernelSlot,
         instrument: createInstrumenter(module, arena),
       });
@@ -243,7 +243,7 @@ export function createThreadMeter(config: Omit<MeterConfig, 'channel' | 'opened'
       const sleep: Control['sleep'] = (cell, seen) => {
         const fromMs = nowMs();
         control.sleep(cell, seen);
-        sheet.recordWait({ fromMs, toMs: nowMs(), whom: tableLock });
+        sheet.recordWait({ fromMs, toMs: nowMs(), target: tableLock });
       };
       if (role === 'mailbox') {
         const onStanding: MeteredControl['onStanding'] = ({ clocks, waitsFor }) =>

@@ -59,7 +59,7 @@ export type ThreadProfile = ThreadName & {
   /** Milliseconds by cause. With the times of the kernels, they add up to the thread's whole time. */
   readonly causes: Readonly<Record<Cause, number>>;
   /** The threads that this thread waited for, the longest waits first. */
-  readonly waits: readonly { readonly whom: string; readonly ms: number }[];
+  readonly waits: readonly { readonly target: string; readonly ms: number }[];
   readonly kernels: readonly KernelTimes[];
   readonly samples: Samples;
 };

@@ -14,7 +14,7 @@ export type Pause = {
 export const tableLock = 'the lock of the tables';
 
 /** A wait that is long enough to show up in the profiler's samples. */
-export type Wait = { readonly fromMs: number; readonly toMs: number; readonly whom: string };
+export type Wait = { readonly fromMs: number; readonly toMs: number; readonly target: string };
 
 /** A moment: the time, and the milliseconds that the thread has spent in kernels by then. */
 export type Moment = { readonly nowMs: number; readonly kernelMs: number };
@@ -46,7 +46,7 @@ export class TimeSheet {
   readonly #loads: Interval[] = [];
   readonly #defaultCause: Cause;
   #cause: Cause = 'starting';
-  #whom = '';
+  #target = '';
   #since: Moment;
   #waitingSinceMs = 0;
 
@@ -61,8 +61,8 @@ export class TimeSheet {
   }
 
   /** Name of the thread that is waited for. */
-  get whom(): string {
-    return this.#whom;
+  get target(): string {
+    return this.#target;
   }
 
   /** Milliseconds in waits so far. */
@@ -70,20 +70,20 @@ export class TimeSheet {
     return this.#causes.waiting;
   }
 
-  /** Counts time towards `cause` from `now` on. For a wait, `whom` names what is awaited. */
-  enter(cause: Cause, now: Moment, whom = unnamed): void {
+  /** Counts time towards `cause` from `now` on. For a wait, `target` names what is awaited. */
+  enter(cause: Cause, now: Moment, target = unnamed): void {
     // If a later lookup names the awaited thread, the whole wait so far is attributed to it.
-    const isOpen = this.#whom === unknownTarget || this.#whom === unnamed;
-    if (cause === 'waiting' && this.#cause === cause && isOpen) this.#whom = whom;
+    const isOpen = this.#target === unknownTarget || this.#target === unnamed;
+    if (cause === 'waiting' && this.#cause === cause && isOpen) this.#target = target;
     this.#advance(now);
-    if (cause === this.#cause && whom === this.#whom) return;
+    if (cause === this.#cause && target === this.#target) return;
     if (this.#cause === 'waiting') this.#endWait(now.nowMs);
     if (cause === 'waiting') this.#waitingSinceMs = now.nowMs;
     if (cause === 'loading') this.#loads.push({ fromMs: now.nowMs, toMs: Infinity });
     const load = this.#loads.at(-1);
     if (this.#cause === 'loading' && load) load.toMs = now.nowMs;
     this.#cause = cause;
-    this.#whom = whom;
+    this.#target = target;
   }
 
   /** Adds a wait that happened during the current cause, and subtracts it from the time of that cause. */
@@ -91,7 +91,7 @@ export class TimeSheet {
     const ms = wait.toMs - wait.fromMs;
     this.#causes[this.#cause] -= ms;
     this.#causes.waiting += ms;
-    this.#waits.set(wait.whom, (this.#waits.get(wait.whom) ?? 0) + ms);
+    this.#waits.set(wait.target, (this.#waits.get(wait.target) ?? 0) + ms);
     if (ms >= longWaitMs) this.#longWaits.push(wait);
   }
 
@@ -113,23 +113,23 @@ export class TimeSheet {
 
   end(now: Moment): Pick<ThreadProfile, 'causes' | 'waits'> {
     this.#advance(now);
-    const waits = this.#namedWaits().map(([whom, ms]) => ({ whom, ms }));
+    const waits = this.#namedWaits().map(([target, ms]) => ({ target, ms }));
     return { causes: this.#causes, waits: waits.sort((a, b) => b.ms - a.ms) };
   }
 
   /** Distributes the time of unnamed waits over the named threads, in proportion to their times. */
   #namedWaits(): readonly (readonly [string, number])[] {
     const ms = this.#waits.get(unnamed) ?? 0;
-    const named = [...this.#waits].filter(([whom]) => whom !== unnamed);
+    const named = [...this.#waits].filter(([target]) => target !== unnamed);
     const total = named.reduce(
-      (sum, [whom, waitMs]) => (whom === tableLock ? sum : sum + waitMs),
+      (sum, [target, waitMs]) => (target === tableLock ? sum : sum + waitMs),
       0,
     );
     if (ms === 0) return named;
     if (total === 0) return [...named, [unknownTarget, ms]];
-    return named.map(([whom, waitMs]) => [
-      whom,
-      whom === tableLock ? waitMs : waitMs * (1 + ms / total),
+    return named.map(([target, waitMs]) => [
+      target,
+      target === tableLock ? waitMs : waitMs * (1 + ms / total),
     ]);
   }
 
@@ -137,14 +137,14 @@ export class TimeSheet {
     const ms = now.nowMs - this.#since.nowMs - (now.kernelMs - this.#since.kernelMs);
     this.#causes[this.#cause] += ms;
     if (this.#cause === 'waiting') {
-      this.#waits.set(this.#whom, (this.#waits.get(this.#whom) ?? 0) + ms);
+      this.#waits.set(this.#target, (this.#waits.get(this.#target) ?? 0) + ms);
     }
     this.#since = now;
   }
 
   #endWait(toMs: number): void {
     const fromMs = this.#waitingSinceMs;
-    if (toMs - fromMs >= longWaitMs) this.#longWaits.push({ fromMs, toMs, whom: this.#whom });
+    if (toMs - fromMs >= longWaitMs) this.#longWaits.push({ fromMs, toMs, target: this.#target });
   }
 
   /** Subtracts `ms` from all causes that allocate, in proportion to their times. */

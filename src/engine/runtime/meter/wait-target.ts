@@ -19,7 +19,7 @@ export function describeWaitTarget(control: Control, plan: RunPlan, self: number
   const readState = (thread: number): ThreadState => ({
     clock: control.clock(thread),
     finishedPushes: thread < count ? control.pushed(thread) : 0,
-    doing: activityStatus[control.activityOf(thread).now],
+    activity: activityStatus[control.activityOf(thread).now],
   });
   const workers = Array.from({ length: count }, (_, worker) => readState(worker));
   const schedules = scheduled && (cluster?.rank ?? 0) === 0 && self !== schedulerThread;

@@ -40,7 +40,7 @@ export function createScheduleObserver(
       priorities: takeShown(priorities),
       skipped,
       rejected: rejected.slice(0, limits.scheduleRejectedShown),
-      turnedDown: turnedDown ?? rejected.length,
+      rejectedCount: turnedDown ?? rejected.length,
     });
     skipped = wasSent ? 0 : skipped + 1;
     lastEmitMs = now;

@@ -19,11 +19,16 @@ type CardLayout = {
 };
 
 /** The common scale of all curves. */
-export function computeCardLayout({ columns, unit, mean, resolution }: Explanation): CardLayout {
-  const scores = columns.flatMap(({ curve }) =>
-    curve.map(({ score }) => toDisplayValue(unit, score)),
+export function computeCardLayout({
+  columns,
+  unit,
+  baseValue,
+  resolution,
+}: Explanation): CardLayout {
+  const scores = columns.flatMap(({ partialDependence }) =>
+    partialDependence.map(({ score }) => toDisplayValue(unit, score)),
   );
-  const shownMean = mean === undefined ? (scores[0] ?? 0) : toDisplayValue(unit, mean);
+  const shownMean = baseValue === undefined ? (scores[0] ?? 0) : toDisplayValue(unit, baseValue);
   const all = [...scores, shownMean];
   const [min, max] = [Math.min(...all), Math.max(...all)];
   return { unit, scale: { min, max }, mean: shownMean, resolution };
@@ -40,41 +45,41 @@ function renderHistogram(positions: readonly number[], rows: readonly number[]):
 }
 
 function renderCurve(
-  { name, curve, rows }: ColumnExplanation,
+  { name, partialDependence, rows }: ColumnExplanation,
   { unit, scale, mean, resolution }: CardLayout,
 ): string {
-  const first = curve[0]!;
-  const last = curve[curve.length - 1]!;
+  const first = partialDependence[0]!;
+  const last = partialDependence[partialDependence.length - 1]!;
   const xScale = { min: first.x ?? 0, max: last.x ?? 0 };
-  const positions = curve.map(
+  const positions = partialDependence.map(
     ({ x = 0 }) => edge + toScaleFraction(xScale, x) * (width - 2 * edge),
   );
   const y = (shown: number) => edge + (1 - toScaleFraction(scale, shown)) * (height - 2 * edge);
-  const shown = curve.map(({ score }) => toDisplayValue(unit, score));
+  const shown = partialDependence.map(({ score }) => toDisplayValue(unit, score));
   const line = shown
     .map((score, i) => `${positions[i]!.toFixed(1)},${y(score).toFixed(1)}`)
     .join(' ');
   const start = withNoBreakSpaces(formatDisplayValue(unit, shown[0]!, resolution));
   const end = withNoBreakSpaces(formatDisplayValue(unit, shown[shown.length - 1]!, resolution));
-  const description = `${name}: ${start} at ${first.at}, ${end} at ${last.at}`;
+  const description = `${name}: ${start} at ${first.value}, ${end} at ${last.value}`;
   const level = y(mean).toFixed(1);
   return `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${escapeHtml(description)}">
 <line x1="0" x2="${width}" y1="${level}" y2="${level}"/><polyline points="${line}"/></svg>
 ${rows === undefined ? '' : renderHistogram(positions, rows)}
-<p class="ends"><span>${escapeHtml(first.at)}<br><b>${start}</b></span>
-<span>${escapeHtml(last.at)}<br><b>${end}</b></span></p>`;
+<p class="ends"><span>${escapeHtml(first.value)}<br><b>${start}</b></span>
+<span>${escapeHtml(last.value)}<br><b>${end}</b></span></p>`;
 }
 
 function renderCategories(
-  { curve, rows }: ColumnExplanation,
+  { partialDependence, rows }: ColumnExplanation,
   { unit, scale, mean, resolution }: CardLayout,
 ): string {
   const half = categoriesShown / 2;
-  const all = [...curve.keys()].toReversed();
+  const all = [...partialDependence.keys()].toReversed();
   const isTruncated = all.length > categoriesShown;
   const shown = isTruncated ? [...all.slice(0, half), ...all.slice(-half)] : all;
   const items = shown.map((i) => {
-    const { at, score } = curve[i]!;
+    const { value: at, score } = partialDependence[i]!;
     const value = toDisplayValue(unit, score);
     const share =
       rows === undefined ? '' : ` <small>${Math.round(100 * rows[i]!)}% of rows</small>`;
@@ -87,14 +92,17 @@ ${renderBar(scale, mean, value, [mean])}</li>`;
 }
 
 function renderColumnCard(column: ColumnExplanation, { unit }: Explanation, layout: CardLayout) {
-  const { name, curve, effect } = column;
+  const { name, partialDependence, effect } = column;
   const notes = [`Importance ${withNoBreakSpaces(formatImportance(column))}`];
   if (effect !== undefined) {
-    notes.push(`${effect.change}: ${formatContributionHtml(unit, effect.adds, effect.margin)}`);
+    notes.push(
+      `${effect.change}: ${formatContributionHtml(unit, effect.scoreChange, effect.margin)}`,
+    );
   }
-  const isLine = curve.length > 1 && curve.every(({ x }) => x !== undefined);
+  const isLine =
+    partialDependence.length > 1 && partialDependence.every(({ x }) => x !== undefined);
   const picture =
-    curve.length === 0 ? '' : (isLine ? renderCurve : renderCategories)(column, layout);
+    partialDependence.length === 0 ? '' : (isLine ? renderCurve : renderCategories)(column, layout);
   return `<li class="panel"><h3>${escapeHtml(name)}</h3>
 ${notes.map((note) => `<p class="note">${escapeHtml(note)}</p>`).join('\n')}
 ${picture}</li>`;

@@ -10,26 +10,26 @@ import { withNoBreakSpaces } from '../../metrics/format.ts';
 const partsShown = 15;
 
 export function renderRowExplanation(
-  { number, prediction, mean, score, parts }: RowExplanation,
+  { number, prediction, baseValue, score, shapValues }: RowExplanation,
   explanation: Explanation,
 ): string {
   const { unit, resolution } = explanation;
   const text = (x: number) => withNoBreakSpaces(formatScore(unit, x, resolution));
-  const shown = parts.slice(0, partsShown);
-  const others = parts.slice(partsShown);
-  const rest = others.reduce((sum, { adds }) => sum + adds, 0);
+  const shown = shapValues.slice(0, partsShown);
+  const others = shapValues.slice(partsShown);
+  const rest = others.reduce((sum, { value }) => sum + value, 0);
   const all =
     others.length === 0
       ? shown
-      : [...shown, { name: `${others.length} others`, cell: '', adds: rest }];
-  const steps = [mean];
-  all.forEach(({ adds }, i) => steps.push(steps[i]! + adds));
+      : [...shown, { name: `${others.length} others`, featureValue: '', value: rest }];
+  const steps = [baseValue];
+  all.forEach(({ value }, i) => steps.push(steps[i]! + value));
   const scale = linearScale({ from: Math.min(...steps), to: Math.max(...steps), ticks: 4, text });
-  const items = all.map(({ name, cell, adds }, i): Bar => {
+  const items = all.map(({ name, featureValue, value }, i): Bar => {
     return {
       name,
-      detail: cell,
-      value: formatContributionHtml(unit, adds),
+      detail: featureValue,
+      value: formatContributionHtml(unit, value),
       from: steps[i]!,
       to: steps[i + 1]!,
     };
@@ -38,6 +38,6 @@ export function renderRowExplanation(
   const scaleNote =
     unit === 'log odds' ? ' (log-odds scale)' : unit === 'logarithm' ? ' (log scale)' : '';
   return `<section><h2>SHAP values for row ${number} (predicted: ${escapeHtml(prediction)})</h2>
-<p>Each feature moves ${escapeHtml(subject)} from the base value, ${text(mean)}, toward this row's prediction, ${text(score)}.</p>
+<p>Each feature moves ${escapeHtml(subject)} from the base value, ${text(baseValue)}, toward this row's prediction, ${text(score)}.</p>
 ${renderBarChart('waterfall', items, scale, `${subject}${scaleNote}`)}</section>`;
 }

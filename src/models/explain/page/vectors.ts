@@ -44,18 +44,18 @@ export function renderClusters(
   clusters: readonly Cluster[],
   pictures: readonly (string | undefined)[],
 ): string {
-  const maxDistance = maxAbs(clusters.flatMap(({ centre }) => centre.map(({ apart }) => apart)));
+  const maxDistance = maxAbs(clusters.flatMap(({ center }) => center.map(({ zScore }) => zScore)));
   const total = clusters.reduce((sum, { rows = 0 }) => sum + rows, 0) || 1;
-  const cards = clusters.map(({ cluster, rows, centre }): Card => {
-    const order = centre.toSorted((a, b) => Math.abs(b.apart) - Math.abs(a.apart));
+  const cards = clusters.map(({ cluster, rows, center }): Card => {
+    const order = center.toSorted((a, b) => Math.abs(b.zScore) - Math.abs(a.zScore));
     return {
       number: cluster,
       name: `Cluster ${cluster}`,
       note: rows === undefined ? undefined : `${formatCount(rows)} rows, ${percent(rows / total)}`,
-      columns: order.slice(0, columnsShown).map(({ name, value, overall, apart }) => ({
+      columns: order.slice(0, columnsShown).map(({ name, value, overall, zScore }) => ({
         name: `${escapeHtml(name)} <small>overall: ${escapeHtml(overall)}</small>`,
         value: escapeHtml(value),
-        size: apart,
+        size: zScore,
       })),
     };
   });

@@ -112,7 +112,7 @@ export function listParts(
   const details = shown.map((part) => ({
     topic: part,
     share: partFacts.shares[part]!,
-    near: [],
+    nearest: [],
     documents: [],
     words: findTopColumns(arena, parts, part, words).map(({ word, weight, column }) => {
       const share = weight / totals[part]!;

@@ -74,7 +74,7 @@ async function solve(session: Session, request: Request, loss: RegressionLoss): 
     facts: { intercept, lambda: chosen.lambda, alpha, nonzeros, path: values, loss },
     tensors: splitWeights(at, data),
     metrics: { lambda: chosen.lambda, nonzeros },
-    ...(values.length > 1 && { path: { values, chosen: values.length - 1 } }),
+    ...(values.length > 1 && { path: { values, bestIndex: values.length - 1 } }),
   };
 }
 

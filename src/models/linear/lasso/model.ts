@@ -314,7 +314,7 @@ async function train(kind: Kind, session: Session, request: Request): Promise<Fi
     ...(stalled !== undefined && { stalled }),
     // The outcome reports the path only if the user asked for one.
     ...(values.length > 1 &&
-      resolved === request.options && { path: { values, chosen: values.indexOf(chosen) } }),
+      resolved === request.options && { path: { values, bestIndex: values.indexOf(chosen) } }),
   };
 }
 

@@ -132,7 +132,7 @@ async function trainScheduled(session: Session, request: Request): Promise<FitRe
     tolerance,
     converged,
     ...(diverged === 1 && { stalled: 'divergence' }),
-    ...(values.length > 1 && { path: { values, chosen: values.length - 1 } }),
+    ...(values.length > 1 && { path: { values, bestIndex: values.length - 1 } }),
     metrics: {
       ...(penalty.lambda === undefined && { lambda: values.at(-1)?.lambda ?? NaN }),
       trainAccuracy,
@@ -155,17 +155,17 @@ async function train(session: Session, request: Request): Promise<FitResult> {
   const tensors = splitWeights(at, data);
   const model = { ...tensors, width: 1, hasIntercept: options.fitIntercept };
   const { path, lambda } = resolveLambdas(options, data);
-  const chosen = values.length - 1;
+  const bestIndex = values.length - 1;
   return {
     ...solution,
     tensors,
     tolerance: request.tolerance ?? defaultTolerance,
     facts: { intercept: options.fitIntercept, ...(path > 1 && { path: values }) },
-    ...(path > 1 && { path: { values, chosen } }),
+    ...(path > 1 && { path: { values, bestIndex } }),
     metrics: {
-      ...(lambda === undefined && { lambda: values[chosen]?.lambda ?? NaN }),
+      ...(lambda === undefined && { lambda: values[bestIndex]?.lambda ?? NaN }),
       trainAccuracy: await computeLinearAccuracy(session, data, model, wrong),
-      nonzeros: values[chosen]!.nonzeros,
+      nonzeros: values[bestIndex]!.nonzeros,
     },
   };
 }

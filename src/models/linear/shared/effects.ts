@@ -80,7 +80,7 @@ function computeCategoryEffects(
       .sort((a, b) => b.coefficient - a.coefficient),
     effect: {
       change: `${categoryName(high)}, not ${categoryName(low)}`,
-      adds: Math.abs(adds),
+      scoreChange: Math.abs(adds),
       ...computeMargin(model, extremes),
     },
   };
@@ -104,7 +104,7 @@ export function computeLinearEffects(model: ExplainedModel, field: Field): Effec
   const missing = feature?.missing;
   return {
     coefficient: adds / size,
-    effect: { change, adds, ...computeMargin(model, [column], size) },
+    effect: { change, scoreChange: adds, ...computeMargin(model, [column], size) },
     ...(missing !== undefined && {
       categories: [{ value: 'missing', coefficient: getSensitivity(missing) }],
     }),
@@ -120,18 +120,18 @@ export function computePartialDependence(
   const { seen, meanScoreAfter } = model;
   if (feature?.kind === 'category') {
     return feature.categories
-      .map((at, i) => ({ at, score: meanScoreAfter(setFieldValue(model, field, i)) }))
+      .map((value, i) => ({ value, score: meanScoreAfter(setFieldValue(model, field, i)) }))
       .sort((a, b) => a.score - b.score);
   }
   const scoreFor = (x: number) => meanScoreAfter(setFieldValue(model, field, 0, x));
   if (feature?.kind === 'truth') {
-    return [0, 1].map((x) => ({ at: formatValue(feature, x), score: scoreFor(x) }));
+    return [0, 1].map((x) => ({ value: formatValue(feature, x), score: scoreFor(x) }));
   }
   const [column] = columns as readonly [number];
   const moments = getColumnMoments(model, column);
   if (feature?.kind === 'words') {
     const [, size] = chooseTypicalChange(feature, moments);
-    return [0, size].map((x, i) => ({ at: wordTexts[i]!, score: scoreFor(x) }));
+    return [0, size].map((x, i) => ({ value: wordTexts[i]!, score: scoreFor(x) }));
   }
   const { mean, deviation } = moments;
   const stdDev = seen === undefined ? 1 : deviation;
@@ -144,5 +144,9 @@ export function computePartialDependence(
     const x = first + (i * (last - first)) / 4;
     return Number((Math.round(x / grain) * grain).toPrecision(12));
   });
-  return [...new Set(values)].map((x) => ({ at: formatValue(feature, x), score: scoreFor(x), x }));
+  return [...new Set(values)].map((x) => ({
+    value: formatValue(feature, x),
+    score: scoreFor(x),
+    x,
+  }));
 }

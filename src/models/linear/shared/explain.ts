@@ -114,7 +114,7 @@ export function explainLinearModel(
     fields,
     effectsOf(field) {
       const effects = computeLinearEffects(model, field);
-      return { ...effects, minor: isMinor(field, effects.effect.adds) };
+      return { ...effects, minor: isMinor(field, effects.effect.scoreChange) };
     },
     curveOf: (field) => computePartialDependence(model, field),
     sharesOf: (row) => computeContributions(model, fields, row),

@@ -15,12 +15,18 @@ const percentScale: Scale = {
 };
 
 /** The results at the model's own threshold, which both curves mark with a dot. */
-type ThresholdResult = Pick<ClassMetrics, 'rows' | 'said' | 'right' | 'auc' | 'averagePrecision'>;
+type ThresholdResult = Pick<
+  ClassMetrics,
+  'support' | 'predicted' | 'truePositives' | 'auc' | 'averagePrecision'
+>;
 
 /** `totalRows`: number of rows of all classes. */
 export function rocChart({ roc }: ClassCurves, result: ThresholdResult, totalRows: number): string {
-  const { rows, said, right, auc } = result;
-  const current: Point = [(said - right) / (totalRows - rows), right / rows];
+  const { support, predicted, truePositives, auc } = result;
+  const current: Point = [
+    (predicted - truePositives) / (totalRows - support),
+    truePositives / support,
+  ];
   const panel = {
     title: `ROC curve${auc === null ? '' : `, AUC ${auc.toFixed(3)}`}`,
     x: { label: 'false positive rate', scale: percentScale },
@@ -39,8 +45,9 @@ export function precisionChart(
   result: ThresholdResult,
   totalRows: number,
 ): string {
-  const { rows, said, right, averagePrecision: average } = result;
-  const current: readonly Point[] = said === 0 ? [] : [[right / rows, right / said]];
+  const { support, predicted, truePositives, averagePrecision: average } = result;
+  const current: readonly Point[] =
+    predicted === 0 ? [] : [[truePositives / support, truePositives / predicted]];
   const [first] = precision;
   const all: readonly Point[] = first === undefined ? [] : [[0, first[1]], ...precision];
   const panel = {
@@ -50,7 +57,7 @@ export function precisionChart(
     description: 'the precision–recall curve',
   };
   const plot = createPlot(panel);
-  const baseline = plot.line('level', [0, rows / totalRows], [1, rows / totalRows]);
+  const baseline = plot.line('level', [0, support / totalRows], [1, support / totalRows]);
   return renderChart(panel, baseline + plot.path('line', all) + plot.dots('now', current, 5));
 }
 

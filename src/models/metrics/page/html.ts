@@ -38,11 +38,15 @@ const classesMax = 100;
 const toHtml = (text: string) => escapeHtml(withNoBreakSpaces(text));
 
 /** Confusion matrix: rows are true classes, columns predicted ones. Darker cells hold a larger share of their row. */
-function renderConfusion({ classes, confusion, mistakes }: ClassificationReport): string {
+function renderConfusion({
+  classes,
+  confusionMatrix,
+  misclassifications: mistakes,
+}: ClassificationReport): string {
   const names = classes.map(formatClassLabel);
-  if (confusion === undefined || classes.length > matrixMax) {
+  if (confusionMatrix === undefined || classes.length > matrixMax) {
     if (mistakes.length === 0) return '';
-    const rows = mistakes.map(({ from, to, rows: count }) => [
+    const rows = mistakes.map(({ actual: from, predicted: to, rows: count }) => [
       names[from]!,
       names[to]!,
       formatCount(count),
@@ -50,7 +54,7 @@ function renderConfusion({ classes, confusion, mistakes }: ClassificationReport)
     const headers = ['actual', 'predicted', 'rows'];
     return `<section><h2>Most frequent misclassifications</h2>${renderHtmlTable('Misclassifications', headers, rows)}</section>`;
   }
-  const rows = confusion.map((counts, from): readonly Cell[] => {
+  const rows = confusionMatrix.map((counts, from): readonly Cell[] => {
     const all = counts.reduce((sum, count) => sum + count, 0);
     const cells = counts.map((count, to): Cell => {
       const fifth = Math.ceil((5 * count) / Math.max(1, all));
@@ -67,11 +71,11 @@ function renderConfusion({ classes, confusion, mistakes }: ClassificationReport)
 }
 
 function renderClasses(report: ClassificationReport): string {
-  const present = report.classes.filter(({ rows, said }) => rows + said > 0);
-  const largest = [...present].sort((a, b) => b.rows - a.rows).slice(0, classesMax);
+  const present = report.classes.filter(({ support, predicted }) => support + predicted > 0);
+  const largest = [...present].sort((a, b) => b.support - a.support).slice(0, classesMax);
   const rows = largest.map((entry) => [
     formatClassLabel(entry),
-    formatCount(entry.rows),
+    formatCount(entry.support),
     formatShare(entry.precision),
     formatShare(entry.recall),
     entry.f1 === null ? '-' : entry.f1.toFixed(3),
@@ -98,21 +102,21 @@ function renderBinsTable(bins: readonly CalibrationBin[]): string {
 
 function renderCurves(report: ClassificationReport, curves: readonly ClassCurves[]): string {
   if (curves.length === 0) return '';
-  const { classes, rows: all, unknown } = report;
-  const { wanted = curves[0]!.label } = report;
+  const { classes, rows: all, unknownClassRows } = report;
+  const { positiveClass = curves[0]!.label } = report;
   const options = curves.map(({ label }, i) => {
-    const selected = label === wanted ? ' selected' : '';
+    const selected = label === positiveClass ? ' selected' : '';
     return `<option value="${i}"${selected}>${escapeHtml(printable(label))}</option>`;
   });
   const parts = curves.map((curve, i) => {
     const entry = classes.find(({ label }) => label === curve.label) as ClassMetrics;
     const { calibration = [] } = curve;
     const charts = [
-      rocChart(curve, entry, all - unknown),
-      precisionChart(curve, entry, all - unknown),
+      rocChart(curve, entry, all - unknownClassRows),
+      precisionChart(curve, entry, all - unknownClassRows),
     ];
     if (calibration.length > 0) charts.push(calibrationChart(calibration));
-    return `<div class="curves" id="class-${i}"${curve.label === wanted ? '' : ' hidden'}>
+    return `<div class="curves" id="class-${i}"${curve.label === positiveClass ? '' : ' hidden'}>
 <div class="charts">${charts.join('\n')}</div>${calibration.length > 0 ? renderBinsTable(calibration) : ''}</div>`;
   });
   const rest = classes.length - curves.length;

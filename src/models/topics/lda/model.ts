@@ -81,9 +81,9 @@ async function chooseTopicCount(
     values.push({ value, score: Number.isNaN(score) ? -1 : score });
   }
   const bestScore = Math.max(...values.map(({ score }) => score));
-  const chosen =
+  const bestValue =
     values.find(({ score }) => score >= bestScore - coherenceTolerance)?.value ?? minTopics;
-  return { option: 'topics', measure: 'coherence (NPMI)', values, chosen };
+  return { option: 'topics', metric: 'coherence (NPMI)', values, bestValue };
 }
 
 /** Facts of a trained model besides its counts. */
@@ -109,7 +109,7 @@ async function train(session: Session, request: UnresolvedLdaRequest): Promise<F
   });
   if (options.nComponents !== 'auto') return trainTopics(session, withTopics(options.nComponents));
   const { arena } = session.host;
-  const tried = await chooseTopicCount(data.documents, async (topics) => {
+  const optionSearch = await chooseTopicCount(data.documents, async (topics) => {
     if (await hasEndedEarly(session)) return undefined;
     const mark = arena.mark();
     const trialRequest = { ...withTopics(topics), passes: Math.ceil(trialPassShare * passes) };
@@ -119,7 +119,7 @@ async function train(session: Session, request: UnresolvedLdaRequest): Promise<F
     arena.release(mark);
     return meanNpmi;
   });
-  return { ...(await trainTopics(session, withTopics(tried.chosen))), tried };
+  return { ...(await trainTopics(session, withTopics(optionSearch.bestValue))), optionSearch };
 }
 
 type TopicsFit = FitResult & { readonly tensors: readonly Tensor[] };

@@ -60,19 +60,19 @@ function computeCurve(
     const encoding = encodings.findLast((candidate) => candidate.column === column);
     const values = encoding ? listRepresentatives(encoding) : Array.from(feature.categories.keys());
     const curve = computeScores(values);
-    const points = values.map((x, i) => ({ at: formatValue(feature, x), score: curve[i]! }));
+    const points = values.map((x, i) => ({ value: formatValue(feature, x), score: curve[i]! }));
     points.sort((a, b) => a.score - b.score);
     return encoding ? thin(points, curveMax) : points;
   }
   if (feature?.kind === 'truth') {
     const curve = computeScores([0, 1]);
-    return ['no', 'yes'].map((at, i) => ({ at, score: curve[i]! }));
+    return ['no', 'yes'].map((value, i) => ({ value, score: curve[i]! }));
   }
   const trees = scores.flatMap((score) => score.trees);
   const limits = listThresholds(trees, column, curveMax - 1);
   const values = valuesBetween(limits, column, seen);
   const curve = computeScores(values);
-  return values.map((x, i) => ({ at: formatValue(feature, x), score: curve[i]!, x }));
+  return values.map((x, i) => ({ value: formatValue(feature, x), score: curve[i]!, x }));
 }
 
 /** The fields that some split reads, by descending share of the gain. */

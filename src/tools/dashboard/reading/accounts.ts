@@ -119,8 +119,8 @@ export class TimeAccounts {
       account.waited += waited;
       // A model may run several programs, each from clock 0. So a clock that went back is counted from 0.
       account.clocks += worker.clock - (last && last.clock <= worker.clock ? last.clock : 0);
-      if (worker.doing === 'fold') account.folded += ms - waited;
-      if (worker.doing === 'idle') account.idle += ms - waited;
+      if (worker.activity === 'fold') account.folded += ms - waited;
+      if (worker.activity === 'idle') account.idle += ms - waited;
       const target = findWaitTarget(worker, now.rank, this);
       if (target !== undefined)
         account.waitSamples.set(target, (account.waitSamples.get(target) ?? 0) + 1);

@@ -18,8 +18,8 @@ export function sampleClock(
   previous: HostStatus | undefined,
   isScheduled: boolean,
 ): Omit<ClockSample, 'at'> {
-  const hasWork = ({ clock, doing }: WorkerStatus, worker: number) => {
-    const isIdle = doing === 'idle' || (isScheduled && doing === 'wait');
+  const hasWork = ({ clock, activity }: WorkerStatus, worker: number) => {
+    const isIdle = activity === 'idle' || (isScheduled && activity === 'wait');
     return !isIdle || (clock > 0 && clock !== previous?.workers[worker]?.clock);
   };
   const working = workers.filter(hasWork);

@@ -30,8 +30,8 @@ const targetsMax = 3;
 
 /** The run's quality metrics: those on test data first, those on the training rows last. */
 export function listScores({ end }: Run): Readonly<Record<string, number>> {
-  const { metrics = {}, unseen } = end?.done ?? {};
-  const all = Object.entries({ ...unseen?.metrics, ...metrics, ...unseen?.metrics });
+  const { metrics = {}, test } = end?.done ?? {};
+  const all = Object.entries({ ...test?.metrics, ...metrics, ...test?.metrics });
   all.sort(([a], [b]) => rankRows(a) - rankRows(b));
   return Object.fromEntries(
     all.filter(([name, value]) => {
@@ -45,8 +45,8 @@ export function listScores({ end }: Run): Readonly<Record<string, number>> {
 
 /** Undefined for a model that reports only its objective. */
 export function resultSentence(run: Run): Sentence | undefined {
-  const { unseen, objective } = run.end?.done ?? {};
-  const { from, folds = 1, report, targets = [] } = unseen ?? {};
+  const { test, objective } = run.end?.done ?? {};
+  const { from, folds = 1, report, targets = [] } = test ?? {};
   const which = from === 'files' || folds === 1 ? 'of the test set' : 'in cross-validation';
   const describe = (one: Report): Sentence => {
     const [summary = '', baseline = ''] = formatHeadline(one, which).map(withNoBreakSpaces);

@@ -83,7 +83,7 @@ function mainTrend({ steps }: Run): Trend | undefined {
 function endSentence(done: TrainDone, at: number, trend: Trend | undefined): Sentence {
   const { converged, passes, clocks } = done;
   const [count, noun] =
-    passes > 0 ? [passes, getStepUnit(done.chosen?.model ?? done.model)] : [clocks, 'clock'];
+    passes > 0 ? [passes, getStepUnit(done.bestModel?.model ?? done.model)] : [clocks, 'clock'];
   const after = `after ${formatInteger(count)} ${noun}${count === 1 ? '' : 's'}`;
   const summary = `: objective ${formatNumber(done.objective)} ${after}`;
   const time = `, in ${formatTimeSpan(at)}.`;

@@ -35,8 +35,8 @@ function changeTable({ kernel, sizes }: KernelChange): string {
 
 function resultText({ comparison }: KernelChange, against: string): string {
   if (comparison.same) return `Same results as ${against}.\n`;
-  const { what, got, want } = comparison;
-  return `DIFFERENT RESULTS: ${what} is ${got}, but ${want} in ${against}.\n`;
+  const { location, actual, expected } = comparison;
+  return `DIFFERENT RESULTS: ${location} is ${actual}, but ${expected} in ${against}.\n`;
 }
 
 export function formatComparison(
@@ -57,8 +57,11 @@ export function formatComparison(
   ].join('');
 }
 
-export function formatComparisonJson({ kernels, others }: FileComparison, against: string): string {
-  const lines = kernels.map(({ kernel: { name }, sizes, comparison }) => {
+export function toComparisonEvents(
+  { kernels, others }: FileComparison,
+  against: string,
+): readonly object[] {
+  return kernels.map(({ kernel: { name }, sizes, comparison }) => {
     const changes = sizes.map(({ by, ...rest }) => ({ ...rest, change: by }));
     return {
       event: 'comparison',
@@ -67,10 +70,9 @@ export function formatComparisonJson({ kernels, others }: FileComparison, agains
       runs: comparisonRuns,
       sizes: changes,
       comparison,
-      others,
+      busyCores: others,
     };
   });
-  return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 }
 
 /** A sentence that lists the kernels that slowed down by more than the share `maxSlowdown`; undefined if there are none. */

@@ -17,9 +17,9 @@ export type Comparison =
   | {
       readonly same: false;
       /** Where the two outcomes differ: `the result`, or an element of an array. */
-      readonly what: string;
-      readonly got: number;
-      readonly want: number;
+      readonly location: string;
+      readonly actual: number;
+      readonly expected: number;
     };
 
 const unitRoundoff = 2 ** -24;
@@ -61,8 +61,8 @@ export function compareOutcomes(want: Outcome, got: Outcome, terms: number): Com
       if (Object.is(a, b)) continue;
       const off = Math.abs(a - b) / Math.max(largest, Number.MIN_VALUE);
       if (!(off <= (exact ? 0 : tolerance))) {
-        const what = numbers.length === 1 && k === 0 ? name : `${name}[${i}]`;
-        return { same: false, what, got: b, want: a };
+        const location = numbers.length === 1 && k === 0 ? name : `${name}[${i}]`;
+        return { same: false, location, actual: b, expected: a };
       }
       difference = Math.max(difference, off);
     }

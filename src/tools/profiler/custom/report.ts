@@ -95,8 +95,8 @@ function timesTable({ kernel, profile, reference }: KernelReport): string {
 function comparisonText({ profile: { comparison }, kernel, reference }: KernelReport): string {
   if (comparison === undefined) return '';
   if (comparison.same) return `Same results as ${reference}.\n`;
-  const { what, got, want } = comparison;
-  return `WRONG: ${what} is ${got} in ${kernel.name}; expected ${want} (${reference}).\n`;
+  const { location, actual, expected: want } = comparison;
+  return `WRONG: ${location} is ${actual} in ${kernel.name}; expected ${want} (${reference}).\n`;
 }
 
 function formatOutOfBounds(outside: OutOfBounds | undefined, sites: readonly SiteStats[]): string {
@@ -170,7 +170,7 @@ export function toKernelEvent(report: KernelReport): object {
     lines,
     hints: rankHints(report),
     ...(reference !== undefined && { reference, comparison }),
-    ...(violation && { outside: violation }),
-    others,
+    ...(violation && { outOfBounds: violation }),
+    busyCores: others,
   };
 }

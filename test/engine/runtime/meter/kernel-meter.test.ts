@@ -14,7 +14,7 @@ function createLab() {
     return ms;
   };
   const how: WatchOptions = {
-    own: false,
+    isCustom: false,
     findSlot: (_, i) => i,
     findCostFunction: (name) =>
       name === 'known' ? () => ({ bytes: 1000, operations: 7 }) : undefined,
@@ -63,7 +63,7 @@ test('kernel meter: a call that the system interrupts does not stand for others'
     now += isTimed && timed === 100 ? 20 : ms;
     return 0;
   };
-  const kernels = meter.watch({ short }, { own: false, findSlot: () => 0 });
+  const kernels = meter.watch({ short }, { isCustom: false, findSlot: () => 0 });
   for (let i = 0; i < 100_000; i++) kernels.short(0.001);
   assert.ok(timed > 100, `${timed} calls were timed`);
   near(meter.totalMs(), 100 + 20, 0.02, 'milliseconds');
@@ -103,7 +103,7 @@ test('kernel meter: a kernel of a program counts what some calls do, and gives b
     };
     return { call, work: () => ({ bytes: 64, operations: 3, loads: 0 }) };
   };
-  const how = { own: true, findSlot: (_: string, i: number) => i, instrument: findCounting };
+  const how = { isCustom: true, findSlot: (_: string, i: number) => i, instrument: findCounting };
   const kernels = meter.watch({ known: work, unknown: work }, how);
   for (let i = 0; i < 1000; i++) {
     assert.is(kernels.known(1), 1);
@@ -134,7 +134,7 @@ test('kernel meter: in the next run a kernel counts in the memory of that run', 
     });
     const { own } = meter.watch(
       { own: call },
-      { own: true, findSlot: () => 0, instrument: findCounting },
+      { isCustom: true, findSlot: () => 0, instrument: findCounting },
     );
     for (let i = 0; i < 500; i++) own(1);
   }

@@ -75,7 +75,7 @@ test('stacks: kernels stand under who calls them, garbage on what it interrupts,
     'wait',
     '(idle)',
   ];
-  const waits = [{ fromMs: 103.9, toMs: 104.5, whom: 'worker 1' }];
+  const waits = [{ fromMs: 103.9, toMs: 104.5, target: 'worker 1' }];
   const pauses = stacks.add(createProfile(100, tree, names), waits, 'the thread starts');
   const samples = stacks.end();
   assert.equal(listRuns(samples), [

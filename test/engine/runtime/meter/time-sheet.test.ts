@@ -42,14 +42,14 @@ test('time sheet: waits are told apart by whom they were for, the longest first'
   sheet.enter('waiting', at(12), 'worker 3');
   sheet.enter('other', at(12.1));
   assert.equal(sheet.takeLongWaits(), [
-    { fromMs: 0, toMs: 3, whom: 'worker 1' },
-    { fromMs: 3, toMs: 10, whom: 'worker 2' },
-    { fromMs: 10, toMs: 11, whom: 'worker 1' },
+    { fromMs: 0, toMs: 3, target: 'worker 1' },
+    { fromMs: 3, toMs: 10, target: 'worker 2' },
+    { fromMs: 10, toMs: 11, target: 'worker 1' },
   ]);
   assert.equal(sheet.takeLongWaits(), [], 'each is taken once');
   const { waits } = sheet.end(at(20));
   assert.equal(
-    waits.map(({ whom, ms }) => [whom, Math.round(ms * 10) / 10]),
+    waits.map(({ target, ms }) => [target, Math.round(ms * 10) / 10]),
     [
       ['worker 2', 7],
       ['worker 1', 4],
@@ -63,8 +63,8 @@ test('time sheet: who is named when a wait is looked at again was it from its be
   sheet.enter('waiting', at(0), 'others');
   sheet.enter('waiting', at(6), 'worker 1');
   sheet.enter('other', at(8));
-  assert.equal(sheet.takeLongWaits(), [{ fromMs: 0, toMs: 8, whom: 'worker 1' }]);
-  assert.equal(sheet.end(at(9)).waits, [{ whom: 'worker 1', ms: 8 }]);
+  assert.equal(sheet.takeLongWaits(), [{ fromMs: 0, toMs: 8, target: 'worker 1' }]);
+  assert.equal(sheet.end(at(9)).waits, [{ target: 'worker 1', ms: 8 }]);
 });
 
 test('time sheet: waits that nobody looked at are for whom the others are, but not for the lock', () => {
@@ -75,24 +75,24 @@ test('time sheet: waits that nobody looked at are for whom the others are, but n
   sheet.enter('other', at(4));
   sheet.enter('waiting', at(4));
   sheet.enter('other', at(12));
-  sheet.recordWait({ fromMs: 12, toMs: 14, whom: tableLock });
+  sheet.recordWait({ fromMs: 12, toMs: 14, target: tableLock });
   const { causes, waits } = sheet.end(at(20));
   assert.is(causes.waiting, 14);
   assert.equal(waits, [
-    { whom: 'worker 1', ms: 9 },
-    { whom: 'worker 2', ms: 3 },
-    { whom: tableLock, ms: 2 },
+    { target: 'worker 1', ms: 9 },
+    { target: 'worker 2', ms: 3 },
+    { target: tableLock, ms: 2 },
   ]);
 });
 
 test('time sheet: a wait in the middle of something is taken out of that', () => {
   const sheet = new TimeSheet('other', at(0));
   sheet.enter('folding', at(10));
-  const wait = { fromMs: 11, toMs: 15, whom: 'the lock of the tables' };
+  const wait = { fromMs: 11, toMs: 15, target: 'the lock of the tables' };
   sheet.recordWait(wait);
   const { causes, waits } = sheet.end(at(20));
   assert.equal([causes.starting, causes.folding, causes.waiting], [10, 6, 4]);
-  assert.equal(waits, [{ whom: wait.whom, ms: 4 }]);
+  assert.equal(waits, [{ target: wait.target, ms: 4 }]);
   assert.equal(sheet.takeLongWaits(), [wait]);
 });
 

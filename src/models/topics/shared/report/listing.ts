@@ -74,7 +74,7 @@ async function topicDetails(
     share: totals[topic]! / Math.max(1, tokens),
     words: describeWords(topic, index),
     documents: describeDocuments(topic),
-    near: index < n ? findNearest(index) : [],
+    nearest: index < n ? findNearest(index) : [],
   }));
 }
 

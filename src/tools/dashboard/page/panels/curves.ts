@@ -74,7 +74,7 @@ export const schedulePanel = () =>
         .map(({ at, priorities }) => [at, aggregate(...priorities)] as const)
         .filter(([, value]) => value > 0);
     const picked = withPriorities.reduce((sum, { size }) => sum + size, 0);
-    const rejected = withPriorities.reduce((sum, { turnedDown }) => sum + turnedDown, 0);
+    const rejected = withPriorities.reduce((sum, { rejectedCount }) => sum + rejectedCount, 0);
     const size = `${formatInteger(picked / withPriorities.length)} variables per phase`;
     const because = `${formatPercent(rejected / (picked + rejected))} rejected by the dependency filter`;
     return {

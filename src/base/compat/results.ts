@@ -1,0 +1,339 @@
+// The names that result fields had before version 1.0. `--json` and stored formats keep them, and results of the library
+// have them beside the standard ones. A shape describes one place of a result, so users' keys are never translated.
+import { isProgramPath } from '../program-path.ts';
+import { downgradeName, downgradeOptions, upgradeName } from './options.ts';
+
+type Dictionary<T> = Readonly<Record<string, T>>;
+
+type Field = {
+  /** The released name, if it differs. */
+  readonly released?: string;
+  /** The fields of the value, or of each item of a list. */
+  readonly shape?: Shape;
+  /** The implementation has the released name, too: it is a key of stored files, or a term of the engine. */
+  readonly isInternal?: true;
+  /** The models that have the field. Custom programs choose the names of their metrics. */
+  readonly models?: 'built-in' | readonly string[];
+  /** The value is the name of one of the model's options, or options by their names. */
+  readonly namesOptions?: true;
+  /** Standard value → released value. */
+  readonly values?: Dictionary<string>;
+};
+
+/** Fields by their standard names. A string is the released name. */
+export type Shape = { readonly [standard: string]: string | Field };
+
+const internal = <Name extends string>(released: Name) => ({ released, isInternal: true }) as const;
+const builtIn = (released: string): Field => ({ ...internal(released), models: 'built-in' });
+
+const alpha = { ...internal('lambda'), models: ['lasso', 'elastic-net'] } as const;
+const options = { namesOptions: true } as const;
+const randomState = internal('seed');
+
+const validationMetrics = [
+  'Loss',
+  'Accuracy',
+  'BalancedAccuracy',
+  'MacroF1',
+  'Auc',
+  'AveragePrecision',
+  'LogLoss',
+  'Brier',
+  'Rmse',
+  'R2',
+  'MeanAbsoluteError',
+  'MedianAbsoluteError',
+];
+
+const metricNames: Shape = {
+  ...Object.fromEntries(
+    validationMetrics.map((name) => [`validation${name}`, builtIn(`heldOut${name}`)]),
+  ),
+  baselineRmse: builtIn('plainGuessRmse'),
+  baselineMicroF1: builtIn('guessMicroF1'),
+  baselineAccuracy: builtIn('plainAccuracy'),
+  alpha,
+};
+const metrics: Field = { shape: metricNames };
+
+const progress: Shape = {
+  iteration: builtIn('pass'),
+  maxIter: builtIn('passes'),
+  pathStep: builtIn('value'),
+  pathLength: builtIn('values'),
+  validationLoss: builtIn('heldOutLoss'),
+  estimatedGap: builtIn('gapMet'),
+  alpha,
+};
+
+const report = {
+  baseline: 'guess',
+  unknownClassRows: 'unknown',
+  positiveClass: 'wanted',
+  confusionMatrix: 'confusion',
+  misclassifications: { released: 'mistakes', shape: { actual: 'from', predicted: 'to' } },
+  classes: { shape: { support: 'rows', predicted: 'said', truePositives: 'right' } },
+  loss: { shape: { baseline: 'guess' } },
+  interval: { shape: { covered: 'inside' } },
+  isDate: 'dated',
+} as const;
+
+const scored = { metrics, report: { shape: report } } as const;
+const evaluation = { ...scored, targets: { shape: scored } } as const;
+
+const holdout = {
+  ...evaluation,
+  source: { ...internal('from'), values: { holdout: 'held back' } },
+  overlapRows: 'learntFrom',
+  harderSplit: { released: 'others', shape: { report: { shape: report }, duplicates: 'copies' } },
+} as const;
+
+const target = { shape: { index: internal('at'), positiveClass: 'wanted' } } as const;
+const cluster = { center: { released: 'centre', shape: { zScore: 'apart' } } } as const;
+const summary = { nIter: internal('passes'), tol: internal('tolerance'), metrics } as const;
+const pathPoint = { alpha } as const;
+
+const search = {
+  bestEstimator: 'model',
+  bestParams: { released: 'params', ...options },
+  scoring: 'by',
+  bestScore: 'score',
+  cvResults: { released: 'results', shape: { params: options, metrics, folds: metrics } },
+} as const;
+
+const training = {
+  ...summary,
+  randomState,
+  training: { released: 'learnt', shape: { label: target, targets: target } },
+  test: { released: 'unseen', shape: holdout },
+  bestModel: { released: 'chosen', shape: { options } },
+  search: { shape: search },
+  optionSearch: {
+    released: 'tried',
+    shape: { option: options, metric: 'measure', bestValue: 'chosen' },
+  },
+  path: { shape: { values: { shape: pathPoint }, bestIndex: 'chosen' } },
+  clusters: { shape: cluster },
+} as const;
+
+const feature = {
+  importanceMean: 'lost',
+  importanceStd: 'spread',
+  firstImportance: 'shuffled',
+  partialDependence: { released: 'curve', shape: { value: 'at' } },
+  effect: { shape: { scoreChange: 'adds' } },
+} as const;
+
+const shapValues = { released: 'parts', shape: { featureValue: 'cell', value: 'adds' } } as const;
+
+const explanation = {
+  baseValue: 'mean',
+  baselineScore: 'quality',
+  nSamples: 'tried',
+  shapFile: 'rows',
+  columns: { shape: feature },
+  row: { shape: { baseValue: 'mean', shapValues } },
+  clusters: { shape: cluster },
+} as const;
+
+const schedule = {
+  rejectedCount: 'turnedDown',
+  rejected: { shape: { conflictsWith: internal('because') } },
+} as const;
+const profile = { kernels: { shape: { isCustom: 'own' } } } as const;
+const thread = { shape: { activity: 'doing' } } as const;
+
+const event = {
+  ...schedule,
+  ...profile,
+  values: { shape: progress } as Field,
+  workers: thread,
+  scheduler: thread,
+  waits: { shape: { target: 'whom' } },
+} as const;
+
+/** The results of the library. */
+export const resultShapes = {
+  training,
+  event,
+  progress,
+  summary,
+  pathPoint,
+  report,
+  explanation,
+  search,
+} as const;
+
+/** The lines of a run's log. */
+export const logLineShape = { ...event, done: { shape: training } } as const;
+
+const inspectedColumn: Shape = {
+  index: 'at',
+  range: { shape: { min: 'least', max: 'largest' } },
+  mostFrequent: { released: 'commonest', shape: { value: 'text', count: 'cells' } },
+};
+const run: Shape = {
+  iteration: internal('pass'),
+  messages: internal('says'),
+  pidNamespace: internal('space'),
+};
+const kernel: Shape = {
+  outOfBounds: 'outside',
+  busyCores: 'others',
+  comparison: { shape: { location: 'what', actual: 'got', expected: 'want' } },
+};
+
+/** The lines of `--json`, by their `event`. The event `done` is listed by its command. */
+export const jsonShapes: Dictionary<Shape> = {
+  train: training,
+  evaluate: evaluation,
+  explain: explanation,
+  simulate: { randomState },
+  replay: { runs: { shape: { deterministic: 'plain' } } },
+  clock: progress,
+  schedule,
+  rebalance: { iteration: internal('pass') },
+  file: {
+    encodings: 'was',
+    hasHeader: 'names',
+    metadata: 'facts',
+    warnings: 'doubts',
+    columns: { shape: inspectedColumn },
+  },
+  column: feature,
+  cluster,
+  topic: { nearest: 'near' },
+  item: { rank: 'place', similarTo: internal('like') },
+  policy: { waitFraction: 'waited', epochs: internal('passes') },
+  status: { runs: { shape: run } },
+  why: run,
+  diff: { settings: 'asked', results: 'found' },
+  profile,
+  kernel,
+  comparison: kernel,
+};
+
+type ReleasedName<F, Standard> = F extends string
+  ? F
+  : F extends { readonly released: infer Name extends string }
+    ? Name
+    : Standard;
+
+/** The type of a result of this shape with only the released names. */
+export type Released<T, S> = T extends readonly (infer Item)[]
+  ? readonly Released<Item, S>[]
+  : {
+      [K in keyof T as K extends keyof S ? ReleasedName<S[K], K> : K]: S extends {
+        readonly [_ in K]: { readonly shape: infer Inner };
+      }
+        ? Released<T[K], Inner>
+        : T[K];
+    };
+
+type Translation = {
+  /** The names to write. `internal`: those of the implementation. */
+  readonly to: 'standard' | 'released' | 'both' | 'internal';
+  /** The model that the result belongs to. Without a built-in one, metrics and options are not translated. */
+  readonly model?: string | undefined;
+  /** Below a released name, options have their released names, too. */
+  readonly isBelowReleased?: boolean;
+};
+
+type NamedField = Field & { readonly standard: string; readonly released: string };
+
+const indexes = new WeakMap<Shape, ReadonlyMap<string, NamedField>>();
+
+/** Finds a field by either of its names. */
+function findField(shape: Shape, name: string, model: string | undefined): NamedField | undefined {
+  if (!indexes.has(shape)) {
+    const fields = Object.entries(shape).map(([standard, field]): NamedField =>
+      typeof field === 'string'
+        ? { standard, released: field }
+        : { standard, released: standard, ...field },
+    );
+    indexes.set(
+      shape,
+      new Map(
+        fields.flatMap((field) => [
+          [field.standard, field],
+          [field.released, field],
+        ]),
+      ),
+    );
+  }
+  const field = indexes.get(shape)!.get(name);
+  if (field?.models === undefined) return field;
+  if (model === undefined || isProgramPath(model)) return undefined;
+  return field.models === 'built-in' || field.models.includes(model) ? field : undefined;
+}
+
+function translateField(
+  value: unknown,
+  field: NamedField,
+  how: Translation,
+  isReleased: boolean,
+): unknown {
+  const { model } = how;
+  const isBelowReleased = isReleased || how.isBelowReleased === true;
+  if (field.shape) return translateResult(value, field.shape, { ...how, isBelowReleased });
+  if (field.namesOptions && model !== undefined) {
+    if (typeof value === 'string')
+      return (isBelowReleased ? downgradeName : upgradeName)(model, value);
+    return isBelowReleased ? downgradeOptions(model, value as Dictionary<unknown>) : value;
+  }
+  const pair =
+    field.values && Object.entries(field.values).find((names) => names.includes(value as string));
+  return pair ? pair[Number(isReleased)] : value;
+}
+
+/** Makes `console.log` leave out these fields. They stay enumerable, for `JSON.stringify` and for copies. */
+const hideFromConsole = (result: object, names: readonly string[]): object =>
+  Object.defineProperty(result, Symbol.for('nodejs.util.inspect.custom'), {
+    value: () =>
+      Object.fromEntries(Object.entries(result).filter(([name]) => !names.includes(name))),
+  });
+
+/** Renames the fields of a result, which may have either name, and keeps their order. It visits only what the shape names. */
+export function translateResult(result: unknown, shape: Shape, how: Translation): unknown {
+  if (Array.isArray(result)) return result.map((item) => translateResult(item, shape, how));
+  if (typeof result !== 'object' || result === null) return result;
+  const { to, model } = how;
+  const aliases: string[] = [];
+  const entries = Object.entries(result).flatMap(([name, value]): [string, unknown][] => {
+    const field = findField(shape, name, model);
+    if (field === undefined) return [[name, value]];
+    const toEntry = (isReleased: boolean): [string, unknown] => [
+      isReleased ? field.released : field.standard,
+      translateField(value, field, how, isReleased),
+    ];
+    if (to !== 'both' || field.released === field.standard)
+      return [toEntry(to === 'released' || (to === 'internal' && field.isInternal === true))];
+    aliases.push(field.released);
+    return [toEntry(false), toEntry(true)];
+  });
+  const translated = Object.fromEntries(entries);
+  return aliases.length > 0 ? hideFromConsole(translated, aliases) : translated;
+}
+
+/** The model whose metrics and options the result of a training has: for `auto`, the one that it selected. */
+export const getTrainedModel = (result: {
+  readonly model: string;
+  readonly bestModel?: { readonly model: string };
+}): string => result.bestModel?.model ?? result.model;
+
+/** The value of `--json-version`. */
+export type JsonVersion = '1' | '2';
+
+/** The fields of a line of `--json`, with the names of its version. `kind`: a key of `jsonShapes`. */
+export const toJsonFields = (
+  kind: string,
+  fields: object,
+  {
+    jsonVersion,
+    model,
+  }: { readonly jsonVersion?: JsonVersion | undefined } & Pick<Translation, 'model'>,
+): object =>
+  translateResult(fields, jsonShapes[kind] ?? {}, {
+    to: jsonVersion === '2' ? 'standard' : 'released',
+    model,
+  }) as object;
