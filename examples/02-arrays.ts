@@ -1,6 +1,6 @@
 // Multinomial logistic regression on arrays: three clouds of points in the plane.
 // Prints "clouds: 300 of 300 correct".
-import { Mlr } from 'perpetuum';
+import { LogisticRegression } from 'perpetuum';
 
 const centres = { red: [0, 0], green: [8, 0], blue: [0, 8] };
 const X: number[][] = [];
@@ -11,7 +11,7 @@ for (const [label, [a = 0, b = 0]] of Object.entries(centres)) {
     y.push(label);
   }
 }
-const model = await new Mlr({ lambda: 1e-3 }).fit(X, y);
+const model = await new LogisticRegression({ C: 1 }).fit(X, y);
 const labels = await model.predict(X);
-const right = labels.filter((label, i) => label === y[i]).length;
-console.log(`clouds: ${right} of ${X.length} correct`);
+const correct = labels.filter((label, i) => label === y[i]).length;
+console.log(`clouds: ${correct} of ${X.length} correct`);

@@ -19,9 +19,9 @@ const line = (name, value, labels = '') => `perpetuum_${name}${labels} ${value}\
 const rounded = (share) => Number(share.toFixed(3));
 
 /** The class probabilities; undefined for regressors and uncalibrated SVMs. */
-function chancesFor(model, row) {
+function findProbabilities(model, row) {
   try {
-    return model.probabilitiesOf?.(row);
+    return model.predictProbaOne?.(row);
   } catch (error) {
     if (error.code === 'ERR_CONFIG') return undefined;
     throw error;
@@ -31,16 +31,16 @@ function chancesFor(model, row) {
 /** The prediction for a row. `reasons`: how far the probability of the predicted class drops if a feature is missing. */
 function answerFor(model, row) {
   const prediction = model.predictOne(row);
-  const chances = chancesFor(model, row);
-  if (chances === undefined) return { prediction };
+  const probabilities = findProbabilities(model, row);
+  if (probabilities === undefined) return { prediction };
   const at = model.classes.indexOf(prediction);
   const reasons = Object.keys(row)
-    .map((name) => [name, chances[at] - model.probabilitiesOf({ ...row, [name]: null })[at]])
+    .map((name) => [name, probabilities[at] - model.predictProbaOne({ ...row, [name]: null })[at]])
     .filter(([, more]) => more >= 0.01)
     .sort(([, one], [, other]) => other - one);
   return {
     prediction,
-    chances: Object.fromEntries(model.classes.map((name, i) => [name, rounded(chances[i])])),
+    probabilities: Object.fromEntries(model.classes.map((name, i) => [name, rounded(probabilities[i])])),
     reasons: Object.fromEntries(reasons.slice(0, 3).map(([name, more]) => [name, rounded(more)])),
   };
 }
@@ -48,14 +48,14 @@ function answerFor(model, row) {
 export async function openService(folder, options = {}) {
   let model = await load(folder);
   const body = jsonSchemaOf(model);
-  const counts = { predictions: 0, refused: 0, unusual: new Map() };
+  const counts = { predictions: 0, rejected: 0, outOfRange: new Map() };
   const app = Fastify({ ajv: { customOptions: { allowUnionTypes: true } }, ...options });
 
   app.post('/predict', { schema: { body } }, (request) => {
     const row = request.body;
     const answer = answerFor(model, row);
     for (const column of outOfRangeFeatures(model, row)) {
-      counts.unusual.set(column, (counts.unusual.get(column) ?? 0) + 1);
+      counts.outOfRange.set(column, (counts.outOfRange.get(column) ?? 0) + 1);
     }
     counts.predictions += 1;
     return answer;
@@ -67,21 +67,21 @@ export async function openService(folder, options = {}) {
       request.log.error(error);
       return reply.status(500).send({ error: 'internal error' });
     }
-    counts.refused += 1;
+    counts.rejected += 1;
     return reply.status(error.statusCode ?? 400).send({ error: error.message });
   });
 
   app.get('/health', () => ({ status: 'ok' }));
 
   app.get('/metrics', (request, reply) => {
-    const unusual = [...counts.unusual].map(([column, count]) =>
-      line('unusual_cells_total', count, `{column=${JSON.stringify(column)}}`),
+    const outOfRange = [...counts.outOfRange].map(([column, count]) =>
+      line('out_of_range_total', count, `{column=${JSON.stringify(column)}}`),
     );
     reply.type('text/plain; version=0.0.4');
     return [
       line('predictions_total', counts.predictions),
-      line('refused_total', counts.refused),
-      ...unusual,
+      line('rejected_total', counts.rejected),
+      ...outOfRange,
     ].join('');
   });
 

@@ -15,7 +15,7 @@ export default {
   async fetch(request) {
     try {
       const customer = await request.json();
-      const [, leaves] = model.probabilities(customer);
+      const [, leaves] = model.predictProba(customer);
       return Response.json({ churned: model.predict(customer), probability: leaves });
     } catch (error) {
       // Invalid JSON, or a missing column.

@@ -1,6 +1,6 @@
 // Autoencoders: networks that compress each row to a short code of numbers.
 //
-//     const codes = await new Autoencoder({ layers: '64,8,64' }).fit(rows);
+//     const codes = await new Autoencoder({ hiddenLayerSizes: [64, 8, 64] }).fit(rows);
 //     await codes.transform(rows);                                                  // 8 numbers for each row
 import { assert } from '../../base/assert.ts';
 import type { Metrics } from '../../models/core/options.ts';
@@ -100,7 +100,7 @@ declareNoOptions(AutoencoderModel, ['transform', 'inverseTransform', 'score', 's
 
 /**
  * A neural network that encodes each row as a latent vector, from which it reconstructs the row.
- * @example const model = await new Autoencoder({ layers: '64,8,64' }).fit(rows);
+ * @example const model = await new Autoencoder({ hiddenLayerSizes: [64, 8, 64] }).fit(rows);
  */
 export const Autoencoder = defineUnsupervised<
   Transformer<WithReleased<MLPOptions, 'dnn'>, AutoencoderModel>

@@ -1,6 +1,6 @@
 // Cross-validation of estimators: their scores, or their out-of-fold predictions.
 //
-//     const scores = await crossValidate(new Logistic({ lambda: 1e-3 }), rows, 'churned');
+//     const scores = await crossValidate(new LogisticRegression({ C: 0.1 }), rows, 'churned');
 import { configError } from '../../base/errors.ts';
 import { chooseSearchMetric } from '../../models/search/metric.ts';
 import { estimatorInfos, setInAllParts } from './estimator-info.ts';
@@ -84,7 +84,7 @@ type ScoresOf<Fitted extends Evaluated> = Awaited<ReturnType<Fitted['score']>>;
  * Evaluates an estimator by k-fold cross-validation, and returns the metrics of each fold. `y` is the name of the label
  * column, or a label for each row. Folds are stratified by class, and metrics are weighted if the fit is.
  * The list's `testScore` has one number for each fold, like `crossValScore`.
- * @example const scores = await crossValidate(new Logistic(), customers, 'churned', { cv: 10 });
+ * @example const scores = await crossValidate(new LogisticRegression(), customers, 'churned', { cv: 10 });
  */
 export async function crossValidate<
   Params,
@@ -161,7 +161,7 @@ type RowResult<Method> = Method extends (X: never) => Promise<readonly (infer P)
 /**
  * Out-of-fold predictions: each row is predicted by the model of the fold that did not train on it. Probabilities are in
  * the order of the sorted classes. With `time`, rows that no fold tests, such as the earliest, get `undefined`.
- * @example const predicted = await crossValPredict(new Logistic(), customers, 'churned');
+ * @example const predicted = await crossValPredict(new LogisticRegression(), customers, 'churned');
  */
 export async function crossValPredict<
   Params,

@@ -125,10 +125,9 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   const otherNames = listOtherNames(model, spec);
   const toStandardName = (name: string) => otherNames.get(name) ?? name;
   function advise(name: string) {
-    const standard = listRenamedOptions(model.name)[name] ?? '';
-    if (has(standard)) return `did you mean ${standard}?`;
-    const isMisspelt = has(camelCase(name.replaceAll('_', '-')));
-    return isMisspelt ? undefined : findAdvice(name, Object.keys(keys));
+    const camel = camelCase(name.replaceAll('_', '-'));
+    const standard = [camel, listRenamedOptions(model.name)[camel] ?? ''].find(has);
+    return standard ? `did you mean ${standard}?` : findAdvice(name, Object.keys(keys));
   }
   return {
     has,

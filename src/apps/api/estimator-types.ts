@@ -1,5 +1,5 @@
 // The public types of estimators that fit rows. They are interfaces, so that editors show their names, not their
-// expansion. TypeScript can call `fit` on a union such as `Logistic | Lasso` only if every member has a single
+// expansion. TypeScript can call `fit` on a union such as `LogisticRegression | Lasso` only if every member has a single
 // signature with the same type parameters.
 import type { ClassificationModel } from './classification-model.ts';
 import type { BuiltInEstimator } from './estimator-class.ts';
@@ -59,7 +59,7 @@ export interface Regressor<Params> extends BuiltInEstimator<Params>, FitTargets<
 export interface SupervisedTransformer<Params, Model> extends BuiltInEstimator<Params> {
   /**
    * Fits the transformation and returns it as a new object. `y` is the name of the label column, or a label for each row.
-   * @example const model = await new MetricLearning({ rank: 2 }).fit(flowers, 'species');
+   * @example const model = await new MetricLearning({ nComponents: 2 }).fit(flowers, 'species');
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList>(
@@ -75,7 +75,7 @@ export interface SupervisedTransformer<Params, Model> extends BuiltInEstimator<P
 export interface UnsupervisedEstimator<Params, Model> extends BuiltInEstimator<Params> {
   /**
    * Fits a model to the rows and returns it as a new object. `y` is ignored, as in scikit-learn.
-   * @example const model = await new KMeans({ clusters: 4 }).fit(rows);
+   * @example const model = await new KMeans({ nClusters: 4 }).fit(rows);
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit(X: AnyData, y?: unknown, options?: WeightOptions): Promise<Model>;

@@ -1,6 +1,6 @@
 // Models that represent each row by a few numbers.
 //
-//     const model = await new PCA({ components: 2 }).fit(rows);     // objects, arrays, typed arrays
+//     const model = await new PCA({ nComponents: 2 }).fit(rows); // objects, arrays, typed arrays
 //     const scores = await model.transform(rows);                   // two numbers a row
 import { assert } from '../../base/assert.ts';
 import type { Metrics } from '../../models/core/options.ts';
@@ -187,7 +187,7 @@ addRenamedMembers(FactorModel, renamedMembers.FactorModel);
 
 /**
  * Principal component analysis.
- * @example const model = await new PCA({ components: 2 }).fit(rows);
+ * @example const model = await new PCA({ nComponents: 2 }).fit(rows);
  */
 export const PCA = defineUnsupervised<Transformer<PCAOptions, FactorModel>>(pca, FactorModel, {
   name: 'PCA',
@@ -196,7 +196,7 @@ export type PCA = InstanceType<typeof PCA>;
 
 /**
  * Non-negative matrix factorization.
- * @example const model = await new NMF({ rank: 10 }).fit(rows);
+ * @example const model = await new NMF({ nComponents: 10 }).fit(rows);
  */
 export const NMF = defineUnsupervised<Transformer<NMFOptions, FactorModel>>(nmf, FactorModel, {
   name: 'NMF',
@@ -214,7 +214,7 @@ export type DictionaryLearning = InstanceType<typeof DictionaryLearning>;
 
 /**
  * Distance metric learning: a linear map that moves rows of the same class close together.
- * @example const model = await new MetricLearning({ rank: 2 }).fit(flowers, 'species');
+ * @example const model = await new MetricLearning({ nComponents: 2 }).fit(flowers, 'species');
  */
 export const MetricLearning = createEstimatorClass<
   SupervisedTransformer<MetricLearningOptions, FactorModel>

@@ -18,7 +18,7 @@ export type TargetLists = Readonly<Record<string, LabelList>>;
 export type FitTargets<Model extends TargetModel> = {
   /**
    * Fits a multi-output model to several target columns. Rows that lack one of them are skipped.
-   * @example const model = await new BoostingRegressor().fitTargets(flats, ['price', 'rent']);
+   * @example const model = await new GradientBoostingRegressor().fitTargets(flats, ['price', 'rent']);
    * @throws ERR_CONFIG for a column that does not exist, or a model that does not support several targets
    */
   fitTargets<R extends AnyRow, const T extends string>(

@@ -1,6 +1,6 @@
 // Clusters of rows.
 //
-//     const model = await new KMeans({ clusters: 4 }).fit(rows);    // objects, arrays, typed arrays
+//     const model = await new KMeans({ nClusters: 4 }).fit(rows); // objects, arrays, typed arrays
 //     const numbers = await model.predict(rows);                    // 0 to 3
 import { kmeans } from '../../models/clusters/kmeans.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
@@ -138,7 +138,7 @@ declareNoOptions(KMeansModel, ['predict', 'transform', 'score', 'save']);
 
 /**
  * k-means clustering.
- * @example const model = await new KMeans({ clusters: 4 }).fit(rows);
+ * @example const model = await new KMeans({ nClusters: 4 }).fit(rows);
  */
 export const KMeans = defineUnsupervised<Clusterer<KMeansOptions, KMeansModel>>(
   kmeans,

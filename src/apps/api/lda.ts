@@ -1,6 +1,6 @@
 // Topics of texts.
 //
-//     const model = await new LatentDirichletAllocation({ topics: 20 }).fit(['rivers and old bridges', …]);
+//     const model = await new LatentDirichletAllocation({ nComponents: 20 }).fit(['rivers and old bridges', …]);
 //     model.topics[0].words;                             // of the largest topic, best first
 //     const [shares] = await model.transform(['a bridge']);   // one for each topic
 import { assert } from '../../base/assert.ts';
@@ -188,7 +188,7 @@ export interface TopicEstimator<
 > extends BuiltInEstimator<Params> {
   /**
    * Fits a topic model to the texts and returns it as a new object.
-   * @example const model = await new LatentDirichletAllocation({ topics: 20 }).fit(texts);
+   * @example const model = await new LatentDirichletAllocation({ nComponents: 20 }).fit(texts);
    * @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words
    */
   fit(texts: Texts): Promise<TopicModel>;
@@ -198,7 +198,7 @@ export interface TopicEstimator<
 
 /**
  * Latent Dirichlet allocation, a topic model.
- * @example const model = await new LatentDirichletAllocation({ topics: 20 }).fit(texts);
+ * @example const model = await new LatentDirichletAllocation({ nComponents: 20 }).fit(texts);
  */
 export const LatentDirichletAllocation = createEstimatorClass<TopicEstimator>(
   { ...lda, more: textOptionKeys },

@@ -1,6 +1,6 @@
 // Matrix factorization of ratings, from arrays or objects.
 //
-//     const model = await new MatrixFactorization({ rank: 16 }).fit([{ user: 'alice', item: 'Dune', rating: 4 }, …]);
+//     const model = await new MatrixFactorization({ nComponents: 16 }).fit([{ user: 'alice', item: 'Dune', rating: 4 }, …]);
 //     const scores = await model.predict([{ user: 'alice', item: 'Solaris' }]);
 //     const best = await model.recommend('alice', { top: 5, exclude: ['Dune'] });
 //     for await (const { user, items } of model.recommendAll({ top: 5, exclude: ratings })) …
@@ -361,7 +361,7 @@ export interface RatingEstimator<
 
 /**
  * Matrix factorization for recommendations.
- * @example const model = await new MatrixFactorization({ rank: 32 }).fit(ratings);
+ * @example const model = await new MatrixFactorization({ nComponents: 32 }).fit(ratings);
  */
 export const MatrixFactorization = createEstimatorClass<RatingEstimator>(
   mf,

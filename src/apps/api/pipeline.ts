@@ -1,6 +1,6 @@
 // Chains a transformer and an estimator: the estimator learns from the transformer's output.
 //
-//     const model = await pipeline(new Lda({ topics: 20 }), new Logistic()).fit(texts, labels);
+//     const model = await pipeline(new LatentDirichletAllocation({ nComponents: 20 }), new LogisticRegression()).fit(texts, labels);
 //     await model.predict(['another text']);
 import { configError } from '../../base/errors.ts';
 import { estimatorInfos, type RoleColumns } from './estimator-info.ts';
@@ -23,7 +23,7 @@ import { checkExtraArguments, warnOnce } from './resolve-options.ts';
 import { captureData, captureInput, captureLabels } from './capture-input.ts';
 import { unfittedPrototype } from './unfitted.ts';
 
-/** A transformer: an estimator whose fitted model has `transform`, such as `Pca` or `Lda`. */
+/** A transformer: an estimator whose fitted model has `transform`, such as `PCA` or `LatentDirichletAllocation`. */
 export type Step<Input, Output> = {
   /** Fits the transformer. It also gets the labels if it declares a second parameter without a default value. */
   fit(X: Input, ...labels: never[]): Promise<{ transform(X: Input): Promise<Output> }>;
@@ -33,7 +33,7 @@ type Prefixed<Prefix extends string, Params> = {
   readonly [Name in keyof Params as `${Prefix}.${Name & string}`]?: Params[Name];
 };
 
-/** The options of a pipeline's parts, as `'step.components'` and `'model.lambda'`. */
+/** The options of a pipeline's parts, as `'step.nComponents'` and `'model.alpha'`. */
 export type PipelineParams<StepParams, ModelParams> = Prefixed<'step', StepParams> &
   Prefixed<'model', ModelParams>;
 
@@ -53,7 +53,7 @@ type Parts = Readonly<Record<'step' | 'model', Part>>;
 
 const partNames = ['step', 'model'] as const;
 
-/** Splits `step.components` into the part and its option. @throws ERR_CONFIG for another prefix */
+/** Splits `step.nComponents` into the part and its option. @throws ERR_CONFIG for another prefix */
 function splitName(name: string): readonly [keyof Parts, string] {
   const part = partNames.find((prefix) => name.startsWith(`${prefix}.`));
   if (part !== undefined) return [part, name.slice(part.length + 1)];
@@ -199,7 +199,7 @@ type FinalEstimator<Input, Y, P, Params> = {
 
 /**
  * Chains a transformer and an estimator. `makePipeline` takes more steps.
- * @example const model = await pipeline(new Pca({ components: 10 }), new Logistic()).fit(X, y);
+ * @example const model = await pipeline(new PCA({ nComponents: 10 }), new LogisticRegression()).fit(X, y);
  */
 export function pipeline<Input, Output, Y, P, StepParams = object, ModelParams = object>(
   step: Step<Input, Output> & { readonly params?: StepParams },

@@ -1,9 +1,9 @@
 // The estimator classes that predict a column: classifiers and regressors.
 //
-//     const model = await new Logistic({ lambda: 1e-3, l1Ratio: 1 }).fit(people, 'churned');   // rows as objects
-//     const line = await new Lasso({ lambda: 0.1 }).fit(X, y);              // rows of numbers, or sparse; y: a list
+//     const model = await new LogisticRegression({ C: 0.1, l1Ratio: 1 }).fit(people, 'churned'); // rows as objects
+//     const line = await new Lasso({ alpha: 0.1 }).fit(X, y); // rows of numbers, or sparse; y: a list
 //     const prices = await new RandomForestRegressor().fit(houses, 'price');
-//     const order = await new GradientBoostingRanker({ group: 'query' }).fit(found, 'grade');          // scores
+//     const order = await new GradientBoostingRanker({ group: 'query' }).fit(found, 'grade'); // scores
 //     const digits = await new CNNClassifier({ layers: 'conv 16, pool, 64' }).fit(pixels, labels);
 import { auto } from '../../models/auto/model.ts';
 import type { OptionTable } from '../../models/core/options.ts';
@@ -63,7 +63,7 @@ export type AutoRegressor = InstanceType<typeof AutoRegressor>;
 
 /**
  * Linear regression with an L1 penalty.
- * @example const model = await new Lasso({ lambda: 0.1 }).fit(houses, 'price');
+ * @example const model = await new Lasso({ alpha: 0.1 }).fit(houses, 'price');
  */
 export const Lasso = defineRegressor<LassoOptions>(lasso, { name: 'Lasso', status: 'released' });
 export type Lasso = InstanceType<typeof Lasso>;
@@ -80,7 +80,7 @@ export type ElasticNet = InstanceType<typeof ElasticNet>;
 
 /**
  * A random forest classifier.
- * @example const model = await new RandomForestClassifier({ trees: 200 }).fit(customers, 'churned');
+ * @example const model = await new RandomForestClassifier({ nEstimators: 200 }).fit(customers, 'churned');
  */
 export const RandomForestClassifier = defineClassifier<RandomForestOptions>(randomForest, {
   name: 'RandomForestClassifier',
@@ -89,7 +89,7 @@ export type RandomForestClassifier = InstanceType<typeof RandomForestClassifier>
 
 /**
  * A random forest regressor.
- * @example const model = await new RandomForestRegressor({ trees: 200 }).fit(houses, 'price');
+ * @example const model = await new RandomForestRegressor({ nEstimators: 200 }).fit(houses, 'price');
  */
 export const RandomForestRegressor = defineRegressor<
   WithReleased<RandomForestOptions, 'random-forest'>
@@ -101,7 +101,7 @@ export type RandomForestRegressor = InstanceType<typeof RandomForestRegressor>;
 
 /**
  * Gradient-boosted decision trees for classification.
- * @example const model = await new GradientBoostingClassifier({ trees: 300, depth: 6 }).fit(customers, 'churned');
+ * @example const model = await new GradientBoostingClassifier({ nEstimators: 300, maxDepth: 6 }).fit(customers, 'churned');
  */
 export const GradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(boosting, {
   name: 'GradientBoostingClassifier',
@@ -110,7 +110,7 @@ export type GradientBoostingClassifier = InstanceType<typeof GradientBoostingCla
 
 /**
  * Gradient-boosted decision trees for regression.
- * @example const model = await new GradientBoostingRegressor({ trees: 300, depth: 6 }).fit(houses, 'price');
+ * @example const model = await new GradientBoostingRegressor({ nEstimators: 300, maxDepth: 6 }).fit(houses, 'price');
  */
 export const GradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(boosting, {
   name: 'GradientBoostingRegressor',
@@ -129,7 +129,7 @@ export type GradientBoostingRanker = InstanceType<typeof GradientBoostingRanker>
 
 /**
  * k-nearest-neighbours classification.
- * @example const model = await new KNeighborsClassifier({ neighbours: 5 }).fit(customers, 'churned');
+ * @example const model = await new KNeighborsClassifier({ nNeighbors: 5 }).fit(customers, 'churned');
  */
 export const KNeighborsClassifier = defineClassifier<KNeighborsOptions>(neighbours, {
   name: 'KNeighborsClassifier',
@@ -138,7 +138,7 @@ export type KNeighborsClassifier = InstanceType<typeof KNeighborsClassifier>;
 
 /**
  * k-nearest-neighbours regression.
- * @example const model = await new KNeighborsRegressor({ neighbours: 5 }).fit(houses, 'price');
+ * @example const model = await new KNeighborsRegressor({ nNeighbors: 5 }).fit(houses, 'price');
  */
 export const KNeighborsRegressor = defineRegressor<KNeighborsOptions>(neighbours, {
   name: 'KNeighborsRegressor',
@@ -147,21 +147,21 @@ export type KNeighborsRegressor = InstanceType<typeof KNeighborsRegressor>;
 
 /**
  * A factorization machine for classification: a linear model with low-rank pairwise interactions.
- * @example const model = await new FMClassifier({ rank: 8 }).fit(customers, 'churned');
+ * @example const model = await new FMClassifier({ nComponents: 8 }).fit(customers, 'churned');
  */
 export const FMClassifier = defineClassifier<FMOptions>(fm, { name: 'FMClassifier' });
 export type FMClassifier = InstanceType<typeof FMClassifier>;
 
 /**
  * A factorization machine for regression.
- * @example const model = await new FMRegressor({ rank: 8 }).fit(houses, 'price');
+ * @example const model = await new FMRegressor({ nComponents: 8 }).fit(houses, 'price');
  */
 export const FMRegressor = defineRegressor<FMOptions>(fm, { name: 'FMRegressor' });
 export type FMRegressor = InstanceType<typeof FMRegressor>;
 
 /**
  * A multilayer perceptron for classification.
- * @example const model = await new MLPClassifier({ layers: '64,32' }).fit(customers, 'churned');
+ * @example const model = await new MLPClassifier({ hiddenLayerSizes: [64, 32] }).fit(customers, 'churned');
  */
 export const MLPClassifier = defineClassifier<MLPOptions>(dnn, {
   ...perceptronSpec,
@@ -171,7 +171,7 @@ export type MLPClassifier = InstanceType<typeof MLPClassifier>;
 
 /**
  * A multilayer perceptron for regression.
- * @example const model = await new MLPRegressor({ layers: '64,32' }).fit(houses, 'price');
+ * @example const model = await new MLPRegressor({ hiddenLayerSizes: [64, 32] }).fit(houses, 'price');
  */
 export const MLPRegressor = defineRegressor<MLPOptions>(dnn, {
   ...perceptronSpec,

@@ -192,7 +192,7 @@ async function searchRows<Params, Fitted>(
 
 /**
  * Cross-validates every combination of the listed values, and fits the best one to all rows.
- * @example const { bestEstimator, bestParams } = await gridSearch(new Boosting(), { depth: [4, 6, 8] }, customers, 'churned');
+ * @example const { bestEstimator, bestParams } = await gridSearch(new RandomForestClassifier(), { maxDepth: [4, 6, 8] }, customers, 'churned');
  * @throws ERR_CONFIG for a grid without values, or a metric that cannot compare all candidates
  */
 export function gridSearch<
@@ -213,7 +213,7 @@ export function gridSearch<
 /**
  * Cross-validates random draws from lists and ranges, and fits the best one to all rows. The same seed gives the same
  * candidates.
- * @example await randomSearch(new Logistic(), { lambda: { min: 1e-5, max: 1, log: true } }, customers, 'churned');
+ * @example await randomSearch(new LogisticRegression(), { C: { min: 0.01, max: 100, log: true } }, customers, 'churned');
  * @throws ERR_CONFIG for an invalid range, or a metric that cannot compare all candidates
  */
 export function randomSearch<
@@ -234,7 +234,7 @@ export function randomSearch<
 /**
  * Successive halving: evaluates all candidates on the first fold, the better half on the second, and so on. Fits the
  * best one to all rows. It needs about two fits per candidate.
- * @example await halvingSearch(new Boosting(), { depth: { min: 2, max: 10 } }, customers, 'churned', { nIter: 8 });
+ * @example await halvingSearch(new RandomForestClassifier(), { maxDepth: { min: 2, max: 10 } }, customers, 'churned', { nIter: 8 });
  * @throws ERR_CONFIG for an invalid range, or a metric that cannot compare all candidates
  */
 export function halvingSearch<

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findLoadSpec } from '../../../src/apps/api/estimator-class.ts';
-import * as estimators from '../../../src/apps/api/estimators.ts';
+import * as estimators from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { close, Lasso, Logistic, train } from '../../../src/index.ts';
 import { perpetuum, withFolder } from '../../helpers/command.ts';
@@ -92,7 +92,8 @@ function chooseTable(name: string): Table {
 }
 
 for (const [name, Class] of Object.entries(estimators)) {
-  if (findLoadSpec(Class) === undefined || needOptions.has(name)) continue;
+  // Each model and task has exactly one released class; standard classes such as Ridge select further options.
+  if (findLoadSpec(Class)?.spec.status === undefined || needOptions.has(name)) continue;
   (quick.has(name) ? test : longTest)(
     `defaults: ${name} gives one model from any source`,
     async () => {

@@ -6,16 +6,16 @@ import { packageFolder, withFolder } from '../../helpers/command.ts';
 import { readHovers } from '../../helpers/language-server.ts';
 
 const program = `
-import { Boosting, Kmeans, Lasso } from ${JSON.stringify(join(packageFolder, 'src/index.ts'))};
+import { GradientBoostingClassifier, KMeans, Lasso } from ${JSON.stringify(join(packageFolder, 'src/index.ts'))};
 interface Customer { age: number; churned: boolean }
 declare const rows: Customer[];
-§Boosting;
-const estimator = new §Boosting({ trees: 5 });
+§GradientBoostingClassifier;
+const estimator = new §GradientBoostingClassifier({ nEstimators: 5 });
 estimator.§fit;
 const model = await estimator.§fit(rows, 'churned');
 await new §Lasso().fit(rows, 'age');
 await new Lasso().§fit(rows, 'age');
-await new Kmeans().§fit(rows);
+await new KMeans().§fit(rows);
 (await model.score(rows)).§auc;
 `;
 

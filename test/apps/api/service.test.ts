@@ -147,15 +147,15 @@ test('examples/service.js: predictions, reasons, metrics, and a new model', asyn
   const postPredict = (payload: object) => app.inject({ method: 'POST', url: '/predict', payload });
   const get = (url: string) => app.inject({ method: 'GET', url });
   const customer = { plan: 'free', months: 2, tickets: 3, last_login_days: 40 };
-  const { chances, reasons, ...answer } = (await postPredict(customer)).json() as {
-    readonly chances: Readonly<Record<string, number>>;
+  const { probabilities, reasons, ...answer } = (await postPredict(customer)).json() as {
+    readonly probabilities: Readonly<Record<string, number>>;
     readonly reasons: Readonly<Record<string, number>>;
   };
   assert.equal(answer, { prediction: 'yes' });
-  assert.ok(Math.abs(chances['no']! + chances['yes']! - 1) < 0.002);
+  assert.ok(Math.abs(probabilities['no']! + probabilities['yes']! - 1) < 0.002);
   const [first, second] = Object.entries(reasons);
   assert.is(first?.[0], 'last_login_days');
-  assert.ok(first![1] > second![1] && first![1] < chances['yes']!);
+  assert.ok(first![1] > second![1] && first![1] < probabilities['yes']!);
   // 0 would be another prediction than a missing cell.
   const missing = await postPredict({ ...customer, last_login_days: null });
   assert.is(missing.statusCode, 200);
@@ -166,8 +166,8 @@ test('examples/service.js: predictions, reasons, metrics, and a new model', asyn
   assert.equal((await get('/health')).json(), { status: 'ok' });
   const metrics = (await get('/metrics')).body;
   assert.match(metrics, /^perpetuum_predictions_total 3$/m);
-  assert.match(metrics, /^perpetuum_refused_total 1$/m);
-  assert.match(metrics, /^perpetuum_unusual_cells_total\{column="months"\} 1$/m);
+  assert.match(metrics, /^perpetuum_rejected_total 1$/m);
+  assert.match(metrics, /^perpetuum_out_of_range_total\{column="months"\} 1$/m);
   assert.match((await get('/openapi.json')).body, '"last_login_days":{"type":["number","null"]}');
   await answerTo(
     '$ perpetuum train boosting examples/data/customers.csv --label churned --out churn',

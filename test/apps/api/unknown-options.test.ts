@@ -1,4 +1,4 @@
-// Every public function and method warns about an option that it does not know, and still does its work.
+// Every released function and method warns about an option that it does not know, and still does its work.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -45,6 +45,14 @@ test('unknown options: the constructor of every estimator, and its nested option
   const classes = Object.entries(library).filter(([, value]) => findLoadSpec(value));
   assert.ok(classes.length > 20);
   for (const [name, Estimator] of classes as [string, typeof Pca][]) {
+    if (findLoadSpec(Estimator)!.spec.status === undefined) {
+      assert.throws(() => new Estimator({ odd: 1 } as never), /has no option odd:/);
+      assert.throws(
+        () => new Estimator({ table: { odd: 1 } } as never),
+        /has no option table.odd:/,
+      );
+      continue;
+    }
     await assertWarns(name, (options) => new Estimator(options));
     await assertWarns(name, (table) => new Estimator({ table }), 'table.');
   }
@@ -111,7 +119,7 @@ test('unknown options: fit, and every method of every kind of fitted model', () 
         // The options of a pipeline must have the prefix of a part.
         if (name === 'clone' && model instanceof library.PipelineModel) continue;
         // The program is a regressor, so a classifier stands in for it.
-        const isRegressor = fit === 'run' && name === 'predictProbabilities';
+        const isRegressor = fit === 'run' && name.startsWith('predictProba');
         const target = isRegressor ? await library.run(coin, { data: X, target: y }) : model;
         const args = argumentsByMethod[name] ?? [/(One|Of)$/.test(name) ? X[0] : data[0]];
         await assertWarns(`${index} ${name}`, (options) =>
@@ -226,10 +234,10 @@ test('sampleWeight: unsupervised and multi-output fits use it', async () => {
 
 test('unknown options: splits, searches and metrics; no exported function is left out', async () => {
   const [model, space] = [new Logistic(one), { lambda: [1] }];
-  const elsewhere = /^(train|load|convert|run|pipeline)$/;
+  const elsewhere = /^(train|load|convert|run|pipeline|makePipeline|crossValScore)$/;
   // Parts of custom algorithms, whose arguments are definitions, and lookups.
   const withoutOptions =
-    /^([A-Z]|define|create|sparse|sum|stepwise|walkPasses|evenShards|close|outOfRangeFeatures)|Of$/;
+    /^([A-Z]|define|create|sparse|sum|stepwise|walkPasses|evenShards|close|outOfRangeFeatures|unusualCells)|Of$/;
   for (const [name, call] of Object.entries(library)) {
     if (elsewhere.test(name) || withoutOptions.test(name)) continue;
     const args = name.endsWith('Search')

@@ -1,0 +1,259 @@
+// The classes and functions that users of scikit-learn and XGBoost expect, and their released counterparts.
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { findLoadSpec } from '../../../src/apps/api/estimator-class.ts';
+import * as library from '../../../src/index.ts';
+import { withFolder } from '../../helpers/command.ts';
+import { captureWarnings } from '../../helpers/warnings.ts';
+import { renamedCallOptions } from '../../../src/base/compat/functions.ts';
+
+const { BoostingRegressor, GradientBoostingRegressor, KMeans, Lasso, MLPRegressor, PCA } = library;
+const { RandomForest, RandomForestClassifier, crossValScore, crossValidate, gridSearch, load } =
+  library;
+const one = { threads: 1 };
+const few = { ...one, nEstimators: 4 };
+const X = Array.from({ length: 84 }, (_, i) => [i % 7, i % 4]);
+const y = X.map(([a = 0, b = 0]) => Number(a > 3 !== b > 1));
+const z = X.map(([a = 0, b = 0]) => a * b);
+
+async function assertRejects(call: () => unknown, expected: string) {
+  const error = await Promise.resolve()
+    .then(call)
+    .then(
+      () => undefined,
+      (thrown: library.SystemError) => thrown,
+    );
+  assert.is(error?.code, 'ERR_CONFIG', expected);
+  assert.match(error!.message, expected);
+}
+
+test.before(() => void process.removeAllListeners('warning'));
+test.after(library.close);
+
+test('every estimator class has the name of its export', () => {
+  for (const [name, value] of Object.entries(library))
+    if (findLoadSpec(value)) assert.is(value.name, name);
+});
+
+test('a standard class rejects an unknown option and names the fix', async () => {
+  const forest = new RandomForestClassifier(few);
+  const fixes = {
+    max_depth: 'maxDepth?',
+    trees: 'nEstimators?',
+    seed: 'randomState?',
+    minSamplesSplit: 'with minSamplesLeaf',
+    criterion: 'remove it',
+  };
+  for (const [name, fix] of Object.entries(fixes)) {
+    await assertRejects(() => new RandomForestClassifier({ [name]: 2 }), fix);
+    await assertRejects(() => forest.clone({ [name]: 2 }), fix);
+    await assertRejects(() => gridSearch(forest, { [name]: [2] }, X, y), fix);
+  }
+  await assertRejects(() => forest.fit(X, y, { sample_weight: y } as never), 'sampleWeight?');
+  await assertRejects(() => forest.fit(X, y, { maxDepth: 2 } as never), 'to the constructor');
+  await assertRejects(() => new PCA(2 as never), 'by name');
+  await assertRejects(() => new MLPRegressor({ epochs: 1, maxIter: 2 }), 'got both');
+});
+
+test('an estimator that is used as a model shows the fix', async () => {
+  for (const estimator of [
+    new RandomForestClassifier(),
+    new Lasso(),
+    library.makePipeline(new PCA(), new Lasso()),
+  ]) {
+    const model = estimator as unknown as library.RegressionModel;
+    await assertRejects(() => model.predict(X), 'const model = await estimator.fit');
+    await assertRejects(() => model.coef, 'model.coef');
+    assert.not('predict' in estimator);
+  }
+  assert.is(Reflect.get(new RandomForest(), 'predict'), undefined);
+});
+
+test('a grid replaces an option that a released class got under its other name', async () => {
+  const warnings = await captureWarnings(async () => {
+    const released = new RandomForest({ ...one, trees: 4, depth: 2, seed: 3 });
+    const standard = new RandomForestClassifier({ ...few, randomState: 3 });
+    const [expected, ...others] = [
+      await gridSearch(standard, { maxDepth: [1, 6] }, X, y, { cv: 2, randomState: 2 }),
+      await gridSearch(released, { maxDepth: [1, 6] }, X, y, { folds: 2, seed: 2 }),
+      await gridSearch(released.clone({ maxDepth: 3 }), { depth: [1, 6] }, X, y, {
+        cv: 2,
+        seed: 2,
+      }),
+    ].map(({ results }) => results.map(({ metrics }) => metrics['accuracy']!));
+    assert.ok(expected![0]! < expected![1]!);
+    assert.equal(others, [expected, expected]);
+  });
+  assert.equal(warnings, []);
+});
+
+test('a loaded model has the option names of its class, and its clone fits the same model', () =>
+  withFolder(async (folder) => {
+    const model = await new GradientBoostingRegressor({ ...few, maxDepth: 2 }).fit(X, z);
+    await model.save(folder);
+    const all = [
+      await load(folder, GradientBoostingRegressor),
+      await load(folder, BoostingRegressor),
+      await load(folder),
+    ];
+    assert.equal(
+      all.map(({ params }) => [params['maxDepth'], params['depth']]),
+      [
+        [2, undefined],
+        [2, 2],
+        [2, 2],
+      ],
+    );
+    for (const loaded of all)
+      assert.equal(await (await loaded.clone(one).fit(X, z)).predict(X), await model.predict(X));
+    await assertRejects(() => load(folder, PCA), 'load(…, GradientBoostingRegressor)');
+  }));
+
+test('objects and arrays mean what the strings of the command line do', async () => {
+  const predict = async (options: library.GradientBoostingOptions) =>
+    (await new GradientBoostingRegressor({ ...few, ...options }).fit(X, z)).predict(X);
+  const constrained = await predict({ monotoneConstraints: '0:-' });
+  assert.not.equal(constrained, await predict({ maxDepth: null, earlyStopping: false }));
+  assert.equal(await predict({ monotoneConstraints: [-1, 0] }), constrained);
+  assert.equal(await predict({ monotoneConstraints: { 0: -1 } }), constrained);
+  assert.equal(
+    await predict({ interactionConstraints: [[0], [1]] }),
+    await predict({ interactionConstraints: '0;1' }),
+  );
+});
+
+test('evalSet takes a pair, or a list of pairs of which the last counts', async () => {
+  const fit = async (options: library.FitCallOptions) =>
+    (await new GradientBoostingRegressor(few).fit(X, z, options)).history;
+  const expected = await fit({ validation: { X, y } });
+  for (const evalSet of [
+    { X, y },
+    [X, y],
+    [[X, y]],
+    [
+      [X, z],
+      [X, y],
+    ],
+  ])
+    assert.equal(await fit({ evalSet }), expected);
+});
+
+test('a list of sample weights in the constructor follows the rows into folds', async () => {
+  const [plain, sampleWeight] = [
+    new Lasso({ ...one, alpha: 0.1 }),
+    y.map((label) => 1 + 4 * label),
+  ];
+  const weighted = plain.clone({ sampleWeight });
+  assert.equal((await weighted.fit(X, z)).coef, (await plain.fit(X, z, { sampleWeight })).coef);
+  assert.equal(
+    await crossValScore(weighted, X, z, { cv: 2 }),
+    await crossValScore(plain, X, z, { cv: 2, sampleWeight }),
+  );
+});
+
+test('k-means starts from an array of centers, also far from the origin', async () => {
+  const rows = [0, 1, 10, 11, 20, 21].map((x) => [1e9 + x]);
+  const kmeans = new KMeans({ nJobs: 1, init: [rows[4]!, rows[0]!, rows[2]!] });
+  assert.equal(await kmeans.fitPredict(rows), [1, 1, 2, 2, 0, 0]);
+  await assertRejects(() => kmeans.fit(X), 'must have 2 finite numbers');
+  await assertRejects(() => kmeans.clone({ nClusters: 2 }), 'one center for each');
+});
+
+test("an MLP's alpha is weightDecay times the rows of a batch", async () => {
+  const predict = async (options: library.MLPOptions) =>
+    (await new MLPRegressor({ ...one, ...options }).fit(X, z)).predict(X);
+  for (const batch of [{}, { batchSize: 21 }]) {
+    assert.equal(
+      await predict({
+        ...batch,
+        hiddenLayerSizes: [4, 3],
+        epochs: 2,
+        earlyStopping: false,
+        solver: 'sgd',
+        learningRateInit: 0.01,
+        alpha: 42,
+      }),
+      await predict({
+        ...batch,
+        hiddenLayerSizes: '4,3',
+        maxIter: 2,
+        nIterNoChange: 0,
+        optimizer: 'momentum',
+        learningRate: 0.01,
+        weightDecay: 42 / (batch.batchSize ?? X.length),
+      }),
+    );
+  }
+});
+
+test('crossValScore and GridSearchCV negate a loss whose name begins with neg_', async () => {
+  const lasso = new Lasso({ ...one, alpha: 0.1 });
+  const folds = await crossValidate(lasso, X, z, { cv: 2 });
+  const options = { cv: 2, scoring: 'neg_root_mean_squared_error' };
+  assert.equal(
+    await crossValScore(lasso, X, z, { cv: 2 }),
+    folds.map(({ r2 }) => r2),
+  );
+  assert.equal(
+    await crossValScore(lasso, X, z, options),
+    folds.map(({ rmse }) => -rmse),
+  );
+  const search = await new library.GridSearchCV(lasso, { alpha: [9, 0.1] }, options).fit(X, z);
+  assert.equal(await search.predict(X), await (await lasso.fit(X, z)).predict(X));
+  assert.is(search.bestScore, -(folds[0]!.rmse + folds[1]!.rmse) / 2);
+  assert.ok((await search.score(X, z)).rmse > 0);
+});
+
+test('makePipeline chains several transformers, and can be saved and loaded', () =>
+  withFolder(async (folder) => {
+    const [first, second] = [
+      new PCA({ ...one, nComponents: 2 }),
+      new PCA({ ...one, nComponents: 1 }),
+    ];
+    const forest = new RandomForestClassifier(few);
+    await (await library.makePipeline(first, second, forest).fit(X, y)).save(join(folder, 'model'));
+    const loaded = await load(join(folder, 'model'), library.PipelineModel);
+    const codes = await second.fitTransform(await first.fitTransform(X));
+    assert.equal(await loaded.predict(X), await (await forest.fit(codes, y)).predict(codes));
+    assert.is(loaded.params['model.step.nComponents'], 1);
+  }));
+
+test('the released names of fitted models are the standard classes', () => {
+  assert.is(library.ClassModel, library.ClassificationModel);
+  assert.is(library.MlrModel, library.ClassificationModel);
+  assert.is(library.NumberModel, library.RegressionModel);
+  assert.is(library.KmeansModel, library.KMeansModel);
+  assert.is(library.LdaModel, library.TopicModel);
+  assert.is(library.MfModel, library.MatrixFactorizationModel);
+});
+
+test('RandomizedSearchCV finds what randomSearch does with the released option names', async () => {
+  const released = { trials: 2, folds: 2, seed: 5, by: 'inertia', group: z };
+  const standard = Object.fromEntries(
+    Object.entries(released).map(([name, value]) => [renamedCallOptions[name as 'by'], value]),
+  );
+  const range = { min: 2, max: 6 };
+  const expected = await library.randomSearch(
+    new library.Kmeans({ ...one, batchSize: 1024 }),
+    { clusters: range },
+    X,
+    undefined,
+    released,
+  );
+  const search = new library.RandomizedSearchCV(
+    new library.MiniBatchKMeans(one),
+    { nClusters: range },
+    standard,
+  );
+  assert.is((await search.fit(X)).bestScore, expected.score);
+});
+
+test('a split can be destructured in the order of scikit-learn, and testSize can count rows', () => {
+  const [XTrain, XTest, yTrain, yTest] = library.trainTestSplit(X, y, { testSize: 21 });
+  assert.equal({ XTrain, XTest, yTrain, yTest }, library.trainTestSplit(X, y, { testSize: 0.25 }));
+  const [train, held] = library.trainTestSplit(X, { trainSize: 71 });
+  assert.equal([train.length, held.length], [71, 13]);
+});
+
+test.run();
