@@ -12,7 +12,8 @@ import { nodeOptions, root, setup } from './setup.mjs';
 setup();
 if (!process.argv.includes('--no-build')) {
   const { buildKernels } = await import('./kernels.mjs');
-  const { bundleProgram, bundleTests } = await import('./bundle.mjs');
+  const { bundleProgram } = await import('./bundle.mjs');
+  const { bundleTests } = await import('./bundle-tests.mjs');
   await buildKernels();
   await bundleProgram();
   await bundleTests(() => false);

@@ -4,7 +4,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { readCatalogue } from './catalogue.mjs';
-import { root } from './setup.mjs';
+import { resolveImport, root } from './setup.mjs';
 
 const from = join(root, 'build/types/src');
 const to = join(root, 'build/types/package');
@@ -70,10 +70,17 @@ function hideInternalKernels(text) {
   );
 }
 
+/** The `imports` of package.json point to sources, which are not published. */
+const makeImportsRelative = (text, file) =>
+  text.replaceAll(/(?<=(?:from |import\()['"])#[^'"]+/g, (specifier) => {
+    const target = join(from, relative(join(root, 'src'), resolveImport(specifier, file)));
+    return `./${relative(dirname(file), target).replaceAll('\\', '/')}`;
+  });
+
 function copyWithImports(file, seen) {
   if (seen.has(file)) return;
   seen.add(file);
-  const emitted = readFileSync(file, 'utf8');
+  const emitted = makeImportsRelative(readFileSync(file, 'utf8'), file);
   const declaresContext = file === join(from, 'engine/program/program.d.ts');
   const text = declaresContext ? hideInternalKernels(emitted) : emitted;
   const copy = join(to, relative(from, file));

@@ -2,6 +2,7 @@
 // imports, minified, for browsers. Pages are compressed in code that only Node runs.
 import { build } from 'esbuild';
 import { dirname, resolve } from 'node:path';
+import { recordPackages } from './notices.mjs';
 import { pack } from './packed.mjs';
 
 const plain = (text) => `export const text = ${JSON.stringify(text)};`;
@@ -32,6 +33,7 @@ const createPlugin = (toModule) => ({
         format: 'iife',
         target: 'es2022',
         legalComments: 'none',
+        plugins: [recordPackages],
       });
       return {
         contents: toModule(outputFiles[0].text.trim()),

@@ -3,8 +3,9 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 
 /** The project's folder. In a bundle of the tests this file lies one folder deeper. */
 const parentUrl = new URL('../', import.meta.url);
@@ -17,6 +18,18 @@ export function resolveSource(path) {
   if (!existsSync(join(root, path)))
     throw new Error(`the build names ${path}, which does not exist`);
   return join(root, path);
+}
+
+/** The source file that an import in `importer` refers to in Node. `#…` specifiers are the `imports` of package.json. */
+export const resolveImport = (specifier, importer) =>
+  specifier.startsWith('#')
+    ? createRequire(join(root, 'package.json')).resolve(specifier)
+    : join(dirname(importer), specifier);
+
+/** esbuild: the version in package.json, as a compile-time constant. */
+export function defineVersion() {
+  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  return { PERPETUUM_VERSION: JSON.stringify(version) };
 }
 
 /** File with the process id of `npm start`, from the end of its first training on. */

@@ -36,7 +36,8 @@ setup();
 setupTests();
 if (options.all) setupDrivers();
 const { buildKernels } = await import('./kernels.mjs');
-const { bundleProgram, bundleTests, bundleUnitTests, listTests } = await import('./bundle.mjs');
+const { bundleProgram } = await import('./bundle.mjs');
+const { bundleTests, bundleUnitTests, listTests } = await import('./bundle-tests.mjs');
 
 function isSelected(name) {
   if (options.only) return options.only.split(',').some((part) => part && name.includes(part));

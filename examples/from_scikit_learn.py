@@ -215,7 +215,7 @@ def _write(folder, model, facts, tensors):
     text = json.dumps(head, separators=(',', ':')).encode()
     text += b' ' * (-len(text) % 8)
     weights = struct.pack('<Q', len(text)) + text + b''.join(parts)
-    card = {'format': 1, 'model': model, 'version': '0.1.0', 'options': {}, 'training': {'from': 'scikit-learn'},
+    card = {'format': 1, 'model': model, 'version': '1.0.0', 'options': {}, 'training': {'from': 'scikit-learn'},
             'facts': facts, 'modelHash': hashlib.sha256(weights).hexdigest()}
     text = json.dumps(card, indent=2, allow_nan=False)
     os.makedirs(folder, exist_ok=True)

@@ -7,6 +7,8 @@ import { listImports, readTree } from './helpers/source-tree.ts';
 const tree = readTree().filter(({ path }) => path.endsWith('.ts'));
 const imports = tree
   .filter(({ path }) => path.startsWith('src/') && path !== 'src/index.ts')
+  // Stubs take their types from the modules that they replace.
+  .filter(({ path }) => !path.startsWith('src/apps/tab/stubs/'))
   .flatMap(listImports)
   .filter(({ to }) => to.startsWith('src/'));
 

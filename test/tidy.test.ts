@@ -36,8 +36,6 @@ test('tidy: the tree is read', () => {
 
 /** The package's main module exports everything that users need, from its original place. */
 const mainModule = 'src/index.ts';
-/** Only code that the build generates imports this file. */
-const browserStubs = 'src/apps/tab/absent.ts';
 
 test('tidy: files of src do not import each other in a circle, not even types', () => {
   const targets = new Map(
@@ -62,8 +60,7 @@ test('tidy: files of src do not import each other in a circle, not even types', 
 /** Entry points of the package for browsers. */
 const anywhere = ['index', 'nets', 'tables'].map((name) => `src/models/anywhere/${name}.ts`);
 /** The build takes these in by name: stand-ins for modules that need Node, and the parts of a page. */
-const takenIn =
-  /^src\/apps\/tab\/(node\/|(hosts|kernels|keeping|absent|page\/html|page\/worker)\.ts$)/;
+const takenIn = /^src\/apps\/tab\/(node\/|stubs\/|(hosts|page\/html|page\/worker)\.ts$)/;
 
 test('tidy: src/models/anywhere needs no Node, no kernel and no thread, wherever its imports lead', () => {
   const byPath = new Map(sources.map((file) => [file.path, file]));
@@ -83,6 +80,12 @@ test('tidy: src/models/anywhere needs no Node, no kernel and no thread, wherever
   }
   assert.ok(reached.size > 20, `${reached.size} files`);
   none(problems);
+});
+
+test('tidy: the host pool is imported through #node, so that browsers get their own', () => {
+  const relative = /^(?:import|export) \{[^}]*\} from '\.[^']*\/shared-hosts\.ts'/m;
+  const wrong = sources.filter(({ text }) => relative.test(text));
+  none(wrong.map(({ path }) => `${path}: import #node/apps/api/shared-hosts`));
 });
 
 test('tidy: solvers that are there to compare schedules have one entry point', () => {
@@ -277,7 +280,7 @@ test('tidy: nothing silences the compiler, no test runs alone or not at all', ()
 test('tidy: what is exported is used somewhere else', () => {
   const users = tree.filter(isCode);
   const problems: string[] = [];
-  for (const file of sources.filter(({ path }) => ![mainModule, browserStubs].includes(path))) {
+  for (const file of sources.filter(({ path }) => path !== mainModule)) {
     for (const name of exportedValues(file)) {
       const word = new RegExp(`\\b${name}\\b`);
       const used = users.some(({ path, code }) => path !== file.path && word.test(code));

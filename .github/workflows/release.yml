@@ -20,6 +20,8 @@ jobs:
           check-latest: true
       - name: The tag is the version of package.json
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
+      - name: No bundled package has a known vulnerability
+        run: npm audit --package-lock-only --include=dev
       - run: npm run test:full
       - name: The package names this repository, which npm compares with the provenance
         run: npm pkg set repository.type=git repository.url="git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"

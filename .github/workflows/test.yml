@@ -10,6 +10,16 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: true
 jobs:
+  # The bundled packages are devDependencies, so a user's own `npm audit` never sees them.
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: npm audit --package-lock-only --include=dev
   test:
     name: ${{ matrix.system }}, Node ${{ matrix.node }}
     runs-on: ${{ matrix.system }}

@@ -1,4 +1,4 @@
-// The module that the build writes beside the code (build/bundle.mjs).
+// The module that the build writes beside the code (build/embedded.mjs).
 
 export function has(path: string): boolean;
 

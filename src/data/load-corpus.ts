@@ -1,7 +1,7 @@
 // Loads corpora from files: word counts, or texts that are tokenised.
 import { statSync } from 'node:fs';
 import { SystemError } from '../base/errors.ts';
-import { loadBags } from './corpus/bags.ts';
+import { loadBags } from '#readers/data/corpus/bags';
 import { findDocumentColumns, hasCounts } from './corpus/columns.ts';
 import { readExcerpts } from './corpus/excerpts.ts';
 import { loadTexts } from './corpus/texts.ts';
@@ -9,9 +9,9 @@ import type { Corpus } from '../engine/dataset/dataset.ts';
 import { imageNamePattern } from './images/header.ts';
 import { combineTexts, TEXT_FOLDER } from './convert/detect-format.ts';
 import { findClassFolder } from './convert/splits.ts';
-import { listPartFiles } from './convert/part-files.ts';
+import { listPartFiles } from '#readers/data/convert/part-files';
 import { isFolder, expandPaths, type NamedFile } from './convert/paths.ts';
-import { isPipe } from './convert/pipe.ts';
+import { isPipe } from '#node/data/convert/pipe';
 import { extendClasses } from './load/classes.ts';
 import { resetSpillFile } from '../engine/dataset/spill/locations.ts';
 import { probeFiles, requireFormat } from './load/files.ts';

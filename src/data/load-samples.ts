@@ -5,7 +5,7 @@
 import { attempt } from '../base/attempt.ts';
 import { SystemError } from '../base/errors.ts';
 import { readFirstBytes } from '../base/files/bytes.ts';
-import { readImageList, type ListedImage } from './images/table.ts';
+import { readImageList, type ListedImage } from '#node/data/images/table';
 import { probeFiles, requireFormat } from './load/files.ts';
 import { withSession, type LoadHost, type Session } from './load/session.ts';
 import { textColumn } from './convert/splits.ts';
@@ -98,7 +98,7 @@ async function chooseIdxArrays(
   if (!hasLabels) return isTable ? undefined : 'images';
   if (isTable) return 'tables';
   // idx has 32-bit floats: columns that need an offset must stay a table.
-  const { hasFarColumn } = await import('./convert/tables/far-array.ts');
+  const { hasFarColumn } = await import('#node-lazy/data/convert/tables/far-array');
   return hasFarColumn(await files.fetchFile(data)) ? 'tables' : 'all';
 }
 
@@ -154,12 +154,12 @@ function warnOfUnusedOptions(
 const loaders = {
   libsvm: async () => (await import('./load/text-samples.ts')).loadLibsvm,
   csv: async () => (await import('./table/csv.ts')).loadCsv,
-  mtx: async () => (await import('./load/mtx-samples.ts')).loadMtx,
-  idx: async () => (await import('./load/idx-samples.ts')).loadIdx,
+  mtx: async () => (await import('#node-lazy/data/load/mtx-samples')).loadMtx,
+  idx: async () => (await import('#node-lazy/data/load/idx-samples')).loadIdx,
 };
 
 const loadImages = async (...args: Parameters<typeof import('./images/load.ts').loadImages>) =>
-  (await import('./images/load.ts')).loadImages(...args);
+  (await import('#node-lazy/data/images/load')).loadImages(...args);
 
 function warnOfMissingGroups(samples: LoadedSamples, { group }: SamplesOptions): LoadedSamples {
   const count = samples.groups?.filter((id) => id < 0).length ?? 0;

@@ -81,7 +81,8 @@ export async function countLeakedRows(
   if (train.labels === 'none' || train.storage !== test.storage) return undefined;
   const { host, world } = session;
   const hashed = [hashRows(host.arena, test), hashRows(host.arena, train)] as const;
-  const sharded = world.size > 1 ? await import('../models/core/evaluate-hosts.ts') : undefined;
+  const sharded =
+    world.size > 1 ? await import('#node-lazy/models/core/evaluate-hosts') : undefined;
   const { same, other, duplicated } =
     (await sharded?.countShardedOverlap(world, ...hashed)) ?? countOverlap(...hashed);
   const byChance = (duplicated / Math.max(1, train.rows)) * test.rows;

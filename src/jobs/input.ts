@@ -29,7 +29,7 @@ import type { RatingsOptions } from '../data/load/rating-options.ts';
 import { extractPreprocessing, type Preprocessing } from '../data/preprocessing.ts';
 
 /** The rules that send the rows of a library call to disk. Imported on first use, since browsers have no disk. */
-export const importSpillRules = () => import('./memory/library.ts');
+export const importSpillRules = () => import('#node-lazy/jobs/memory/library');
 
 /** Number of loader threads: one per core, up to `limits.loadersMax`. `hosts`: number of hosts sharing the cores. */
 export function countLoaderThreads(hosts = 1): number {
@@ -52,7 +52,7 @@ async function createPool(
   if (helpers !== undefined && helpers.threads <= capacity)
     return createWorkerLoaderPool(helpers, arena);
   // Imported lazily, so that small jobs do not pay for loading piscina.
-  const { createLoaderPool } = await import('../data/loader-pool.ts');
+  const { createLoaderPool } = await import('#node-lazy/data/loader-pool');
   const meters = host.meters?.loaders();
   return createLoaderPool({ arena, module, threads, meters });
 }

@@ -107,7 +107,7 @@ export function toPortableJob(original: TrainJob): TrainJob {
 /** True if the job's program reads its files itself. It then gets the URLs unchanged. */
 async function readsOwnFiles(job: Job): Promise<boolean> {
   if (job.command !== 'train' || !isProgramPath(job.model)) return false;
-  const { loadUserModel } = await import('./user-program.ts');
+  const { loadUserModel } = await import('#node-lazy/jobs/user-program');
   const model = await loadUserModel(job.model).catch(() => undefined);
   return model?.readsFiles === true;
 }
@@ -125,7 +125,7 @@ export async function withRemote<H extends RemoteHooks, T>(
 ): Promise<T> {
   const addresses = paths.filter((path) => isAddress(path) && hooks.remote?.has(path) !== true);
   if (addresses.length === 0) return body((path) => path, hooks);
-  const { openRemoteFiles } = await import('../data/remote/files.ts');
+  const { openRemoteFiles } = await import('#node-lazy/data/remote/files');
   const { files, names, close } = await openRemoteFiles(addresses, hooks.signal);
   try {
     const remote = new Map([...(hooks.remote ?? []), ...files]);

@@ -36,13 +36,13 @@ type JobHostOptions = Omit<HostOptions, 'loaders' | 'variant'> &
 
 /** Creates a host with threads. Imported lazily, because small jobs do not need one. */
 async function createThreadedHost(options: HostOptions): Promise<JobHost> {
-  const { Host } = await import('../engine/supervisor/host.ts');
+  const { Host } = await import('#node-lazy/engine/supervisor/host');
   return new Host(options);
 }
 
 /** Returns the host if it has its own threads. Only such a host can join others and record runs. */
 export async function asThreadedHost(host: JobHost): Promise<Host | undefined> {
-  const { Host } = await import('../engine/supervisor/host.ts');
+  const { Host } = await import('#node-lazy/engine/supervisor/host');
   return host instanceof Host ? host : undefined;
 }
 
@@ -56,7 +56,7 @@ export async function joinWorld(
   if (cluster === undefined) return host.world;
   const threaded = await asThreadedHost(host);
   if (threaded === undefined) return host.world;
-  const { joinHosts } = await import('./cluster.ts');
+  const { joinHosts } = await import('#node-lazy/jobs/cluster');
   return joinHosts(threaded, { ...job, cluster }, hooks);
 }
 

@@ -41,7 +41,8 @@ async function resolveModel(name: string): Promise<Trainable | Chooser> {
   if (name === 'auto') return (await import('../models/auto/model.ts')).auto;
   const builtIn = await findModel(name);
   if (builtIn !== undefined) return builtIn as unknown as Trainable;
-  if (isProgramPath(name)) return (await import('./user-program.ts')).loadUserModel(name);
+  if (isProgramPath(name))
+    return (await import('#node-lazy/jobs/user-program')).loadUserModel(name);
   const names = catalogue.map((model) => model.name).join(', ');
   const rule = `the model must be one of ${names}, or the path of a program (.js, .mjs, .ts)`;
   throw new SystemError('ERR_CONFIG', `${rule}, got "${name}"`);
@@ -67,7 +68,7 @@ async function findCheckpoints(
 ): Promise<ResumeInfo | undefined> {
   const { checkpoint } = job;
   if (checkpoint === undefined) return undefined;
-  const { loadResumeInfo } = await import('./checkpoint/checkpoint.ts');
+  const { loadResumeInfo } = await import('#node-lazy/jobs/checkpoint/checkpoint');
   return loadResumeInfo({ ...job, checkpoint }, { world, hooks });
 }
 
@@ -370,7 +371,7 @@ export async function withLoadedTraining(
   const prepared = await prepareJob(host, loadRequest);
   const { job, world, model, from } = prepared;
   if (job.search !== undefined) return searchAndTrain(host, loadRequest, prepared, train);
-  const { openBalancer } = world.size > 1 ? await import('./rebalance/balancer.ts') : {};
+  const { openBalancer } = world.size > 1 ? await import('#node-lazy/jobs/rebalance/balancer') : {};
   const balancer = await openBalancer?.({
     job,
     model,

@@ -8,7 +8,7 @@ import { limits } from '../base/limits.ts';
 import type { EarlyEnd } from '../base/signals.ts';
 import type { World } from '../base/world.ts';
 import type { TrainedModel, TrainOutcome } from '../models/core/model.ts';
-import { saveModel } from '../models/store/saved.ts';
+import { saveModel } from '#node/models/store/saved';
 import { hashModel } from '../models/store/weights.ts';
 import { isShardedModel } from '../models/store/windows.ts';
 import type { JobHost } from '../engine/supervisor/host.ts';

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { SystemError } from '../base/errors.ts';
 import { requireLocalPath } from '../base/files/address.ts';
 import { toWriteError } from '../base/files/failure.ts';
-import { makeFolder, writeFileAtomic } from '../base/files/atomic-file.ts';
+import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
 import type { RunRecording } from '../engine/runtime/record/run-recording.ts';
 
 /** Format version of record.json. */

@@ -8,7 +8,7 @@ import type { World } from '../base/world.ts';
 import { isAddress } from '../base/files/address.ts';
 import { tensorBytes } from '../models/store/tensors.ts';
 import type { Arena } from '../engine/memory/arena.ts';
-import { loadModel, type LoadedModel, type OnDiskSelector } from '../models/store/saved.ts';
+import { loadModel, type LoadedModel, type OnDiskSelector } from '#node/models/store/saved';
 import { validateSavedModel } from '../models/store/stored.ts';
 import type { Tensor, TrainedModel } from '../models/core/model.ts';
 import { splitTargets, listTargetNames } from '../models/core/targets.ts';
@@ -38,7 +38,7 @@ async function resolveModel(directory: string, trained: TrainedModel): Promise<A
     throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
   }
   if (typeof program === 'string') {
-    const { loadUserModel } = await import('./user-program.ts');
+    const { loadUserModel } = await import('#node-lazy/jobs/user-program');
     return loadUserModel(await locateProgram(directory, program));
   }
   const model = await findModel(trained.model);

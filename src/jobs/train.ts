@@ -52,7 +52,7 @@ async function maybeOpenCheckpoint(
 ): Promise<Checkpoint | undefined> {
   const { checkpoint } = job;
   if (checkpoint === undefined || resumed === undefined) return undefined;
-  const { openCheckpoint } = await import('./checkpoint/checkpoint.ts');
+  const { openCheckpoint } = await import('#node-lazy/jobs/checkpoint/checkpoint');
   const context = { kernels, hooks: allHooks, arena };
   return openCheckpoint({ ...job, checkpoint }, resumed, context);
 }
@@ -178,7 +178,7 @@ async function trainOnHost(
     job.consistency === 'bsp' || isInputSmall(files, computeInlineBytesLimit(job));
   const [recording, check] = [job.record !== undefined, job.check === true];
   const meters =
-    job.profiled === true && new (await import('../engine/supervisor/meters.ts')).Meters();
+    job.profiled === true && new (await import('#node-lazy/engine/supervisor/meters')).Meters();
   const { hostsHere } = job.cluster ?? {};
   const options = { threads, pushTimeoutMs, reproducible, recording, check, hostsHere };
   const folders: LoadRequest['folders'] = [];

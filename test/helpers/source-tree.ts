@@ -71,6 +71,9 @@ export function hasPathPrefix(path: string): boolean {
 const importing = /^(?:import|export)\s+(type\s)?[^;'"]*?from\s+'([^']+)'|^import\s+'([^']+)'/gm;
 const dynamic = /\bimport\('([^']+)'\)/g;
 
+/** Resolves the `imports` of package.json as Node does. */
+const resolveSubpath = (specifier: string) => specifier.replace(/^#[\w-]+\/(.*)/, 'src/$1.ts');
+
 /** Imports of a file: paths from the root, or the names of packages. */
 export function listImports(file: SourceFile): readonly Import[] {
   const found: Omit<Import, 'from'>[] = [];
@@ -81,7 +84,7 @@ export function listImports(file: SourceFile): readonly Import[] {
     found.push({ to, typeOnly: false, late: true });
   return found.map(({ to, ...how }) => {
     // The file as text: see build/page-text.mjs.
-    const name = to.replace('?page', '');
+    const name = resolveSubpath(to.replace('?page', ''));
     const path = name.startsWith('.') ? posix.join(posix.dirname(file.path), name) : name;
     return { from: file.path, to: path, ...how };
   });

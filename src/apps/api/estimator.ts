@@ -15,7 +15,7 @@ import type { Consistency } from '../../engine/parameter-server/freshness.ts';
 import { defaultThreads } from '../../base/threads.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { withCallbacks } from './callbacks.ts';
-import { sharedHostPool } from './shared-hosts.ts';
+import { sharedHostPool } from '#node/apps/api/shared-hosts';
 import { toLibraryWording } from './option-names.ts';
 import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { OptionKeys } from './resolve-options.ts';

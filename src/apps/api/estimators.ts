@@ -55,5 +55,5 @@ export type { SplitRules } from './split-rules.ts';
 export * from './split.ts';
 export type { ThresholdOptions } from './threshold.ts';
 export type { FitCallOptions, LabelledData } from './validation-rows.ts';
-export { close } from './shared-hosts.ts';
+export { close } from '#node/apps/api/shared-hosts';
 export * from './targets-model.ts';

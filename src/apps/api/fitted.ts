@@ -8,7 +8,7 @@ import { openModel } from '../../jobs/saved-model.ts';
 import type { AnyModel } from '../../models/registry.ts';
 import { checkOptions } from '../../models/core/check-option.ts';
 import { getTensorReader } from '../../models/store/on-disk-rows.ts';
-import { withReservedFolder } from '../../models/store/model-folder.ts';
+import { withReservedFolder } from '#node/models/store/model-folder';
 import type {
   Tensor,
   TrainedModel,
@@ -18,7 +18,7 @@ import type {
 } from '../../models/core/model.ts';
 import type { ModelOptions } from '../../models/core/options.ts';
 import { runOptions } from '../../models/core/run-options.ts';
-import { saveModel, type LoadedModel } from '../../models/store/saved.ts';
+import { saveModel, type LoadedModel } from '#node/models/store/saved';
 import {
   serializeModelFiles,
   viewTensorValues,

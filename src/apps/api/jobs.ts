@@ -8,7 +8,7 @@ import { exitCodeOf, toFault } from '../../base/errors.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { withCallbacks } from './callbacks.ts';
 import { runOnSharedHost } from './estimator.ts';
-import { sharedHostPool } from './shared-hosts.ts';
+import { sharedHostPool } from '#node/apps/api/shared-hosts';
 import { toLibraryWording } from './option-names.ts';
 import { createTrainJob } from './train-job.ts';
 import type { TrainFilesOptions } from './train-options.ts';

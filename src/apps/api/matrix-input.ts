@@ -153,7 +153,7 @@ export async function loadMatrix(
   const policy = await options.createSpillPolicy?.(session);
   let spilled: Samples | undefined;
   if (policy !== undefined && 4 * countStoredNumbers(input.X) >= policy.minBytes) {
-    const { spillMatrix } = await import('./matrix-spill.ts');
+    const { spillMatrix } = await import('#node-lazy/apps/api/matrix-spill');
     spilled = await spillMatrix(session, input.X, { ...planned.plan, policy });
   }
   // After a spill only labels are left to copy, and an abort would leak the file.

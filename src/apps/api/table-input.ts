@@ -8,7 +8,7 @@ import type { FitOptions } from './estimator.ts';
 import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
 import { restoreClassTypes, type Labels } from './labels.ts';
 import { checkNamed } from './rows.ts';
-import { sharedHostPool } from './shared-hosts.ts';
+import { sharedHostPool } from '#node/apps/api/shared-hosts';
 import { collectTable, type CollectedTable, rowNumberColumn } from './tables/collect.ts';
 import { createFieldRules, selectFields } from './tables/field-selection.ts';
 import { loadTable } from './tables/load-table.ts';

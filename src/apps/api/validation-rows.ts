@@ -140,7 +140,7 @@ export async function loadValidationSet(
     }
   }
   if (options['validation'] === undefined) return undefined;
-  const { readValidationOnHost } = await import('../../jobs/validation.ts');
+  const { readValidationOnHost } = await import('#node-lazy/jobs/validation');
   const fileOptions = { ...loadOptions, ...(table && { table }) };
   return readValidationOnHost(session, fileOptions, { options, data });
 }

@@ -2,9 +2,9 @@
 import type { HostPool } from '../api/shared-hosts.ts';
 import { createCoreQueue } from '../api/core-queue.ts';
 import { SystemError } from '../../base/errors.ts';
-import { findPackageFiles } from '../../base/package-files.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { createInlineHost } from '../../jobs/inline-host.ts';
+import { findPackageFiles } from './kernels.ts';
 
 const memoryBytes = 2 ** 30;
 const pageBytes = 2 ** 16;

@@ -48,7 +48,7 @@ export async function withColumnReader<R>(
   use: (reader: ColumnReader) => Promise<R>,
 ): Promise<R> {
   if (format === 'batches') return use(createBatchReader(names!));
-  const { openColumnFile } = await import('../convert/convert.ts');
+  const { openColumnFile } = await import('#node-lazy/data/convert/convert');
   const file = openBytes(place);
   try {
     return await use(

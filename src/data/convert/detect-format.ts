@@ -10,7 +10,7 @@ import { hasNoRows, type CsvShape, type Probe, type FileFormatOptions } from '..
 import type { ProbeTask, Wrapped, Wrapping, ConversionResult } from '../tasks.ts';
 import { loadTextFlags, textFlag, resetTextFlags } from './text-flags.ts';
 import { isFolder } from './paths.ts';
-import { isPipe, copyPipe } from './pipe.ts';
+import { isPipe, copyPipe } from '#node/data/convert/pipe';
 import { hasWrapperColumn } from '../cells/extended-json.ts';
 import type { TextFiles } from './text-folder.ts';
 import { awaitAllSettled } from '../../base/lists.ts';
@@ -89,7 +89,7 @@ export async function combineTexts(
   path: string,
   texts: TextFiles,
 ): Promise<void> {
-  const { writeTexts } = await import('./text-folder.ts');
+  const { writeTexts } = await import('#node-lazy/data/convert/text-folder');
   const { place: to } = await session.files.scratch.create();
   const notes = await writeTexts(session, { path, to }, texts);
   redirect(session, path, to, { was: TEXT_FOLDER, content: 'table', names: true, notes });
@@ -106,7 +106,7 @@ async function convertTextFolder(
   if (purpose !== 'samples' || format !== 'csv' || given.has(path)) return;
   if (files.resolvePath(path) !== files.originalPath(path) || !(await isFolder(path))) return;
   const textFiles = await (
-    await import('./text-folder.ts')
+    await import('#node-lazy/data/convert/text-folder')
   ).listTextFiles(path, columns !== undefined);
   if (textFiles !== undefined) await combineTexts(session, path, textFiles);
 }

@@ -5,7 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { readAddress, readInteger } from '../../engine/memory/address.ts';
 import { countTextBytes, type Probe } from '../probe/shapes.ts';
-import { allReduceCounts } from '../load/distinct-values.ts';
+import { allReduceCounts } from '#node/data/load/distinct-values';
 import type { Session } from '../load/session.ts';
 import { countDocuments, type RawBlock } from './blocks.ts';
 import { isBigram, isHtmlWord, MIN_WORD_LENGTH, WORD_PATTERN } from '../parse/word.ts';

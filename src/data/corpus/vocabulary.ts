@@ -2,7 +2,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
-import { readFileBytes } from '../convert/document.ts';
+import { readFileBytes } from '#node/data/convert/document';
 import type { Session } from '../load/session.ts';
 import { upTo } from '../../base/lists.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';

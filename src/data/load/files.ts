@@ -74,7 +74,7 @@ async function inspectInputs(session: Session, paths: readonly string[], request
   if (table !== undefined) return [await inspectBatches(session, paths[0]!, table, request)];
   if (session.world.size === 1 && paths.length === 1 && session.given.has(paths[0]!))
     return [await detectFormat(session, paths[0]!, request)];
-  return (await import('./probe-parts.ts')).probeParts(session, paths, request);
+  return (await import('#node-lazy/data/load/probe-parts')).probeParts(session, paths, request);
 }
 
 /** Examines all files; they must have one format. @throws ERR_DATA for the first that is wrong. */

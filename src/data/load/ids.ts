@@ -10,7 +10,7 @@ import type { Kernels } from '../../engine/memory/signatures.ts';
 import type { IdTexts } from '../../engine/dataset/dataset.ts';
 import { idsCell } from '../parse/ids.ts';
 import { maxIdSpan } from '../probe/id-span.ts';
-import { allReduceValues, internValues } from './distinct-values.ts';
+import { allReduceValues, internValues } from '#node/data/load/distinct-values';
 import { withSession, type LoadHost, type Session } from './session.ts';
 import { isSharded } from './shares.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';

@@ -1,7 +1,7 @@
 // Reads the file of `recommend --users`: one id a line, or a table whose header names a user column.
 import { SystemError } from '../../base/errors.ts';
 import { receivePipe } from '../convert/detect-format.ts';
-import { readDocument } from '../convert/document.ts';
+import { readDocument } from '#node/data/convert/document';
 import { splitCells } from '../probe/cells.ts';
 import { findRoleCandidates } from '../probe/roles.ts';
 import { withSession, type LoadHost } from './session.ts';

@@ -5,7 +5,11 @@ import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import { runKernel, type LineBatch } from './kernel.ts';
 import { CELL_BYTES, COLUMN_BYTES, countRoomBytes, fieldNeed } from './needs.ts';
-import { arrangeColumns, blankRepeatedHeaders, listStoredNeeds } from './part-fields.ts';
+import {
+  arrangeColumns,
+  blankRepeatedHeaders,
+  listStoredNeeds,
+} from '#node/data/parse/part-fields';
 import { createCellSegmenter } from './segment-words.ts';
 import type { ColumnRules } from './rules.ts';
 import { createOutputAllocator, type LoaderThread } from './thread.ts';

@@ -10,7 +10,7 @@ import type {
   RowsTask,
   TaskResult,
 } from '../tasks.ts';
-import { decodeImages, measureImages } from '../images/thread.ts';
+import { decodeImages, measureImages } from '#node/data/images/thread';
 import { parseLines, createViolation } from './chunk.ts';
 import { createProfilePass, toProfileBlock } from './profile.ts';
 import { createEncodingPass, createKnownTable, createWordsPass } from './table.ts';
@@ -31,7 +31,7 @@ import type { LineBatch, ParseProgress } from './kernel.ts';
 import { checkTextAnomalies } from '../convert/text-flags.ts';
 import { mergePairs, mergeUserRange } from '../merge-pairs.ts';
 import { routeRatings, updateRatings } from './route-ratings.ts';
-import { readTypedRatings } from './typed-ratings.ts';
+import { readTypedRatings } from '#readers/data/parse/typed-ratings';
 import { runSteps } from './steps.ts';
 import { blankZeroWeights } from './zero-weights.ts';
 import { segmentLines } from './segment-words.ts';
@@ -136,7 +136,7 @@ const handlers: { readonly [Task in LoaderTask as Task['kind']]: TaskHandler<Tas
   probe: (_, task) => probeFile(task),
   typed: (_, task) => probeTyped(task),
   excerpt: (_, task) => formatExcerpt(task),
-  open: async (_, task) => (await import('../convert/convert.ts')).runConversion(task),
+  open: async (_, task) => (await import('#node-lazy/data/convert/convert')).runConversion(task),
   parse,
   images: readIdxRows,
   measure: (_, task) => measureImages(task),

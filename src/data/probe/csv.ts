@@ -15,7 +15,7 @@ import {
   type FileHead,
 } from './head.ts';
 import { formatTruncatedList, findIndices } from '../../base/lists.ts';
-import { detectLayout } from './layout.ts';
+import { detectLayout } from '#readers/data/probe/layout';
 import { sampleColumn } from '../offsets/fit.ts';
 
 /**

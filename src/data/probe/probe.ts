@@ -14,11 +14,11 @@ import {
   type FileHead,
 } from './head.ts';
 import { probeCsv } from './csv.ts';
-import { probeBags, probeBow, detectCorpus } from './corpus.ts';
+import { probeBags, probeBow, detectCorpus } from '#readers/data/probe/corpus';
 import { probeDocuments } from './documents.ts';
-import { detectLibsvm, probeLibsvm } from './libsvm.ts';
-import { probeMtx } from './mtx.ts';
-import { probeRatings } from './ratings.ts';
+import { detectLibsvm, probeLibsvm } from '#readers/data/probe/libsvm';
+import { probeMtx } from '#readers/data/probe/mtx';
+import { probeRatings } from '#readers/data/probe/ratings';
 import { rejectForeignFormat, rejectUnknownFormat, detectTable } from './reject.ts';
 import { imageFormats, isImage, MAGIC_BYTES } from '../images/header.ts';
 import { hasOddQuotes, detectWrapping } from '../convert/detect-wrapping.ts';

@@ -12,7 +12,7 @@ import { sampleColumn } from '../offsets/fit.ts';
 import type { ExcerptTask, TypedProbeTask } from '../tasks.ts';
 import { probeCsv } from './csv.ts';
 import type { FileHead } from './head.ts';
-import { probeTypedRatings } from './ratings.ts';
+import { probeTypedRatings } from '#readers/data/probe/ratings';
 import type { CsvShape, Probe } from './shapes.ts';
 
 /** The sample has these rows, as far as they fit the bytes that a probe reads of a text file. */

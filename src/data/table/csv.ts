@@ -13,7 +13,7 @@ import { hasSuspiciousLastLabel } from './non-data-rows.ts';
 import { mapColumnsByPosition, inferPlainSchema, findPlainLabel } from './plain.ts';
 import { profileTable, asCsvShape } from './profile.ts';
 import { findFarRange } from './offsets.ts';
-import { markUnusedColumns } from './unused-columns.ts';
+import { markUnusedColumns } from '#node/data/table/unused-columns';
 
 /**
  * True if the classes look wrong: free texts, dates, split names, or a single class. Another column may then be the

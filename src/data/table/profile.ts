@@ -1,5 +1,5 @@
 // Reads all cells of a table to compute its column statistics (column-stats.ts).
-import { allReduceCounts } from '../load/distinct-values.ts';
+import { allReduceCounts } from '#node/data/load/distinct-values';
 import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { isSharded } from '../load/shares.ts';

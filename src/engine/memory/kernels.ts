@@ -2,7 +2,7 @@
 // A test checks the exports against the signature table, so no check is needed at run time.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
-import { hasPackageFile, readPackageFile } from '../../base/package-files.ts';
+import { hasPackageFile, readPackageFile } from '#node/base/package-files';
 import { byteKernels } from './arena.ts';
 import type { Kernels } from './signatures.ts';
 

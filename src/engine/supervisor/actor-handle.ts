@@ -4,7 +4,7 @@ import type { Worker as Thread } from 'node:worker_threads';
 import { wrap } from 'comlink';
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';
 import type { Fault } from '../../base/errors.ts';
-import { compileFrozenKernels } from '../memory/public-kernels.ts';
+import { compileFrozenKernels } from '#node/engine/memory/public-kernels';
 import type { Actor, Outcome } from '../runtime/actor.ts';
 import type { RunPlan } from '../runtime/plan.ts';
 import type { FileRequest, Snapshot } from '../program/passes.ts';

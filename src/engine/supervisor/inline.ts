@@ -5,7 +5,7 @@ import { runToCompletion } from '../../base/steps.ts';
 import type { Arena } from '../memory/arena.ts';
 import { instantiateKernels } from '../memory/kernels.ts';
 import { resetRings } from '../memory/ring.ts';
-import { compileFrozenKernels, instantiatePublicKernels } from '../memory/public-kernels.ts';
+import { compileFrozenKernels, instantiatePublicKernels } from '#node/engine/memory/public-kernels';
 import { instantiateUserKernels } from '../memory/user-kernels.ts';
 import type { Snapshot } from '../program/passes.ts';
 import type { AnyProgram } from '../program/program.ts';

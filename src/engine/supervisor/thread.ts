@@ -2,7 +2,7 @@
 // loads its own code; the first spawned worker gets it.
 import { cachedDataVersionTag } from 'node:v8';
 import { Worker as Thread, type WorkerOptions } from 'node:worker_threads';
-import { threadEntry } from '../../base/package-files.ts';
+import { threadEntry } from '#node/base/package-files';
 
 export type Role = 'worker' | 'scheduler' | 'mailbox';
 

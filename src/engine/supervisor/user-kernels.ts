@@ -27,7 +27,7 @@ export async function adoptKernels(bytes: Uint8Array, file: string): Promise<Uin
   await WebAssembly.compile(bytes).catch((cause: unknown) => {
     throw createError(`is not a WebAssembly module: ${String(cause)}`, cause);
   });
-  const { adoptModule } = await import('../wasm/adopt.ts');
+  const { adoptModule } = await import('#node-lazy/engine/wasm/adopt');
   try {
     return adoptModule(bytes, userConstants);
   } catch (cause) {

@@ -5,7 +5,7 @@ import { formatBytes } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { SizeEstimate } from '../../data/load/spill-policy.ts';
-import { isPipe } from '../../data/convert/pipe.ts';
+import { isPipe } from '#node/data/convert/pipe';
 import { listDefaults } from '../../models/core/options.ts';
 import { loadModels } from '../../models/registry.ts';
 import { estimatedShare, computeMemoryBudget, computeEmptyCapacity } from './budget.ts';

@@ -31,7 +31,7 @@ import { runOnRankZero } from '../rank-zero.ts';
 import type { LoadedTraining } from '../train-result.ts';
 import { selectTableOptions } from '../training-data.ts';
 import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
-import { openSearchCheckpoint, type SearchCheckpoint } from './checkpoint.ts';
+import { openSearchCheckpoint, type SearchCheckpoint } from '#node/jobs/search/checkpoint';
 import { poolLanes, type LanePool } from './lane-pool.ts';
 import { openLanes } from './lanes.ts';
 import type { SearchSpec } from './spec.ts';

@@ -203,7 +203,7 @@ async function computeReport(
   const weights = data.kind === 'samples' ? countWeights(host.arena, data) : undefined;
   let result;
   if (world.size > 1) {
-    const { evaluateShards } = await import('./evaluate-hosts.ts');
+    const { evaluateShards } = await import('#node-lazy/models/core/evaluate-hosts');
     result = await evaluateShards(session, data, { truth, weights, predict });
   } else {
     const { add, end } = createEvaluator(truth, {

@@ -5,7 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { csvCell } from '../../base/files/csv.ts';
 import { formatRows } from '../../base/files/format-rows.ts';
-import { makeFolder, openAtomicFile } from '../../base/files/atomic-file.ts';
+import { makeFolder, openAtomicFile } from '#node/base/files/atomic-file';
 import type { Session } from '../core/model.ts';
 import type { Explainer } from './explanation.ts';
 import { iterateShapValues, listShapFeatures, type ShapPart } from './shap-values.ts';

@@ -5,7 +5,7 @@ import { throwConfigError, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { LabelScaling, Samples } from '../../engine/dataset/dataset.ts';
 import { readPositiveClass } from '../metrics/positive-class.ts';
-import { makeFolder, writeFileAtomic } from '../../base/files/atomic-file.ts';
+import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
 import { predictRows } from '../core/evaluate.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { takeSamples } from '../core/subset.ts';
@@ -300,8 +300,8 @@ export async function explainModel(
   const { page } = request;
   const explanation = await buildExplanation({ session, model, trained }, request);
   if (page === undefined) return explanation;
-  const { renderExplanationPage } = await import('./page/html.ts');
-  const { toImageUrl } = await import('./page/pictures.ts');
+  const { renderExplanationPage } = await import('#node-lazy/models/explain/page/html');
+  const { toImageUrl } = await import('#node-lazy/models/explain/page/pictures');
   const { image } = trained.facts as ColumnMetadata;
   const pictures = readFactorVectors(session, model, trained).map((vector) =>
     toImageUrl(vector, image),

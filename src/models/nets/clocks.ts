@@ -42,7 +42,7 @@ import {
   type Batch,
   type WorkerContext,
 } from './state.ts';
-import { restartReplica } from './replica.ts';
+import { restartReplica } from '#node/models/nets/replica';
 import { storeOutputs } from './stop-by.ts';
 import { spilledEvaluationBatches } from './spill.ts';
 

@@ -19,7 +19,7 @@ import { beginPass, computeGradients, evaluatePass } from './clocks.ts';
 import { tableBytes, tableRows, type Layer } from './network.ts';
 import { getReducer, countOptimizerSlots } from './optimizer.ts';
 import { lossTableSpec } from './pass-loss.ts';
-import { loadReplica, mergeReplica, sendChanges } from './replica.ts';
+import { loadReplica, mergeReplica, sendChanges } from '#node/models/nets/replica';
 import { countLocalClocks, listStages, type PassShape, type Stage } from './rounds.ts';
 import { updateWeights } from './step.ts';
 import {

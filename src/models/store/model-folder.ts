@@ -143,7 +143,8 @@ export async function reserveFolder(
   reservation: Reservation = {},
 ): Promise<ModelFolder> {
   const { waitMs = 0 } = reservation;
-  if (isAddress(path)) return (await import('./remote-model.ts')).reserveAddress(path);
+  if (isAddress(path))
+    return (await import('#node-lazy/models/store/remote-model')).reserveAddress(path);
   const folder = await prepareFolder(path, reservation);
   try {
     const lock = await acquireLock(join(folder.directory, lockName));

@@ -50,7 +50,7 @@ export async function writeWeights(
 ): Promise<Pick<ModelCard, 'modelHash' | 'parts'>> {
   const bytes = tensors.reduce((sum, tensor) => sum + tensorBytes(tensor), 0);
   if (bytes > limits.partBytes) {
-    const { writeParts } = await import('./parts.ts');
+    const { writeParts } = await import('#node-lazy/models/store/parts');
     const { modelHash, parts } = await writeParts(group, tensors, destination);
     return { modelHash, parts };
   }

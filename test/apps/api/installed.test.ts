@@ -1,6 +1,14 @@
 // The library as programs use it: installed, and inside a file that a bundler made; each in an empty folder.
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { test } from 'uvu';
@@ -88,14 +96,42 @@ async function main(): Promise<void> {
 void main();
 `;
 
+/** Creates a project that has the packed archive and `tools` installed. */
+function installArchive(folder: string, ...tools: string[]): string {
+  const project = join(folder, 'project');
+  mkdirSync(project);
+  writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
+  const archive = run(project, 'npm', 'pack', packageFolder, '--ignore-scripts', '--silent');
+  run(project, 'npm', ...npmInstall, `./${archive.trim()}`, ...tools);
+  return project;
+}
+
+/** Copies the examples out of the package, and runs each as its header says. */
+function testExamples(folder: string): void {
+  const project = installArchive(folder);
+  const installed = join(project, 'node_modules/perpetuum');
+  run(project, 'npm', 'pkg', 'set', 'type=module');
+  for (const path of ['examples', 'build/examples']) {
+    cpSync(join(installed, path), join(project, path), { recursive: true });
+  }
+  const names = readdirSync(join(project, 'build/examples'));
+  assert.ok(names.length > 10, names.join());
+  for (const name of names) {
+    const source = readFileSync(join(project, 'examples', name.replace('.js', '.ts')), 'utf8');
+    const args = /^\/\/ +perpetuum (train .*)$/m.exec(source)?.[1]?.split(' ');
+    if (args === undefined) {
+      assert.match(source, `Prints "${node(project, `build/examples/${name}`).trim()}"`, name);
+    } else {
+      const command = join(installed, 'build/perpetuum.mjs');
+      assert.match(node(project, command, ...args, '--passes', '1'), 'objective', name);
+    }
+  }
+}
+
 /** Minutes: the tools come from the registry. */
 function testInstalled(): Promise<void> {
   return withFolder((folder) => {
-    const project = join(folder, 'project');
-    mkdirSync(project);
-    writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
-    const archive = run(project, 'npm', 'pack', packageFolder, '--ignore-scripts', '--silent');
-    run(project, 'npm', ...npmInstall, `./${archive.trim()}`, 'tsx@4', 'vite@8');
+    const project = installArchive(folder, 'tsx@4', 'vite@8');
 
     const command = join(project, 'node_modules/perpetuum/build/perpetuum.mjs');
     const data = join(project, 'node_modules/perpetuum/examples/data/a9a.gz');
@@ -134,6 +170,7 @@ function testInstalled(): Promise<void> {
 }
 
 if (all) {
+  test('every example runs against an installed copy', () => withFolder(testExamples));
   test(
     'installed from an archive: the command, modules of both kinds, tsx, Deno, Bun, Vite',
     testInstalled,

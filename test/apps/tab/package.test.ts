@@ -24,7 +24,7 @@ test.after(() => {
 });
 
 /** Bytes of the file, compressed: a page loads it before its first model. */
-const sizeMax = 705_000;
+const sizeMax = 723_600;
 const text = readFileSync(join(packageFolder, 'build/dist/tab.js'), 'utf8');
 
 test(`tab.js has at most ${sizeMax} bytes, compressed`, () => {

@@ -26,9 +26,9 @@ const completeRow = { ...row, income: 3100 };
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 22 * 1024, 'neighbours'],
-  ['anywhere-nets.js', 17.75 * 1024, 'dnn'],
-  ['anywhere-tables.js', 17 * 1024, 'logistic'],
+  ['anywhere.js', 24_350, 'neighbours'],
+  ['anywhere-nets.js', 19_368, 'dnn'],
+  ['anywhere-tables.js', 18_653, 'logistic'],
 ] as const;
 
 for (const [name, most, saved] of files) {

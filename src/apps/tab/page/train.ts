@@ -1,6 +1,6 @@
 // Learns to predict a column of a table, like `perpetuum train auto`, and describes the model. Runs in a worker.
 import { checkRowLimit } from '../../api/table-input.ts';
-import { sharedHostPool } from '../../api/shared-hosts.ts';
+import { sharedHostPool } from '#node/apps/api/shared-hosts';
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';

@@ -38,7 +38,7 @@ async function applyMigration(
   problem: PrimalProblem,
 ): Promise<PrimalProblem> {
   if (session.keeping?.hosts === undefined) return problem;
-  const { migrateCheckpoint } = await import('./migrate.ts');
+  const { migrateCheckpoint } = await import('#node-lazy/models/linear/solvers/migrate');
   const { path, ...progress } = (await migrateCheckpoint(session, request, problem)) ?? {};
   return { ...problem, ...progress, ...(path && { finished: path }) };
 }

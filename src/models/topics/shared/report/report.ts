@@ -5,7 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { toFault } from '../../../../base/errors.ts';
 import { collective } from '../../../../base/collective.ts';
 import { toWriteError } from '../../../../base/files/failure.ts';
-import { makeFolder, writeFileAtomic } from '../../../../base/files/atomic-file.ts';
+import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
 import { text, type OptionValues } from '../../../core/options.ts';
 import type { Session } from '../../../core/model.ts';
 import type { PageData } from '../page/types.ts';
@@ -114,7 +114,7 @@ export async function writePage(
 ): Promise<Pick<TopicsSummary, 'page' | 'quoted'>> {
   const { placed, documents } = trained;
   // The page with its script is loaded only when it is needed.
-  const { topicsPage } = await import('../page/html.ts');
+  const { topicsPage } = await import('#node-lazy/models/topics/shared/page/html');
   const source = {
     title,
     placed,

@@ -1,0 +1,27 @@
+// What `#node/*` resolves to in browsers: functions that read or write files, or talk to other hosts.
+import { stubModule } from './create.ts';
+
+export const { makeFolder, openAtomicFile, writeFileAtomic } =
+  stubModule<typeof import('../../../base/files/atomic-file.ts')>();
+export const { readDocument, readFileBytes } =
+  stubModule<typeof import('../../../data/convert/document.ts')>();
+export const { copyPipe, isPipe } = stubModule<typeof import('../../../data/convert/pipe.ts')>();
+export const { readImageList } = stubModule<typeof import('../../../data/images/table.ts')>();
+export const { decodeImages, measureImages } =
+  stubModule<typeof import('../../../data/images/thread.ts')>();
+export const { allReduceCounts, allReduceValues, internValues } =
+  stubModule<typeof import('../../../data/load/distinct-values.ts')>();
+export const { arrangeColumns, blankRepeatedHeaders, listStoredNeeds } =
+  stubModule<typeof import('../../../data/parse/part-fields.ts')>();
+export const { markUnusedColumns } =
+  stubModule<typeof import('../../../data/table/unused-columns.ts')>();
+export const { compileFrozenKernels, instantiatePublicKernels } =
+  stubModule<typeof import('../../../engine/memory/public-kernels.ts')>();
+export const { openSearchCheckpoint } =
+  stubModule<typeof import('../../../jobs/search/checkpoint.ts')>();
+export const { loadReplica, mergeReplica, restartReplica, sendChanges } =
+  stubModule<typeof import('../../../models/nets/replica.ts')>();
+export const { withReservedFolder } =
+  stubModule<typeof import('../../../models/store/model-folder.ts')>();
+export const { loadModel, saveModel } =
+  stubModule<typeof import('../../../models/store/saved.ts')>();

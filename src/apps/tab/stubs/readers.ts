@@ -1,0 +1,15 @@
+// What `#readers/*` resolves to in perpetuum/tab, which gets its rows, ratings and texts from a program, not from files.
+import { stubModule } from './create.ts';
+
+export const { listPartFiles } = stubModule<typeof import('../../../data/convert/part-files.ts')>();
+export const { loadBags } = stubModule<typeof import('../../../data/corpus/bags.ts')>();
+export const { readTypedRatings } =
+  stubModule<typeof import('../../../data/parse/typed-ratings.ts')>();
+export const { detectCorpus, probeBags, probeBow } =
+  stubModule<typeof import('../../../data/probe/corpus.ts')>();
+export const { detectLayout } = stubModule<typeof import('../../../data/probe/layout.ts')>();
+export const { detectLibsvm, probeLibsvm } =
+  stubModule<typeof import('../../../data/probe/libsvm.ts')>();
+export const { probeMtx } = stubModule<typeof import('../../../data/probe/mtx.ts')>();
+export const { probeRatings, probeTypedRatings } =
+  stubModule<typeof import('../../../data/probe/ratings.ts')>();
