@@ -43,28 +43,9 @@ const essential = [
   'jobs-launcher-process',
 ];
 
-/** Broad, slow files that `--rest` leaves to a plain `npm run test:full`, so that .ci/run ends within 45 minutes on two slow cores. */
-const sweeps = [
-  'data-documents',
-  'jobs-addresses',
-  'jobs-simulation-restarts',
-  'jobs-steps-on-disk',
-  'models-addresses',
-  'models-explain-moves',
-  'models-invariance-pairwise',
-  'models-invariance-pairwise-others',
-  'models-linear-l1-hosts',
-  'models-linear-phases',
-  'models-options',
-  'tools-profiler-custom-kernel',
-  'tools-profiler-custom-lines',
-];
-
-export const isSweep = (name) => sweeps.includes(name);
-
 /** @throws if a name above is not that of a test file, so that a renamed file cannot drop out unnoticed */
 export function checkTiers(names) {
-  const missing = [...essential, ...sweeps].filter((name) => !names.includes(name));
+  const missing = essential.filter((name) => !names.includes(name));
   if (missing.length > 0)
     throw new Error(`build/test-tiers.mjs: no test file ${missing.join(', ')}`);
 }

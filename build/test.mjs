@@ -1,7 +1,7 @@
 // Builds, then runs the static checks and a tier of the test files. Ends with the line `N passed, N failed`.
 //
 //   (no option)      static checks and the quick tier (test-tiers.mjs)
-//   --full           static checks and every file; with --rest, only the slower files, without the sweeps
+//   --full           static checks and every file; with --rest, only the slower files
 //   --all            the same with the long cases
 //   --engine         the types and tests of src/engine
 //   --only A,B       the files with A or B in their names; builds only what they need
@@ -10,9 +10,9 @@ import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { featureOptions, root, setup, setupDrivers, setupTests } from './setup.mjs';
+import { root, setup, setupDrivers, setupTests } from './setup.mjs';
 import { countTests, mapToSources, runNode, takeChildCpuSeconds } from './test-process.mjs';
-import { checkTiers, isQuick, isSweep, recordDurations, sortByDuration } from './test-tiers.mjs';
+import { checkTiers, isQuick, recordDurations, sortByDuration } from './test-tiers.mjs';
 
 const fileTimeoutMs = 420_000;
 
@@ -38,11 +38,13 @@ if (options.all) setupDrivers();
 const { buildKernels } = await import('./kernels.mjs');
 const { bundleProgram } = await import('./bundle.mjs');
 const { bundleTests, bundleUnitTests, listTests } = await import('./bundle-tests.mjs');
+const { importSource } = await import('./import-source.mjs');
+const { v8Flags } = await importSource(join(root, 'src/jobs/launcher/fork-host.ts'));
 
 function isSelected(name) {
   if (options.only) return options.only.split(',').some((part) => part && name.includes(part));
   if (options.engine) return name.startsWith('engine-');
-  if (options.rest) return !isQuick(name) && !isSweep(name);
+  if (options.rest) return !isQuick(name);
   return options.full || options.all || isQuick(name);
 }
 
@@ -100,7 +102,7 @@ async function runCheck(name, arguments_) {
 }
 
 async function runFile(name) {
-  const arguments_ = [...featureOptions, join(root, 'build/test', `${name}.test.js`)];
+  const arguments_ = [...v8Flags, join(root, 'build/test', `${name}.test.js`)];
   const result = await (options.all
     ? runNode(name, arguments_, 20 * fileTimeoutMs, { TEST_ALL: '1' })
     : runNode(name, arguments_, fileTimeoutMs));
@@ -137,7 +139,6 @@ if (options.record) recordDurations(allNames, durations);
 if (!options.only && !options.engine && !options.rest && names.length < allNames.length) {
   console.log(`${allNames.length - names.length} slower files are left to npm run test:full`);
 }
-if (options.rest) console.log(`left to npm run test:full: ${allNames.filter(isSweep).join(', ')}`);
 if (totals.skipped > 0) console.log(`${totals.skipped} skipped: long cases of npm run test:all`);
 console.log(`${totals.passed} passed, ${totals.failed} failed`);
 process.exitCode = totals.failed > 0 || totals.passed === 0 ? 1 : 0;

@@ -49,9 +49,10 @@ test('tidy: files of src do not import each other in a circle, not even types', 
     for (const own of reached) for (const to of targets.get(own) ?? []) reached.add(to);
     return reached;
   };
+  const reachable = new Map([...targets.keys()].map((path) => [path, reachedFrom(path)]));
   const problems = [...targets].flatMap(([from, all]) =>
     all
-      .filter((to) => reachedFrom(to).has(from))
+      .filter((to) => reachable.get(to)?.has(from))
       .map((to) => `${from} imports ${to}, which leads back: move what both need to a file below`),
   );
   none(problems);
@@ -278,13 +279,14 @@ test('tidy: nothing silences the compiler, no test runs alone or not at all', ()
 });
 
 test('tidy: what is exported is used somewhere else', () => {
-  const users = tree.filter(isCode);
+  const fileCounts = new Map<string, number>();
+  for (const { code } of tree.filter(isCode))
+    for (const word of new Set(code.match(/\w+/g)))
+      fileCounts.set(word, (fileCounts.get(word) ?? 0) + 1);
   const problems: string[] = [];
   for (const file of sources.filter(({ path }) => path !== mainModule)) {
     for (const name of exportedValues(file)) {
-      const word = new RegExp(`\\b${name}\\b`);
-      const used = users.some(({ path, code }) => path !== file.path && word.test(code));
-      if (!used)
+      if (fileCounts.get(name) === 1)
         problems.push(`${file.path}: nothing uses ${name}: do not export it, or delete it`);
     }
   }

@@ -10,15 +10,20 @@ export const relaxedSimd = '--experimental-wasm-relaxed-simd';
  */
 const lateOptimization = '--interrupt-budget=700000';
 
+/** Node's options for a process that trains. Only Node 20 needs any. */
+export const v8Flags: readonly string[] = process.versions.node.startsWith('20.')
+  ? [relaxedSimd, lateOptimization]
+  : [];
+
 /** True if the user started Node with the debugger on. */
 const isDebugging = process.execArgv.some((option) => option.startsWith('--inspect'));
 
 /**
- * Node options for a host process. Only Node 20 needs the flag for relaxed SIMD. The inspector address is unusable on
- * purpose: otherwise a SIGUSR1 that arrives before this library's handler is installed would open the debugger.
+ * Node options for a host process. The inspector address is unusable on purpose: otherwise a SIGUSR1 that arrives before
+ * this library's handler is installed would open the debugger.
  */
 export const hostFlags: readonly string[] = [
-  ...(process.versions.node.startsWith('20.') ? [relaxedSimd, lateOptimization] : []),
+  ...v8Flags,
   ...(isDebugging ? [] : ['--inspect-port=0.0.0.1:9229']),
 ];
 
