@@ -149,9 +149,9 @@ export const Mlr = defineClassifier<MlrOptions>(mlr, { name: 'Mlr', status: 'dep
 /** @deprecated Use `LogisticRegression`. */
 export type Mlr = InstanceType<typeof Mlr>;
 
-/** @deprecated Use `LinearSVC`. */
+/** @deprecated Use `LinearSVC`, or `SVC` for a kernel. */
 export const Svm = defineClassifier<SvmFitOptions>(svm, { name: 'Svm', status: 'deprecated' });
-/** @deprecated Use `LinearSVC`. */
+/** @deprecated Use `LinearSVC`, or `SVC` for a kernel. */
 export type Svm = InstanceType<typeof Svm>;
 
 /** @deprecated Use `LinearSVR`. */

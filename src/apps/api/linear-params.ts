@@ -11,19 +11,23 @@ type PenaltyOptions = {
   readonly penalty?: Penalty;
   readonly l1Ratio?: number;
   readonly C?: number;
+  readonly tol?: number;
 };
 
 /** Stands for no regularization, and keeps the optimum finite if the classes are separable. */
 const unregularizedC = 1e12;
+/** With so weak a penalty, the duality gap overstates the error by far. */
+const unregularizedTol = 1e-4;
 
 /** `penalty` as `l1Ratio` and `C`. @throws ERR_CONFIG */
 export function resolvePenalty({
   penalty,
   l1Ratio,
   C,
+  tol = unregularizedTol,
 }: PenaltyOptions): Omit<PenaltyOptions, 'penalty'> {
   if (penalty === null || penalty === 'none' || C === Infinity)
-    return { C: unregularizedC, l1Ratio: 0 };
+    return { C: unregularizedC, l1Ratio: 0, tol };
   if (penalty === 'elasticnet' && l1Ratio === undefined)
     throwConfigError("penalty: 'elasticnet' needs l1Ratio, such as 0.5");
   if (penalty === undefined || penalty === 'elasticnet') return {};

@@ -1,7 +1,7 @@
 // The options of scikit-learn's multilayer perceptrons that the networks here have in another form.
 import { configError } from '../../base/errors.ts';
 import { choice, flag, number } from '../../models/core/options.ts';
-import { weightOf } from '../../models/core/sample-weights.ts';
+import { sumGivenWeights } from '../../models/core/sample-weights.ts';
 import type { ClassSpec } from './estimator-params.ts';
 import type { ClassFitOptions } from './fit-rows.ts';
 
@@ -41,7 +41,7 @@ function toModelOptions(options: Options): ClassFitOptions {
     ...(solver && { optimizer: solver === 'sgd' ? 'momentum' : solver }),
     ...(alpha !== undefined && {
       deriveOptions: (data) => {
-        const total = weightOf(data) * (data.weights?.unit ?? 1);
+        const total = sumGivenWeights(data);
         return { 'weight-decay': alpha / (total * Math.min(1, batchSize / data.rows)) };
       },
     }),
