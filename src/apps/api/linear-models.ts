@@ -9,7 +9,7 @@ import { svm } from '../../models/linear/svm/model.ts';
 import { svr } from '../../models/linear/svm/svr.ts';
 import { defineClassifier, defineRegressor } from './estimator-factories.ts';
 import type { ClassSpec } from './estimator-params.ts';
-import type { FitOptions } from './estimator.ts';
+import type { CommonOptions } from './estimator.ts';
 import type { Learner } from './fit-rows.ts';
 import {
   addDefaultAlpha,
@@ -54,7 +54,7 @@ const ridgeSolvers = [
 type ClassifierOptions<
   Model extends { readonly table: OptionTable },
   Omitted extends string,
-> = FitOptions & ThresholdOptions & Omit<NaturalSettings<Model>, Omitted>;
+> = CommonOptions & ThresholdOptions & Omit<NaturalSettings<Model>, Omitted>;
 
 type WithPenalty = {
   /** The kind of regularization. Default: by `l1Ratio`, or else `'l2'`. */
@@ -121,7 +121,7 @@ export type LogisticRegression = InstanceType<typeof LogisticRegression>;
 const leastSquaresNames = ['fitIntercept', 'standardize', 'sampleWeight', 'interval'] as const;
 
 /** Options of `LinearRegression`. */
-export type LinearRegressionOptions = FitOptions &
+export type LinearRegressionOptions = CommonOptions &
   Pick<NaturalSettings<typeof elasticNet>, (typeof leastSquaresNames)[number]>;
 
 /** Options of `Ridge`. */
@@ -330,7 +330,7 @@ export const SVC = defineClassifier<SVCOptions>(svm, {
 export type SVC = InstanceType<typeof SVC>;
 
 /** Options of `LinearSVR`. */
-export type LinearSVROptions = FitOptions & NaturalSettings<typeof svr> & WithDual;
+export type LinearSVROptions = CommonOptions & NaturalSettings<typeof svr> & WithDual;
 
 /**
  * Linear support vector regression. The defaults are the ε-insensitive loss, `epsilon: 0` and `C: 1`, which suits

@@ -21,7 +21,7 @@ import type { SearchResult } from './results.ts';
 const delegated = ['predict', 'predictProba', 'decisionFunction', 'transform', 'score'] as const;
 
 /** The result of a search, with the best model's methods for predicting and scoring. */
-export type FittedSearch<Params, Fitted> = SearchResult<Params, Fitted> &
+export type FittedSearch<Params, Fitted> = Omit<SearchResult<Params, Fitted>, 'score'> &
   Pick<Fitted, (typeof delegated)[number] & keyof Fitted>;
 
 type SearchFit<Params, Fitted> = (
@@ -50,7 +50,11 @@ function createFit<Params, Fitted>(
     });
     const best = result.bestEstimator as unknown as Record<string, (() => unknown) | undefined>;
     for (const method of delegated) {
-      if (best[method]) Object.defineProperty(result, method, { value: best[method].bind(best) });
+      if (best[method])
+        Object.defineProperty(result, method, {
+          value: best[method].bind(best),
+          enumerable: false,
+        });
     }
     return result as never;
   };

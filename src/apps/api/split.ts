@@ -9,7 +9,7 @@ import { resolveCallOptions, warnOnce, type CallKeys } from './resolve-options.t
 
 /** Options of `trainTestSplit`. */
 export type SplitOptions = SplitRules & {
-  /** Fraction of the rows in the test set, between 0 and 1. With `groups` or `time` it is approximate. Default: 0.2. */
+  /** Size of the test set: a fraction between 0 and 1, or a number of rows from 2. With `groups` or `time` it is approximate. Default: 0.2. */
   readonly testSize?: number;
   /** The same for the training set, in place of `testSize`. */
   readonly trainSize?: number;
@@ -32,19 +32,32 @@ const keys: CallKeys<SplitOptions> = {
   stratify: true,
 };
 
-/** @throws ERR_CONFIG unless it is a fraction */
-function resolveTestShare({ testSize, trainSize }: SplitOptions): number {
+/** @throws ERR_CONFIG unless it is a fraction or a number of rows */
+function resolveTestShare(options: SplitOptions, rows: number): number {
+  const [testSize, trainSize] = [options.testSize, options.trainSize].map((size) =>
+    Number.isInteger(size) && size! > 1 && size! < rows ? size! / rows : size,
+  );
   const isFraction = (size = NaN) => size > 0 && size < 1;
   // 1 − 0.7 must give the split of 0.3.
   const rest = isFraction(trainSize) ? Number((1 - trainSize!).toPrecision(14)) : undefined;
   const share = testSize ?? rest ?? 0.2;
-  if (trainSize !== undefined && share !== rest) {
+  if (trainSize !== undefined && !(Math.abs(share - (rest ?? NaN)) < 1e-12)) {
     warnOnce(
-      'trainTestSplit ignores trainSize: it must be between 0 and 1, and add up to 1 with testSize',
+      'trainTestSplit ignores trainSize: it must be a fraction or a number of rows, and complement testSize',
     );
   }
   if (isFraction(share)) return share;
-  throw configError('testSize must be between 0 and 1', share);
+  throw configError(
+    `testSize must be between 0 and 1, or a number of rows from 2 to ${rows - 1}`,
+    share,
+  );
+}
+
+/** Lets callers also destructure the parts in order, as in scikit-learn: `const [train, test] = …`. */
+function makeIterable(parts: object): object {
+  const list = Object.values(parts);
+  list.forEach((value: unknown, index) => Object.defineProperty(parts, index, { value }));
+  return Object.defineProperty(parts, Symbol.iterator, { value: () => list.values() });
 }
 
 /**
@@ -54,7 +67,7 @@ function resolveTestShare({ testSize, trainSize }: SplitOptions): number {
 export function trainTestSplit<X extends Splittable>(
   X: X,
   options?: SplitOptions & { readonly length?: never },
-): { train: Subset<X>; test: Subset<X> };
+): { train: Subset<X>; test: Subset<X> } & Iterable<Subset<X>>;
 /**
  * Splits rows and their labels into a training set and a test set, stratified by class.
  * @example const { XTrain, XTest, yTrain, yTest } = trainTestSplit(X, y, { randomState: 7 });
@@ -63,7 +76,12 @@ export function trainTestSplit<X extends Splittable, L>(
   X: X,
   y: object & ArrayLike<L>,
   options?: SplitOptions,
-): { XTrain: Subset<X>; XTest: Subset<X>; yTrain: L[]; yTest: L[] };
+): { XTrain: Subset<X>; XTest: Subset<X>; yTrain: L[]; yTest: L[] } & readonly [
+  Subset<X>,
+  Subset<X>,
+  L[],
+  L[],
+];
 export function trainTestSplit(
   X: Data,
   second: ArrayLike<unknown> | SplitOptions = {},
@@ -84,7 +102,7 @@ export function trainTestSplit(
   if (y !== undefined && y.length !== rows)
     throw configError(`y must have ${rows} values`, y.length);
   const { stratify = y ?? false } = options;
-  const share = resolveTestShare(options);
+  const share = resolveTestShare(options, rows);
   const labels = stratify === false ? undefined : readValues(X, stratify, 'stratify');
   const values = readRowValues(X, { ...options, sampleWeight: undefined });
   const split = createHoldoutSplit(
@@ -93,6 +111,6 @@ export function trainTestSplit(
   );
   const train = selectRows(X, y as never, split.train);
   const test = selectRows(X, y as never, split.holdout);
-  if (y === undefined) return { train: train.X, test: test.X };
-  return { XTrain: train.X, XTest: test.X, yTrain: train.y, yTest: test.y };
+  if (y === undefined) return makeIterable({ train: train.X, test: test.X });
+  return makeIterable({ XTrain: train.X, XTest: test.X, yTrain: train.y, yTest: test.y });
 }

@@ -167,7 +167,7 @@ test('split: seeded and stratified; every row is on one side', () => {
     XTest.map(([id]) => y[id!]),
   );
   assert.is(yTest.filter(Boolean).length, 5);
-  assert.throws(() => trainTestSplit(rows, { testSize: 20 }), /between 0 and 1/);
+  assert.throws(() => trainTestSplit(rows, { testSize: rows.length }), /between 0 and 1/);
 });
 
 test('split: groups stay together, and the test set is the future', () => {
