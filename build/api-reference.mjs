@@ -19,7 +19,10 @@ const topics = [
   ['Clustering and dimensionality reduction', /api\/(kmeans|factors|autoencoder)\.ts/],
   ['Recommendations', /api\/(mf|recommend|rating)|factors\/mf/],
   ['Topic models', /api\/lda/],
-  ['Cross-validation and hyperparameter search', /api\/(selection|search|split)|models\/search/],
+  [
+    'Cross-validation and hyperparameter search',
+    /api\/(cross-validation|folds|scoring|search|split)|models\/search/,
+  ],
   ['Pipelines', /api\/pipeline/],
   ['Metrics', /api\/(metric|scores)|models\/metrics/],
   ['Training on files and clusters', /api\/(jobs|train-options)|core\/options|src\/(jobs|tools)\//],

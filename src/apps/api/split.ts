@@ -67,7 +67,7 @@ function makeIterable(parts: object): object {
 export function trainTestSplit<X extends Splittable>(
   X: X,
   options?: SplitOptions & { readonly length?: never },
-): { train: Subset<X>; test: Subset<X> } & Iterable<Subset<X>>;
+): { train: Subset<X>; test: Subset<X> } & readonly [Subset<X>, Subset<X>];
 /**
  * Splits rows and their labels into a training set and a test set, stratified by class.
  * @example const { XTrain, XTest, yTrain, yTest } = trainTestSplit(X, y, { randomState: 7 });

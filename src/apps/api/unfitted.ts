@@ -1,11 +1,17 @@
 // In scikit-learn, `fit` changes the estimator; here it returns a model. A program that uses an estimator as if it were
 // fitted gets an error that shows the fix.
-import { SystemError } from '../../base/errors.ts';
+import { throwConfigError } from '../../base/errors.ts';
 
 const methods =
   /^(predict\w*|transform|inverseTransform|decisionFunction|score|report|save|explain|shapValues|recommend|similarItems)$/;
 const attributes =
   /^(coef|intercept|classes|featureImportances|clusterCenters|labels|inertia|components|explainedVariance(Ratio)?|best(Params|Score|Estimator|Iteration)|cvResults|[a-z]\w*_)$/;
+
+/** What to call in place of scikit-learn's methods that change an estimator. */
+const replacements = new Map([
+  ['setParams', 'estimator.clone(changes)'],
+  ['partialFit', 'estimator.clone({ warmStart: model }).fit(…)'],
+]);
 
 /** The prototype of estimators. It is a proxy so that `'predict' in estimator` stays false, and assignments work. */
 export const unfittedPrototype: object = new Proxy(
@@ -17,8 +23,13 @@ export const unfittedPrototype: object = new Proxy(
         const rule = `${name} belongs to the model that fit returns, not to the estimator`;
         const member = name.replace(/_(.?)/g, (_, letter: string) => letter.toUpperCase());
         const remedy = `const model = await estimator.fit(…); model.${member}${suffix}`;
-        throw new SystemError('ERR_CONFIG', `${rule}\n${remedy}`);
+        return throwConfigError(`${rule}\n${remedy}`);
       };
+      if (replacements.has(name))
+        return () =>
+          throwConfigError(
+            `an estimator never changes: for ${name}, use ${replacements.get(name)}`,
+          );
       if (methods.test(name)) return () => fail('(…)');
       return attributes.test(name) ? fail('') : Reflect.get(target, key, receiver);
     },

@@ -21,35 +21,35 @@ const odd = (options: object) => options as { readonly threads?: number };
 
 test('unknown options are named once, with the nearest known one; the program goes on', async () => {
   const warnings = await captureWarnings(async () => {
-    const forest = new RandomForest(odd({ nEstimators: 3, n_jobs: 1, min_leaf: 2 }));
-    await new RandomForest(odd({ nEstimators: 3, threads: 1, trees: 2 })).fit(X, y);
+    const forest = new RandomForest(odd({ n_estimators: 3, n_jobs: 1, min_leaf: 2 }));
+    await new RandomForest(odd({ n_estimators: 3, threads: 1, trees: 2 })).fit(X, y);
     forest.clone();
     await gridSearch(
       new RandomForest({ threads: 1, trees: 2 }),
-      { maxDepth: [1, 2] } as object,
+      { max_depth: [1, 2] } as object,
       X,
       y,
       {
         folds: 2,
       },
     );
-    void new Logistic(odd({ C: 1, lamda: 1, alpha: undefined }));
+    void new Logistic(odd({ c: 1, lamda: 1, alpha: undefined }));
     void new Logistic(odd({ constructor: 1 }));
   });
   const [first = ''] = warnings;
   assert.match(
     first,
-    /^random-forest has no option nEstimators, which is ignored: did you mean trees\?$/,
+    /^random-forest has no option n_estimators, which is ignored: did you mean nEstimators\?$/,
   );
   const pairs = warnings.map((text) =>
     /option (\S+?),.*(?:mean (\w+)|: it has)/.exec(text)?.slice(1),
   );
   assert.equal(pairs, [
-    ['nEstimators', 'trees'],
-    ['n_jobs', 'threads'],
-    ['min_leaf', 'minLeaf'],
-    ['maxDepth', 'depth'],
-    ['C', 'lambda'],
+    ['n_estimators', 'nEstimators'],
+    ['n_jobs', 'nJobs'],
+    ['min_leaf', 'minSamplesLeaf'],
+    ['max_depth', 'maxDepth'],
+    ['c', 'C'],
     ['lamda', 'lambda'],
     ['constructor', undefined],
   ]);
@@ -99,7 +99,7 @@ test('errors and notes reach a program in its spelling', async () => {
   assert.not.match(summary.notes.join(), '--');
   const wrong = { model: 'svm', data: 'none.csv', options: { calibrationFolds: -1 } };
   assert.match(await message(() => train(wrong)), /calibrationFolds must be an integer/);
-  for (const given of [{ passes: 0 }, { passes: 2.5 }, { tolerance: -1 }, { seed: 0.5 }]) {
+  for (const given of [{ maxIter: 0 }, { maxIter: 2.5 }, { tol: -1 }, { randomState: 0.5 }]) {
     const refused = await message(() => train({ model: 'svm', data: 'none.csv', ...given }));
     assert.match(refused, new RegExp(`${Object.keys(given).join()} must be an? `));
   }
