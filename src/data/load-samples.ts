@@ -182,7 +182,7 @@ export async function loadSamplesInSession(
   const samples = columnOffsets.length > 0 ? { ...read, columnOffsets } : read;
   const [option] = Object.keys(rowColumns);
   if (samples.format === 'images' && option !== undefined) {
-    const rule = `--${option} must name a column of the data, and ${paths[0]} has images`;
+    const rule = `--${option === 'weights' ? 'sample-weight' : option} must name a column of the data, and ${paths[0]} has images`;
     throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
   }
   if (extend === true && labels !== 'none' && samples.unlabelled === true) {

@@ -1,5 +1,6 @@
 // Prepares a training on all hosts: connects them, finds the model and any checkpoint to resume from, and reads the
 // data in the form that the model needs.
+import { resolveNeighbourWeights } from './neighbour-weights.ts';
 import { SystemError } from '../base/errors.ts';
 import { isProgramPath } from '../base/program-path.ts';
 import { collective } from '../base/collective.ts';
@@ -177,7 +178,7 @@ async function prepareJob(
   if (resumed) folders.push(resumed);
   const continued = applyResumeInfo(requestedJob, resumed);
   const world = resumed?.world ?? explicitWorld ?? joined;
-  const { model, job } = await collective(world, 'model', async (comm) => {
+  const { model, job: located } = await collective(world, 'model', async (comm) => {
     const resolved = await resolveModel(continued.model);
     folders.push(...(await reserveFolders(continued, world)));
     return {
@@ -185,7 +186,8 @@ async function prepareJob(
       job: await resolveSplitFolder(continued, { model: resolved, world, comm, hooks }),
     };
   });
-  await checkSpill(job, model);
+  await checkSpill(located, model);
+  const job = await resolveNeighbourWeights(host, model, { job: located, hooks, world });
   const from = await openWarmStart(job, model, { world, arena: host.arena });
   // After a search, rank 0 trains alone and has all rows.
   checkHoldoutAllowed(job.heldBack, job.search ? singleHostWorld(host.threads) : world, from);

@@ -366,14 +366,14 @@ const damages: readonly (readonly [string, Damage, RegExp])[] = [
   [
     'a foreign card',
     cardIs('{"name": "package", "version": "1"}'),
-    /must have format 1, 2, 3, 4 or 5, found und/,
+    /must have format 1, 2, 3, 4, 5 or 6, found und/,
   ],
   ['a card of null', cardIs('null'), /model\.json/],
   ['a card of a number', cardIs('17'), /model\.json/],
   [
     'a card of another version',
-    cardIs('{"format": 6}'),
-    /must have format 1, 2, 3, 4 or 5, found 6: it was saved by anoth/,
+    cardIs('{"format": 7}'),
+    /must have format 1, 2, 3, 4, 5 or 6, found 7: it was saved by anoth/,
   ],
   ['a card without a model', cardIs('{"format": 1, "facts": {}}'), /lacks "model", "facts" or/],
   ['a card of null facts', cardIs('{"format": 1, "model": "mlr", "facts": null}'), /lacks "model"/],

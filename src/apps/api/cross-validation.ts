@@ -1,6 +1,7 @@
 // Cross-validation of estimators: their scores, or their out-of-fold predictions.
 //
 //     const scores = await crossValidate(new LogisticRegression({ C: 0.1 }), rows, 'churned');
+import { toMetricKey } from '../../models/core/metrics.ts';
 import { configError } from '../../base/errors.ts';
 import { chooseSearchMetric } from '../../models/search/metric.ts';
 import { estimatorInfos, setInAllParts } from './estimator-info.ts';
@@ -17,7 +18,7 @@ import type { Numbers } from './matrix.ts';
 import { rejectUnknownOptions, resolveCallOptions, warnOnce } from './resolve-options.ts';
 import { withRowList } from './row-list.ts';
 import type { AnyRow, ColumnOf, Table } from './rows.ts';
-import { getScoreSign, resolveScoring, scorePart, toMetricKey, type Scorer } from './scoring.ts';
+import { getScoreSign, resolveScoring, scorePart, type Scorer } from './scoring.ts';
 import { countRows, type Target } from './selection.ts';
 import { captureForEstimator } from './capture-input.ts';
 import { toThreadCount } from './option-values.ts';

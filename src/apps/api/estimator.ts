@@ -179,6 +179,11 @@ function tryClone<D>(data: D): D {
 
 /** Options of a model: its defaults, overridden by the caller's. @throws ERR_CONFIG for an invalid value */
 export function withDefaults(specs: readonly OptionSpec[], overrides: ModelOptions): ModelOptions {
+  const unknown = Object.keys(overrides).filter((key) => !specs.some(({ name }) => name === key));
+  assert(
+    specs.length === 0 || unknown.length === 0,
+    `the model has the options ${unknown.join(', ')}`,
+  );
   checkOptions(specs, overrides);
   return { ...listDefaults(specs), ...overrides };
 }

@@ -2,14 +2,9 @@
 // classes and `train` share it.
 //
 //     hiddenLayerSizes: [64, 32]  ──>  '64,32'        monotoneConstraints: { age: 1 }  ──>  'age:+'
+import { resolveWord } from '../../models/core/check-option.ts';
 import { configError } from '../../base/errors.ts';
-import {
-  camelCase,
-  kebabCase,
-  type OptionSpec,
-  type OptionTable,
-} from '../../models/core/options.ts';
-import { toMetricKey } from './scoring.ts';
+import { camelCase, type OptionSpec, type OptionTable } from '../../models/core/options.ts';
 import { defaultThreads } from '../../base/threads.ts';
 import type { CommonOptions } from './estimator.ts';
 
@@ -18,21 +13,20 @@ type NaturalValues = {
   activation: 'logistic';
   batchSize: 'auto';
   classWeight: Readonly<Record<string, number>> | null;
-  earlyStopping: boolean;
   earlyStoppingRounds: false | null;
   evalMetric: string & {};
   hiddenLayerSizes: number | readonly number[];
-  init: 'k-means++' | readonly ArrayLike<number>[];
+  init: readonly ArrayLike<number>[];
   interactionConstraints: readonly (readonly (string | number)[])[] | null;
   layers: readonly (string | number)[];
-  loss: 'squared_error' | 'squared_hinge' | 'epsilon_insensitive' | 'squared_epsilon_insensitive';
   maxDepth: null;
+  maxFeatures: null;
   maxLeaves: null;
   monotoneConstraints: Readonly<Record<string, number>> | readonly number[] | null;
-  nInit: 'auto';
   sampleWeight: ArrayLike<number> | null;
   scoring: string & {};
   solver: 'cd' | 'mu';
+  transformAlgorithm: 'lasso_cd' | 'lasso_lars';
 };
 
 /** The hyperparameters of a model, as programs may write them. */
@@ -41,33 +35,6 @@ export type NaturalSettings<Model extends { readonly table: OptionTable }> = {
     | NonNullable<Model['table'][Name]['default']>
     | NaturalValues[Name & keyof NaturalValues];
 };
-
-/** scikit-learn's and XGBoost's names of choices, in kebab case. */
-const choiceSynonyms = new Map(
-  Object.entries({
-    aucpr: 'average-precision',
-    cd: 'coordinate',
-    'epsilon-insensitive': 'hinge',
-    error: 'accuracy',
-    'k-means++': 'kmeans++',
-    'lasso-cd': 'lasso',
-    logistic: 'sigmoid',
-    logloss: 'log-loss',
-    mae: 'mean-absolute-error',
-    merror: 'accuracy',
-    mlogloss: 'log-loss',
-    mu: 'multiplicative',
-    'squared-epsilon-insensitive': 'squared',
-    'squared-error': 'squared',
-    'squared-hinge': 'squared',
-  }),
-);
-
-function findChoice(choices: readonly string[], value: string): string {
-  const name = kebabCase(toMetricKey(value));
-  const spellings = [value, name, choiceSynonyms.get(name), choiceSynonyms.get(value)];
-  return spellings.find((spelling) => choices.includes(spelling!)) ?? value;
-}
 
 const listEntries = (value: object): [unknown, unknown][] =>
   value instanceof Map ? [...value] : Object.entries(value);
@@ -105,16 +72,12 @@ function convertObject(name: string, value: object): unknown {
   return name === 'hiddenLayerSizes' || name === 'layers' ? value.join() : value;
 }
 
-function convertValue(
-  { choices, minimum, maximum }: OptionSpec,
-  name: string,
-  value: unknown,
-): unknown {
+function convertValue(spec: OptionSpec, name: string, value: unknown): unknown {
   if (name === 'earlyStoppingRounds' && (value === false || value === null)) return 0;
-  if (name === 'maxDepth' && value === null) return minimum === 0 ? 0 : maximum;
-  if (value === null || (value === 'auto' && /^(batchSize|nInit)$/.test(name))) return undefined;
+  if (value === null) return resolveWord(spec, 'none');
+  if (value === 'auto' && name === 'batchSize') return undefined;
   if (typeof value === 'object') return convertObject(name, value);
-  if (typeof value === 'string' && choices) return findChoice(choices, value);
+  if (typeof value === 'string') return resolveWord(spec, value) ?? value;
   return name === 'hiddenLayerSizes' && typeof value === 'number' ? String(value) : value;
 }
 

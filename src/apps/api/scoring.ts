@@ -1,6 +1,7 @@
 // Scores the test rows of a fold, and resolves the option `scoring` of cross-validations and searches.
+import { toMetricKey } from '../../models/core/metrics.ts';
 import { configError } from '../../base/errors.ts';
-import { camelCase, type Metrics } from '../../models/core/options.ts';
+import type { Metrics } from '../../models/core/options.ts';
 import type { Evaluated, Part } from './folds.ts';
 import type { AnyLabel } from './labels.ts';
 import {
@@ -20,30 +21,6 @@ export type Scorer<Fitted, Row> = {
 }['score'];
 
 type Scoring = string | readonly string[] | Scorer<Evaluated, unknown> | undefined;
-
-/** scikit-learn's names, in camel case and without `neg`, where `score` has another. */
-const metricKeys = new Map(
-  Object.entries({
-    rocAuc: 'auc',
-    rocAucOvr: 'auc',
-    f1Macro: 'macroF1',
-    brierScore: 'brier',
-    rootMeanSquaredError: 'rmse',
-    meanPoissonDeviance: 'deviance',
-    meanGammaDeviance: 'deviance',
-  }),
-);
-
-/** The key of a metric in results, from that key or from scikit-learn's name, such as `neg_log_loss`. */
-export function toMetricKey(name: string): string {
-  const plain = camelCase(
-    name
-      .replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
-      .replaceAll('_', '-')
-      .replace(/^neg-/, ''),
-  );
-  return metricKeys.get(plain) ?? plain;
-}
 
 /** The key of the one metric that `scoring` selects, if any. @throws ERR_CONFIG */
 export function resolveScoring(scoring: unknown): string | undefined {

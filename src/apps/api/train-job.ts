@@ -1,5 +1,5 @@
 // Checks the options of `train`, and converts them to the job that the command line would make.
-import { impliesEarlyStopping, upgradeRunParams, upgradeSpace } from '../../base/compat/options.ts';
+import { listImpliedOptions, upgradeRunParams, upgradeOptions } from '../../base/compat/options.ts';
 import { configError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { parseBudget } from '../../base/seconds.ts';
@@ -14,6 +14,7 @@ import { createSearchSpec, listSearchedValues } from '../../jobs/search/spec.ts'
 import { catalogue } from '../../models/catalogue.ts';
 import { checkOptions } from '../../models/core/check-option.ts';
 import {
+  listDefaults,
   camelCase,
   choice,
   integer,
@@ -23,7 +24,7 @@ import {
 } from '../../models/core/options.ts';
 import { runOptions } from '../../models/core/run-options.ts';
 import { searchMethods } from '../../models/search/space.ts';
-import { listGivenOptions, withDefaults } from './estimator.ts';
+import { listGivenOptions } from './estimator.ts';
 import { toThresholdSpec } from './threshold.ts';
 import type { TrainFilesOptions } from './train-options.ts';
 import { resolveOptions, toKeyTree } from './resolve-options.ts';
@@ -67,10 +68,9 @@ function normalizeOptions({ model: name, options: given = {}, search }: TrainFil
   // Users' programs check their options themselves.
   if (model === undefined) return { specs: [], options: given };
   const specs = model.options;
-  const names = [...listGivenOptions(given), ...Object.keys(search?.space ?? {})];
   const options: typeof given = {
-    ...upgradeSpace(name, given, camelCase),
-    ...(impliesEarlyStopping(name, names) && { earlyStopping: 'auto' }),
+    ...upgradeOptions(name, given, camelCase),
+    ...listImpliedOptions(name, { ...given, ...search?.space }),
   };
   const named = Object.entries(options).map(([key, value]) => {
     const spec = specs.find(
@@ -154,7 +154,7 @@ async function createSearch({
     (await (await import('../../jobs/user-program.ts')).loadUserModel(name));
   return createSearchSpec(model, {
     space: Object.fromEntries(
-      Object.entries(upgradeSpace(name, space)).map(([key, values]) => [kebabCase(key), values]),
+      Object.entries(upgradeOptions(name, space)).map(([key, values]) => [kebabCase(key), values]),
     ),
     method,
     trials,
@@ -174,6 +174,7 @@ export async function createTrainJob(request: TrainFilesOptions): Promise<TrainJ
   if (twice !== undefined)
     throw configError('an option must be either set or searched', camelCase(twice));
   const given = { ...options, ...searched };
+  checkOptions(specs, given);
   const { outElse, warmStart, memory, spill, record, check, pushTimeout, linkRate } = request;
   const sending = omitUndefined({
     bytesPerSecond: linkRate && (linkRate * 1e6) / 8,
@@ -198,7 +199,7 @@ export async function createTrainJob(request: TrainFilesOptions): Promise<TrainJ
     audit: request.audit ?? false,
     pushTimeoutMs: pushTimeout === undefined ? limits.pushTimeoutMs : pushTimeout * 1000,
     input: createInput(request),
-    options: withDefaults(specs, given),
+    options: { ...listDefaults(specs), ...given },
     ...(specs.length > 0 && { typed: listGivenOptions(given) }),
     ...(shouldStandardize({ options: specs }, given) && { alike: true }),
     sending: { ...defaultSendOptions, ...sending },

@@ -1,5 +1,5 @@
 // The keys of the options of `train`, and their aliases from scikit-learn.
-import { toMetricKey } from './scoring.ts';
+import { toMetricKey } from '../../models/core/metrics.ts';
 import { catalogue } from '../../models/catalogue.ts';
 import type { SearchRange } from '../../models/search/space.ts';
 import { tableOptionKeys } from './estimator.ts';

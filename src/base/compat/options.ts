@@ -70,6 +70,8 @@ export const renamedOptions = {
   fm: { ...weighted, rank: 'nComponents', heldOut: 'validationFraction' },
 } as const;
 
+const releasedPatience = 20;
+
 const squared = { loss: { squared: 'squared_error' } } as const;
 const balanced = { balanced: { true: 'balanced', false: 'none' } } as const;
 
@@ -135,15 +137,34 @@ function downgradeValue<T>(model: string, released: string, value: T): T {
   return (found?.[0] ?? value) as T;
 }
 
-/** Translates names and values, and adds nothing. If an option has both of its names, the released one wins. */
-export function upgradeSpace<T>(
+const readOption = (options: Dictionary<unknown>, name: string) =>
+  options[name] ?? options[kebabCase(name)];
+
+/** True if this value of `weights` can be a weighting of neighbours, as well as the name of a column. */
+export const isWeighting = (model: string, value: unknown): boolean =>
+  model === 'neighbours' && ['triangular', 'uniform', 'distance'].includes(value as string);
+
+/** True if `weights` cannot be the released name of `sampleWeight`: it is searched, or stands beside a standard name. */
+export function hasStandardWeights(model: string, options: Dictionary<unknown>): boolean {
+  const { weights, votes } = options;
+  if (Array.isArray(weights)) return isWeighting(model, weights[0]);
+  const standard = readOption(options, 'sampleWeight') ?? readOption(options, 'nNeighbors');
+  return isWeighting(model, weights) && votes === undefined && standard !== undefined;
+}
+
+/**
+ * Options or a search space by their standard names and values. If an option has both of its names, the released one
+ * wins. Apply it only once, because `weights` is both a released and a standard name.
+ */
+export function upgradeOptions<T>(
   model: string,
   options: Dictionary<T>,
   spell = kebabCase,
 ): Dictionary<T> {
   const upgraded: Record<string, T> = {};
   for (const [name, value] of Object.entries(options)) {
-    const standard = upgradeName(model, name, spell);
+    const isKept = name === 'weights' && hasStandardWeights(model, options);
+    const standard = isKept ? name : upgradeName(model, name, spell);
     const isSet = value !== undefined && !(name === 'balanced' && value === false);
     if (standard === name ? !Object.hasOwn(upgraded, name) : isSet)
       upgraded[standard] = upgradeValue(model, name, value);
@@ -151,26 +172,19 @@ export function upgradeSpace<T>(
   return upgraded;
 }
 
-/** True if these given or searched options imply `earlyStopping: 'auto'`: `trees` is a maximum, `nEstimators` is exact. */
-export const impliesEarlyStopping = (model: string, names: readonly string[]): boolean =>
-  model === 'boosting' &&
-  names.includes('trees') &&
-  !names.map(camelCase).includes('earlyStopping');
-
 /**
- * The standard options that mean what released ones did; standard names pass through. Apply it only once, and not to a
- * standard class: `weights` always counts as the released name of `sampleWeight`, also for `neighbours`.
+ * The standard options that these given or searched ones imply, by library names. Boosting's `trees` is a maximum,
+ * whereas `nEstimators` is exact. With `earlyStopping: 'no'`, a validation set still ends the training.
  */
-export function upgradeOptions<T>(
-  model: string,
-  options: Dictionary<T>,
-  spell = kebabCase,
-): Dictionary<T> {
-  const given = Object.keys(options).filter((name) => options[name] !== undefined);
-  return {
-    ...upgradeSpace(model, options, spell),
-    ...(impliesEarlyStopping(model, given) && { [spell('earlyStopping')]: 'auto' as T }),
-  };
+export function listImpliedOptions(model: string, given: Dictionary<unknown>): Dictionary<Value> {
+  if (model !== 'boosting') return {};
+  const has = (name: string) => readOption(given, name) !== undefined;
+  if (has('trees') && !has('earlyStopping')) return { earlyStopping: 'auto' };
+  const isNo = [readOption(given, 'earlyStopping')].flat().includes('no');
+  const stops = isNo && ['heldOut', 'validationFraction', 'validation'].some(has);
+  return stops && !['patience', 'earlyStoppingRounds'].some(has)
+    ? { earlyStoppingRounds: releasedPatience }
+    : {};
 }
 
 /** Options or a search space by their released names and values. What no release had stays as it is. */
@@ -186,8 +200,11 @@ export const downgradeOptions = <T>(
     }),
   );
 
-export const upgradeParams = (model: string, params: object): Dictionary<unknown> =>
-  upgradeOptions(model, params as Dictionary<unknown>, camelCase);
+/** Includes the implied options. `fit` may get a validation set later. */
+export const upgradeParams = (model: string, params: object): Dictionary<unknown> => ({
+  ...upgradeOptions(model, params as Dictionary<unknown>, camelCase),
+  ...listImpliedOptions(model, { ...params, validation: true }),
+});
 
 /** Like `upgradeParams`, for only the options of every training. */
 export const upgradeRunParams = <Params extends object>(params: Params): Params => ({
@@ -209,8 +226,12 @@ export function toStoredOptions<T>(model: string, options: Dictionary<T>): Dicti
   // An imported model has no options.
   if (!('class-weight' in stored && 'balanced' in listRenamedOptions(model))) return stored;
   if (model === 'boosting') {
-    stored['early-stopping'] ??= 'trees' in stored && !('patience' in stored) ? 'no' : 'auto';
-    stored['patience'] ??= 20;
+    const hasFraction = Number(stored['held-out']) > 0;
+    const isExact = 'trees' in stored && !('patience' in stored) && !hasFraction;
+    stored['early-stopping'] ??= isExact ? 'no' : 'auto';
+    const isMonitored =
+      stored['early-stopping'] === 'no' && (hasFraction || 'validation' in stored);
+    stored['patience'] ??= isMonitored ? 0 : releasedPatience;
   }
   return { ...stored, balanced: false };
 }
@@ -241,6 +262,6 @@ export function upgradeJob<J extends Job>(job: J): J {
     ...job,
     options: upgradeOptions(model, options),
     ...(typed && { typed: typed.map((name) => upgradeName(model, name)) }),
-    ...(search && { search: { ...search, space: upgradeSpace(model, search.space) } }),
+    ...(search && { search: { ...search, space: upgradeOptions(model, search.space) } }),
   };
 }

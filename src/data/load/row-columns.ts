@@ -39,13 +39,13 @@ function listPositiveRows(values: Float32Array | Float64Array): Int32Array {
 function describeInvalid(
   { first, rowNumbers }: Samples,
   values: Float32Array,
-  { option, name }: { readonly option: 'weights' | 'exposure'; readonly name: string },
+  { option, name }: { readonly option: 'sample-weight' | 'exposure'; readonly name: string },
 ): string | undefined {
-  const isValid = option === 'weights' ? isWeight : isPositive;
+  const isValid = option === 'sample-weight' ? isWeight : isPositive;
   const row = values.findIndex((value) => !isValid(value));
   if (row < 0) return undefined;
   const actual = Number.isNaN(values[row]) ? 'has none' : `has ${values[row]}`;
-  const rule = `each row needs a ${option === 'weights' ? 'non-negative' : 'positive'} number`;
+  const rule = `each row needs a ${option === 'sample-weight' ? 'non-negative' : 'positive'} number`;
   return `--${option} ${name}: row ${(rowNumbers?.[row] ?? first + row) + 1} ${actual}; ${rule}`;
 }
 
@@ -66,10 +66,11 @@ export async function checkWeights(
   { rowColumns, weightRules }: RowColumnOptions,
 ) {
   const name = rowColumns!['weights']!;
-  const values = readColumn(arena, data, findColumn(data, name, 'weights'));
+  const values = readColumn(arena, data, findColumn(data, name, 'sample-weight'));
   const rows = listPositiveRows(values);
   const invalid =
-    (rows.length < values.length && describeInvalid(data, values, { option: 'weights', name })) ||
+    (rows.length < values.length &&
+      describeInvalid(data, values, { option: 'sample-weight', name })) ||
     '';
   const hosts = await gather({ invalid, rows: rows.length });
   const message = hosts.find((host) => host.invalid !== '')?.invalid;
@@ -127,7 +128,7 @@ async function takeWeights(
 ): Promise<Samples> {
   const name = rowColumns?.['weights'];
   if (name === undefined) return data;
-  const column = findColumn(data, name, 'weights');
+  const column = findColumn(data, name, 'sample-weight');
   const isLegacy = weightRules?.legacy === true;
   const weights = await storeWeights({ arena, gather }, readWeights(arena, data, column), isLegacy);
   // A column that is the exposure too is read from later data.
@@ -148,7 +149,7 @@ export async function takeTestWeights(
 ): Promise<Samples> {
   const { like, rowColumns } = options;
   const name = rowColumns!['weights']!;
-  const column = findColumn(data, name, 'weights');
+  const column = findColumn(data, name, 'sample-weight');
   if (listOffsets(like!).some((shifted) => shifted.column === column)) {
     throw new SystemError(
       'ERR_CONFIG',

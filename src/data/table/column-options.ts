@@ -31,11 +31,11 @@ export type ColumnUses = {
  */
 const mapColumnRoles = (
   columns: readonly ColumnStats[],
-  { rowColumns = {}, group }: SamplesOptions,
+  { rowColumns: { weights, exposure } = {}, group }: SamplesOptions,
 ): ReadonlyMap<number, string> =>
   new Map(
-    Object.entries({ ...rowColumns, ...(group !== undefined && { group }) }).map(
-      ([option, name]) => [findColumn(columns, name, option), option] as const,
+    Object.entries({ 'sample-weight': weights, exposure, group }).flatMap(([option, name]) =>
+      name === undefined ? [] : [[findColumn(columns, name, option), option] as const],
     ),
   );
 

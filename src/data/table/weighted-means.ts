@@ -85,7 +85,9 @@ async function computeWeightedSums(
 /** Index of the column that holds the row weights, or −1. */
 export function findWeightField(probe: Probe, { rowColumns }: SamplesOptions): number {
   const name = rowColumns?.['weights'];
-  return name === undefined ? -1 : findColumn(listNamedColumns(asCsvShape(probe)), name, 'weights');
+  return name === undefined
+    ? -1
+    : findColumn(listNamedColumns(asCsvShape(probe)), name, 'sample-weight');
 }
 
 /**

@@ -5,7 +5,7 @@ import {
   downgradeJob,
   toStoredOptions,
   upgradeJob,
-  upgradeSpace,
+  upgradeOptions,
 } from '../../base/compat/options.ts';
 import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
@@ -220,7 +220,7 @@ export function extractDefaults({ job, given }: Identity): Readonly<Record<strin
   const defaults = options.filter(([name, value]) =>
     given ? !given.includes(name) : isOld(name, value),
   );
-  return upgradeSpace(String(job['model']), Object.fromEntries(defaults));
+  return upgradeOptions(String(job['model']), Object.fromEntries(defaults));
 }
 
 /** Describes the differences; empty if `now` can resume from a state of `before`. */

@@ -17,9 +17,10 @@ import { pickBestEntry, averageMetrics, signedScore } from '../metrics/compare.t
 import { checkWarmStart } from '../core/warm-start-checks.ts';
 import type { Defined } from '../core/define.ts';
 import { labellingForTask, resolveTask } from '../core/labels.ts';
-import { resolveMetricKey, metricNames } from '../core/metrics.ts';
+import { metricWords, resolveMetricKey, metricNames } from '../core/metrics.ts';
 import type { Model, Session, TrainRequest } from '../core/model.ts';
 import {
+  withWords,
   dataDependent,
   choice,
   integer,
@@ -51,7 +52,7 @@ const table = {
     max: 100,
   }),
   scoring: dataDependent(
-    choice('metric used for model selection', metricNames),
+    withWords(choice('metric used for model selection', metricNames), metricWords),
     'log-loss; rmse for regression',
   ),
   ...weightsOption,

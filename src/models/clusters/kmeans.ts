@@ -61,11 +61,13 @@ const options = {
     'initialization; parallel: k-means‖, which samples many centers at once; k-means++: one at a time',
     ['parallel', 'k-means++'],
   ),
-  nInit: integer('number of runs with different initial centers; the best is kept', {
-    min: 1,
-    max: 999,
-    defaultText: '1; 5 for text',
-  }),
+  nInit: orAuto(
+    integer('number of runs with different initial centers; the best is kept', {
+      min: 1,
+      max: 999,
+      defaultText: '1; 5 for text',
+    }),
+  ),
   batchSize: integer('mini-batch size; 0: full batch', { default: 0, min: 0, max: 1e9 }),
   standardize: standardizeFlag('standardize numeric features to unit variance'),
   ...weightsOption,
@@ -157,7 +159,8 @@ const autoRestarts = 3;
 async function trainAuto(session: Session, request: Request): Promise<ClusterFitResult> {
   const { data, options: values } = request;
   const { host } = session;
-  const { nInit = Math.max(autoRestarts, defaultRestarts(data)) } = values;
+  const nInit =
+    typeof values.nInit === 'number' ? values.nInit : Math.max(autoRestarts, defaultRestarts(data));
   const train = (clusters: number) =>
     trainClusters(session, { ...request, options: { ...values, nInit, nClusters: clusters } });
   const optionSearch = await chooseClusterCount(data.rows, async (clusters) => {
@@ -186,7 +189,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
     request.from,
   );
   const addresses = [scales, means, centres] as const;
-  const restarts = values.nInit ?? defaultRestarts(data);
+  const restarts = typeof values.nInit === 'number' ? values.nInit : defaultRestarts(data);
   const lloydOptions = { ...values, clusters, restarts, ...limits, density, places: addresses };
   const stepNs = (countEntries(data) * clusters) / 8;
   const runRequest = { data, seed, partitions, options: lloydOptions, stepNs };

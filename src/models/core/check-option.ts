@@ -1,8 +1,9 @@
 // Checks the values of options by the same rules for the command line and the library.
+import { toMetricKey } from './metrics.ts';
 import { formatExcerpt, SystemError } from '../../base/errors.ts';
 import { camelCase, kebabCase, type ModelOptions, type OptionSpec } from './options.ts';
 
-type Range = Pick<OptionSpec, 'minimum' | 'maximum' | 'exclusive' | 'or'> & {
+type Range = Pick<OptionSpec, 'minimum' | 'maximum' | 'exclusive' | 'or' | 'words'> & {
   readonly type: string;
 };
 
@@ -16,7 +17,8 @@ function formatBound(value: number): string {
 export function describeRange(option: Range): string {
   const { or } = option;
   const more = or === undefined ? '' : or === 'auto' ? ', or auto' : ', or a share such as 95%';
-  return describeBounds(option) + more;
+  const words = Object.keys(option.words ?? {}).filter((word) => /^[a-z]/.test(word));
+  return describeBounds(option) + more + (words.length > 0 ? `, or ${words.join(', ')}` : '');
 }
 
 function describeBounds(option: Range): string {
@@ -40,9 +42,19 @@ export function isInRange(option: Range, value: number): boolean {
   return kind && (exclusive === true ? value > minimum : value >= minimum) && value <= maximum;
 }
 
+/** The value of a word that the option accepts beside its numbers or choices; undefined for any other word. */
+export function resolveWord(
+  { or, words = {} }: Pick<OptionSpec, 'or' | 'words'>,
+  word: string,
+): number | string | undefined {
+  if (or === 'pairs' ? word.includes('=') : or === 'auto' && word === 'auto') return word;
+  const key = [word, toMetricKey(word)].find((spelling) => Object.hasOwn(words, spelling));
+  return key && words[key];
+}
+
 /** The rule that an option's value violates; undefined if it is valid. */
 function findViolatedRule(option: OptionSpec, value: unknown): string | undefined {
-  if (value === 'auto' && option.or === 'auto') return undefined;
+  if (typeof value === 'string' && resolveWord(option, value) === value) return undefined;
   switch (option.type) {
     case 'number':
     case 'integer': {

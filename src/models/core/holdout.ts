@@ -12,8 +12,8 @@ import { signedScore } from '../metrics/compare.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { takeSamples } from './subset.ts';
 import { evaluatePredictions } from './evaluate.ts';
-import { resolveMetricKey, metricNames, type MetricName } from './metrics.ts';
-import { choice, text } from './options.ts';
+import { metricWords, resolveMetricKey, metricNames, type MetricName } from './metrics.ts';
+import { withWords, choice, text } from './options.ts';
 import { countLocalRows } from './parallel/rows.ts';
 import type { Predictions } from './predictions.ts';
 import { readLabels } from './read-labels.ts';
@@ -28,7 +28,10 @@ export const validationOption = {
 };
 
 export const evalMetricOption = {
-  evalMetric: choice('validation metric for early stopping', ['loss', ...metricNames]),
+  evalMetric: withWords(
+    choice('validation metric for early stopping', ['loss', ...metricNames]),
+    metricWords,
+  ),
 };
 
 /** The metric's key in evaluations, or undefined for the loss. @throws ERR_CONFIG if it does not fit the task */

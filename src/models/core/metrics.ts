@@ -1,4 +1,5 @@
-// The metric names that --eval-metric and auto's --scoring accept, and their keys in evaluations.
+// The metric names that options and searches accept, and their keys in evaluations.
+import { camelCase } from '../../base/name-case.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { MergeableName } from '../metrics/mergeable.ts';
 
@@ -21,6 +22,44 @@ export const metricNames = [
   ...Object.keys(metrics.classes),
   ...Object.keys(metrics.numbers),
 ] as MetricName[];
+
+/** scikit-learn's and XGBoost's names, in camel case and without `neg`, where `score` has another. */
+const metricKeys = new Map(
+  Object.entries({
+    rocAuc: 'auc',
+    rocAucOvr: 'auc',
+    aucpr: 'averagePrecision',
+    logloss: 'logLoss',
+    mlogloss: 'logLoss',
+    mae: 'meanAbsoluteError',
+    f1Macro: 'macroF1',
+    brierScore: 'brier',
+    rootMeanSquaredError: 'rmse',
+    meanPoissonDeviance: 'deviance',
+    meanGammaDeviance: 'deviance',
+  }),
+);
+
+/** The key of a metric in results, from that key or from scikit-learn's name, such as `neg_log_loss`. */
+export function toMetricKey(name: string): string {
+  const plain = camelCase(
+    name
+      .replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
+      .replaceAll('_', '-')
+      .replace(/^neg-/, ''),
+  );
+  return metricKeys.get(plain) ?? plain;
+}
+
+/** For `withWords`: the keys of the metrics, and metrics that rank models in the same order. */
+export const metricWords: Readonly<Record<string, MetricName>> = {
+  ...Object.fromEntries(metricNames.map((name) => [camelCase(name), name])),
+  error: 'accuracy',
+  merror: 'accuracy',
+  meanSquaredError: 'rmse',
+  mse: 'rmse',
+  r2: 'rmse',
+};
 
 /** Name of the metric in evaluations. @throws ERR_CONFIG for a metric that does not fit the task */
 export function resolveMetricKey(

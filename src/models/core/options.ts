@@ -22,8 +22,10 @@ export type OptionSpec = {
   readonly exclusive?: boolean;
   /** The largest allowed value. */
   readonly maximum?: number;
-  /** Another value that an integer option accepts: the word `auto`, or a fraction between 0 and 1. */
-  readonly or?: 'auto' | 'share';
+  /** Another value that the option accepts: the word `auto`, a fraction between 0 and 1, or pairs such as `a=1,b=2`. */
+  readonly or?: 'auto' | 'share' | 'pairs';
+  /** Further words that the option accepts, with the values that they stand for. In the library, `null` is `none`. */
+  readonly words?: Readonly<Record<string, number | string>>;
   /** Placeholder of the value in help: FILE, DIR, … */
   readonly placeholder?: string;
   /** Text for the default if it is not a plain value. */
@@ -95,6 +97,12 @@ export const orShare = <T extends number | undefined>(option: Option<T>): Option
   ...option,
   or: 'share',
 });
+
+/** Adds words, such as other libraries' names of the choices. */
+export const withWords = <T extends Value | undefined, const W extends number | string>(
+  option: Option<T>,
+  words: Readonly<Record<string, W>>,
+): Option<T | W> => ({ ...option, words });
 
 export function flag(help: string, defaultValue: boolean): Option<boolean> {
   return { type: 'boolean', help, default: defaultValue };

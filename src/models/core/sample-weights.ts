@@ -3,6 +3,7 @@
 //
 //   --sample-weight COLUMN   a row of weight 2 counts like two rows
 //   --class-weight     balanced: each class has the same total weight
+import { parseClassWeights, type ClassWeight } from './class-weights.ts';
 import { SystemError } from '../../base/errors.ts';
 import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -11,17 +12,11 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import { countLocalRows } from './parallel/rows.ts';
 import type { Train } from './fit-result.ts';
 import type { Session } from './model.ts';
-import { choice, text } from './options.ts';
+import { text } from './options.ts';
 import { readLabels } from './read-labels.ts';
 
 export const weightsOption = {
   sampleWeight: text('sample weight column', { placeholder: 'COLUMN' }),
-};
-export const classWeightOption = {
-  classWeight: choice('balanced: weight classes inversely to their frequency', [
-    'none',
-    'balanced',
-  ]),
 };
 
 /** The reason that `mustNotSpill` gives with --sample-weight. */
@@ -82,37 +77,42 @@ export type SampleWeights = {
 };
 
 /** Wraps `train`: scales the weights of its data, and multiplies them by class weights if options ask for them. */
-export function withSampleWeights<Options extends { readonly classWeight?: 'none' | 'balanced' }>(
+export function withSampleWeights<Options extends { readonly classWeight?: ClassWeight }>(
   train: Train<Options>,
   { byClass = false, scale = 'mean' }: SampleWeights,
 ): Train<Options> {
   const scaleWeights = async (
     session: Session,
     data: Samples,
-    isBalanced: boolean,
+    classWeight: ClassWeight,
   ): Promise<Samples> => {
-    if (isBalanced && data.classes.length === 0) {
+    const isByClass = classWeight !== 'none';
+    if (isByClass && data.classes.length === 0) {
       const why = data.targets ? 'supports only one target' : 'is for classification';
       const rule =
-        `--class-weight balanced ${why}, but ${data.targets ? 'several' : 'numbers'} are ` +
+        `--class-weight ${classWeight} ${why}, but ${data.targets ? 'several' : 'numbers'} are ` +
         'predicted here';
       throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
     }
-    if (!isBalanced && (data.weights === undefined || scale === 'counts')) return data;
+    if (!isByClass && (data.weights === undefined || scale === 'counts')) return data;
     const { arena } = session.host;
     const { sum = data.rows, unit = 1 } = data.weights ?? {};
     const weights = countWeights(arena, data) ?? new Float64Array(countLocalRows(data)).fill(1);
     if (scale === 'given') rescale(weights, unit, 1);
     else rescale(weights, data.rows, sum);
-    if (isBalanced) await balanceClassWeights(session, data, weights);
+    if (classWeight === 'balanced') await balanceClassWeights(session, data, weights);
+    else if (isByClass) {
+      const factors = parseClassWeights(classWeight, data.classes);
+      readLabels(arena, data).forEach((k, row) => (weights[row]! *= factors[k]!));
+    }
     const total = scale === 'given' ? sum * unit : data.rows;
     const at = allocateRowValues(arena, weights);
-    const balanced = isBalanced && ({ byClass: true, areWhole: false } as const);
+    const balanced = isByClass && ({ byClass: true, areWhole: false } as const);
     return { ...data, weights: { ...data.weights, at, total, sum, ...balanced } };
   };
   return async (session, request) => {
-    const isBalanced = byClass && request.options.classWeight === 'balanced';
-    const data = await scaleWeights(session, request.data, isBalanced);
+    const classWeight = (byClass && request.options.classWeight) || 'none';
+    const data = await scaleWeights(session, request.data, classWeight);
     const fitResult = await train(session, { ...request, data });
     const { exposureColumn: exposure } = data;
     return exposure === undefined

@@ -1,6 +1,6 @@
 // Nearest neighbours: predicts a row by the most similar rows of the training data (Fix and Hodges 1951).
 //
-//   ŷ(x) = Σ_i w_i y_i / Σ_i w_i          w_i = 1 − d_i / d_(k+1), or 1 with --weights uniform; times the row's --sample-weight
+//   ŷ(x) = Σ_i w_i y_i / Σ_i w_i          w_i = 1 − d_i / d_(k+1), 1 or 1 / d_i (--weights), times the sample weight
 //
 // i: the k rows with the least distance d_i² = Σ_j s_j² (x_j − x_ij)². For numbers, s_j is 1 / standard deviation, or
 // 1 for all of them. If categories or truth values differ, they add 2 to d_i²; a column of sparse data adds 1. In
@@ -35,7 +35,6 @@ import {
   shouldStandardize,
   type NeighboursMetadata,
 } from './search.ts';
-import type { Votes } from './votes.ts';
 
 const options = {
   task: choice('task type; auto: inferred from the labels', [
@@ -48,13 +47,19 @@ const options = {
     max: 1000,
     defaultText: 'tuned on the data, 1 to 60',
   }),
-  weights: choice('neighbour weighting', ['triangular', 'uniform']),
+  weights: choice(
+    'neighbour weighting; triangular: falls linearly with the distance; distance: 1 / distance',
+    ['triangular', 'uniform', 'distance'],
+  ),
   standardize: dataDependent(
     flag('standardize numeric features to unit variance', true),
     'tuned on the data',
   ),
   ...weightsOption,
 };
+
+/** The names of the weightings in saved models. */
+const storedVotes = { triangular: 'nearer', uniform: 'equal', distance: 'distance' } as const;
 
 const candidateKs = [1, 2, 3, 5, 8, 12, 18, 25, 40, 60];
 
@@ -145,7 +150,7 @@ async function storeRows(
   const data = repeated ? takeUnweighted(session.host.arena, allData, repeated) : allData;
   const task = resolveTask(data, values.task);
   const k = values.nNeighbors;
-  const kind: Votes = values.weights === 'uniform' ? 'equal' : 'nearer';
+  const kind = storedVotes[values.weights];
   const search = { choices: k === undefined ? candidateKs : [k], votes: kind };
   const isNew = from === undefined && values.standardize === undefined;
   const standardize = isNew

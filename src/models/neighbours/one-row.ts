@@ -2,7 +2,7 @@
 // Every operation is rounded to f32, as in the kernel: distances that tie in f32 might not tie in f64.
 import type { Tensors } from '../store/tensors.ts';
 import type { NeighboursMetadata } from './search.ts';
-import { sharedVotes } from './votes.ts';
+import { sharedVotes, weighByDistance } from './votes.ts';
 
 type Points = {
   readonly points: Float32Array;
@@ -92,8 +92,12 @@ export function createNeighboursPredictor(
     const isNearer = votes === 'nearer';
     const next = isNearer ? near[voters]?.distance : undefined;
     const ballots = near.slice(0, voters).map(({ distance, point }) => {
+      const vote =
+        votes === 'distance'
+          ? weighByDistance(distance, near[0]!.distance)
+          : computeVoteWeight(distance, next);
       return {
-        weight: fround(computeVoteWeight(distance, next) * (weights[point] ?? 1)),
+        weight: fround(vote * (weights[point] ?? 1)),
         target: targets[point]!,
       };
     });

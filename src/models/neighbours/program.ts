@@ -1,4 +1,5 @@
 // Searches the nearest points (../core/parallel/points.ts) of rows. Every host does this for all of its rows.
+import { addInverseDistanceVotes } from './inverse-distance.ts';
 import { splitRange } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { createRowVisitor } from '../../engine/dataset/rows/blocks.ts';
@@ -175,6 +176,8 @@ function countVotes(ctx: Worker, { first, count, directory }: Rows, lists: numbe
   const { scores } = ctx.state;
   const isNearer = votes === 'nearer';
   const link = linkCode[isNearer && K > 0 ? 'softmax' : 'votes'];
+  // Inverse distances sum to far fewer votes than there are neighbours.
+  const votesMin = votes === 'distance' ? 0.01 : 0.5;
   const common = {
     count,
     k: listLength(options),
@@ -186,10 +189,11 @@ function countVotes(ctx: Worker, { first, count, directory }: Rows, lists: numbe
     scores,
   };
   choices.forEach((most, i) => {
-    callKernel(ctx, isNearer ? 'near_shares' : 'near_votes', { most }, common);
+    if (votes === 'distance') addInverseDistanceVotes(ctx.arena, { ...common, most });
+    else callKernel(ctx, isNearer ? 'near_shares' : 'near_votes', { most }, common);
     const sums = ctx.buffer('sums') + (first / groupRows) * choiceBytes(options) + i * sumsBytes;
     ctx.arena.wipe(sums, sumsBytes);
-    const scoring = { K, width: K, link, base: 0, factors: 0, scores, sums, votesMin: 0.5 };
+    const scoring = { K, width: K, link, base: 0, factors: 0, scores, sums, votesMin };
     predictFromScores(ctx, { row: first, count, directory }, scoring);
   });
 }

@@ -120,7 +120,7 @@ function addLayer(builder: NetBuilder, input: LayerInput, item: LayerDescription
     }
     case 'own': {
       if (from < 0) {
-        throw new SystemError('ERR_CONFIG', '--layers: own needs a layer before it');
+        throw new SystemError('ERR_CONFIG', 'layers: own needs a layer before it');
       }
       const { name, rows, units = image.channels } = item;
       const customFields = { own: { name, inputs: image.channels, rows }, inputs: 0, units };
@@ -135,7 +135,7 @@ function addLayer(builder: NetBuilder, input: LayerInput, item: LayerDescription
     case 'dropout': {
       const last = layers.pop();
       if (last === undefined) {
-        throw new SystemError('ERR_CONFIG', '--layers: dropout needs a layer before it');
+        throw new SystemError('ERR_CONFIG', 'layers: dropout needs a layer before it');
       }
       layers.push({ ...last, keep: 1 - item.share });
       return input;

@@ -44,7 +44,7 @@ export function loadCustomKernels(
   if (names.length === 0) return undefined;
   if (path === undefined && from?.kernels !== undefined) return from.kernels;
   if (path === undefined) {
-    return refuse(`--layers has "own ${names[0]}": name its module, --kernels FILE.wasm`);
+    return refuse(`the network has "own ${names[0]}": name its module, --kernels FILE.wasm`);
   }
   const bytes = readModule(path);
   if (bytes.length > limits.customKernelsBytes) {

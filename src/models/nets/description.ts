@@ -1,4 +1,4 @@
-// Parses the description of a network's layers, given in --layers or in a file that it names:
+// Parses the description of a network's layers, given in an option or in a file that it names:
 //
 //   conv 32, pool, residual 64 stride 2, mean, dropout 0.2, 128 tanh
 import { SystemError } from '../../base/errors.ts';
@@ -63,7 +63,7 @@ function parseLayer(text: string): LayerDescription {
     const rule = isKnown
       ? `write ${examples[kind]}`
       : `a layer is a number of units, or one of ${Object.keys(examples).slice(1).join(', ')}`;
-    throw new SystemError('ERR_CONFIG', `--layers: ${rule}; got "${text.trim()}"`);
+    throw new SystemError('ERR_CONFIG', `layers: ${rule}; got "${text.trim()}"`);
   };
   const readNumber = (min: number, max: number) => {
     const value = Number(words.shift());
@@ -113,6 +113,6 @@ export function parseLayers(line: string): readonly LayerDescription[] {
   if (items.length <= maxLayers) return items;
   throw new SystemError(
     'ERR_CONFIG',
-    `--layers has at most ${maxLayers} layers, got ${items.length}`,
+    `a network has at most ${maxLayers} layers, got ${items.length}`,
   );
 }

@@ -1,11 +1,12 @@
 // The options of networks, and their defaults that depend on the data.
+import { classWeightOption } from '../core/class-weights.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
-import { choice, flag, integer, number, text, type OptionValues } from '../core/options.ts';
+import { withWords, choice, flag, integer, number, text, type OptionValues } from '../core/options.ts';
 import { optimizers, schedules } from './optimizer.ts';
 import type { TrainRequest } from '../core/model.ts';
 import { evalMetricOption, validationOption } from '../core/holdout.ts';
-import { classWeightOption, weightsInMemory, weightsOption } from '../core/sample-weights.ts';
+import { weightsInMemory, weightsOption } from '../core/sample-weights.ts';
 import type { Unused } from '../core/unused.ts';
 
 export const formula =
@@ -17,7 +18,7 @@ const trainingOptions = {
   kernels: text('WebAssembly module with the kernels of custom layers', {
     placeholder: 'FILE.wasm',
   }),
-  activation: choice('activation function of hidden units', ['relu', 'gelu', 'tanh', 'sigmoid']),
+  activation: withWords(choice('activation function of hidden units', ['relu', 'gelu', 'tanh', 'sigmoid']), { logistic: 'sigmoid' }),
   loss: choice(
     'auto: softmax for classification, squared_error for regression; logistic: binary; huber: ' +
       'robust to outliers',

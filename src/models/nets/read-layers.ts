@@ -1,4 +1,4 @@
-// Reads --layers, which is either the description of the layers or the name of a file with it.
+// Reads --layers or --hidden-layer-sizes: the description of the layers or the name of a file with it.
 import { readFileSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
 
@@ -8,7 +8,7 @@ function readDescription(option: string): string {
   try {
     return readFileSync(option, 'utf8');
   } catch (cause) {
-    const rule = `--layers ${option} cannot be read`;
+    const rule = `the layer file ${option} cannot be read`;
     throw new SystemError('ERR_CONFIG', `${rule}: ${(cause as Error).message}`, { cause });
   }
 }

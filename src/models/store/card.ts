@@ -33,12 +33,19 @@ function needsFormat5(facts: Metadata): boolean {
   );
 }
 
+/** True if a reader of format 5 would count the neighbours' votes equally, instead of by inverse distance. */
+function needsFormat6(facts: Metadata): boolean {
+  const targets = (facts['targets'] ?? []) as readonly { readonly facts: Metadata }[];
+  return facts['votes'] === 'distance' || targets.some((target) => needsFormat6(target.facts));
+}
+
 /**
  * Format version of the card. 1: readable by every version of the library. 2: models with several targets, and
  * neighbours stored as lists of entries. 3: models split into parts. 4: models with one of `FORMAT_4_FACTS` or with
- * offsets in their schema, in parts or not. 5: see `needsFormat5`. The library refuses formats that it does not know.
+ * offsets in their schema, in parts or not. 5 and 6: see above. The library refuses formats that it does not know.
  */
 function chooseFormatVersion({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>): number {
+  if (needsFormat6(facts)) return 6;
   if (needsFormat5(facts)) return 5;
   if (needsFormat4(facts)) return 4;
   return parts !== undefined ? 3 : 'targets' in facts || 'entries' in facts ? 2 : 1;
@@ -117,8 +124,8 @@ export function parseCard(
     readonly checksum?: unknown;
   };
   const { format, model, facts, modelHash } = card;
-  if (![1, 2, 3, 4, 5].includes(format!)) {
-    const rule = `must have format 1, 2, 3, 4 or 5, found ${String(format)}`;
+  if (![1, 2, 3, 4, 5, 6].includes(format!)) {
+    const rule = `must have format 1, 2, 3, 4, 5 or 6, found ${String(format)}`;
     refuse(rule, 'it was saved by another version');
   }
   if (typeof model !== 'string' || !isObject(facts) || !/^[0-9a-f]{64}$/.test(modelHash ?? '')) {

@@ -1,4 +1,7 @@
 // The table on which trees are grown: binned, weighted, with the columns that splits may use.
+import { readPositiveClass } from '../metrics/positive-class.ts';
+import { throwConfigError } from '../../base/errors.ts';
+import { parseClassWeights, type ClassWeight } from '../core/class-weights.ts';
 import { collective } from '../../base/collective.ts';
 import { isDateName } from '../../data/table/names.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -19,11 +22,11 @@ export const treeWeights = { scale: 'counts', dropsInvalid: true } as const;
 export type WarmStartTrees = TreeCounts & { readonly at: Readonly<Record<string, number>> };
 
 /** Computes class weights that give every class the same total weight; returns their address. */
-async function writeBalancedWeights(
+async function computeBalancedWeights(
   { host, world }: Session,
   data: Samples,
   weights: Float32Array | undefined,
-): Promise<number> {
+): Promise<Float32Array> {
   const labels = readLabels(host.arena, data);
   const { total } = await scanHosts(world, data.classes.length, (counts) =>
     labels.forEach((k, row) => {
@@ -31,7 +34,7 @@ async function writeBalancedWeights(
       if (weight > 0) counts[k]! += weight;
     }),
   );
-  return storeFloats(host.arena, balancedWeights(total));
+  return balancedWeights(total);
 }
 
 /** Columns that splits may use: those with at least two bins. */
@@ -72,19 +75,40 @@ type TableOptions = {
   readonly heldFrom?: number | undefined;
   /** Converts the sample weights to the weights used in training. */
   readonly weigh?: (weights: Float32Array) => Float32Array;
-  readonly classWeight: 'none' | 'balanced';
+  readonly classWeight: ClassWeight;
+  readonly scalePosWeight?: number | undefined;
 };
+
+/** Address of the weight of each class; 0 if all are 1. @throws ERR_CONFIG */
+async function writeClassWeights(
+  session: Session,
+  data: Samples,
+  { classWeight, scalePosWeight = 1 }: Pick<TableOptions, 'classWeight' | 'scalePosWeight'>,
+  rowWeights: Float32Array | undefined,
+): Promise<number> {
+  const { classes } = data;
+  if (classes.length === 0 || (classWeight === 'none' && scalePosWeight === 1)) return 0;
+  if (scalePosWeight !== 1 && classes.length !== 2)
+    throwConfigError(
+      `--scale-pos-weight needs 2 classes, got ${classes.length}: use --class-weight`,
+    );
+  const weights =
+    classWeight === 'balanced'
+      ? await computeBalancedWeights(session, data, rowWeights)
+      : Float32Array.from(parseClassWeights(classWeight, classes));
+  if (scalePosWeight !== 1) weights[readPositiveClass(data)]! *= scalePosWeight;
+  return storeFloats(session.host.arena, weights);
+}
 
 /** Bins this host's rows. All hosts must call it. */
 export async function buildBinnedTable(
   session: Session,
   data: Samples,
-  { width, sparse, levels, heldFrom, weigh = (weights) => weights, classWeight }: TableOptions,
+  { width, sparse, levels, heldFrom, weigh = (weights) => weights, ...byClass }: TableOptions,
 ) {
   const counts = countWeights(session.host.arena, data);
   const rowWeights = counts && Float32Array.from(counts);
   const features = data.schema?.features ?? [];
-  const isBalanced = classWeight === 'balanced';
   const choices = await collective(session.world, 'sparse', (comm) => comm.allGather(sparse));
   const binned = await binRows(session, data, {
     width,
@@ -101,10 +125,7 @@ export async function buildBinnedTable(
         ? [[feature.to, Math.min(MAX_CODES, feature.categories.length)] as const]
         : [],
     ),
-    classWeights:
-      isBalanced && data.classes.length > 0
-        ? await writeBalancedWeights(session, data, rowWeights)
-        : 0,
+    classWeights: await writeClassWeights(session, data, byClass, rowWeights),
   });
   return { binned, columns: listSplittableColumns(session, binned.kinds, data) };
 }

@@ -1,7 +1,8 @@
 // Rewrites the released hyperparameter flags of a command line to the standard ones, before it is parsed. Two names of
 // an option with different values are then an option that is given twice.
 import {
-  impliesEarlyStopping,
+  hasStandardWeights,
+  listImpliedOptions,
   listRenamedOptions,
   upgradeName,
   upgradeValue,
@@ -28,7 +29,8 @@ function upgradeFlag(
   const [, no = '', base = ''] = /^(no-)?(.*)$/s.exec(name)!;
   if (base === 'balanced' && base in renamed) return [no ? [] : ['--class-weight=balanced'], false];
   if (name === 'early-stopping' && model === 'boosting') {
-    if (value === 'no') return [['--no-early-stopping'], true];
+    if (value === 'no' || value === 'false') return [['--no-early-stopping'], true];
+    if (value === 'yes' || value === 'true') return [['--early-stopping'], true];
     if (value === 'auto') return [['--early-stopping=auto'], true];
   }
   const flag = `--${no}${base === kebabCase(base) ? upgradeName(model, base) : base}`;
@@ -38,23 +40,40 @@ function upgradeFlag(
   return upgraded === value ? [[flag], false] : [[`${flag}=${upgraded}`], true];
 }
 
+/** A flag's name, and its attached value or else the word after it. Undefined for other arguments. */
+function splitFlag(argument: string, next = '--') {
+  const [, name, attached] = /^--([^=]+)(?:=(.*))?$/s.exec(argument) ?? [];
+  if (name === undefined) return undefined;
+  return { name, attached, value: attached ?? (isOption(next) ? undefined : next) };
+}
+
+/** The typed values by their flags, and the searched ones as lists. */
+function listGiven(args: readonly string[]): Readonly<Record<string, unknown>> {
+  const flags = args.flatMap((argument, at) => splitFlag(argument, args[at + 1]) ?? []);
+  return Object.fromEntries(
+    flags.map(({ name, value = '' }): [string, unknown] => {
+      const [searched = '', ...values] = value.split(/[=,|]/);
+      return name === 'search' ? [searched, values] : [name.replace(/^no-/, ''), value];
+    }),
+  );
+}
+
 export function upgradeModelFlags(model: string, args: readonly string[]): readonly string[] {
-  const [upgraded, names]: [string[], string[]] = [[], []];
-  let at = 0;
-  for (; at < args.length && args[at] !== '--'; at++) {
-    const [, name, attached] = /^--([^=]+)(?:=(.*))?$/s.exec(args[at]!) ?? [];
-    if (name === undefined) {
+  const end = args.includes('--') ? args.indexOf('--') : args.length;
+  const given = listGiven(args.slice(0, end));
+  const upgraded = Object.entries(listImpliedOptions(model, given)).map(
+    ([name, value]) => `--${kebabCase(name)}=${value}`,
+  );
+  for (let at = 0; at < end; at++) {
+    const { name, attached, value } = splitFlag(args[at]!, args[at + 1]) ?? {};
+    if (name === undefined || (name === 'weights' && hasStandardWeights(model, given))) {
       upgraded.push(args[at]!);
       continue;
     }
-    const value = attached ?? (isOption(args[at + 1] ?? '--') ? undefined : args[at + 1]);
     const [flags, hasValue] = upgradeFlag(model, name, value);
-    upgraded.push(
-      ...flags.map((flag) => (hasValue || attached === undefined ? flag : `${flag}=${attached}`)),
-    );
+    const suffix = hasValue || attached === undefined ? '' : `=${attached}`;
+    upgraded.push(...flags.map((flag) => flag + suffix));
     if (hasValue && attached === undefined) at++;
-    names.push(name === 'search' ? String(value).split('=')[0]! : name.replace(/^no-/, ''));
   }
-  const implied = impliesEarlyStopping(model, names) ? ['--early-stopping=auto'] : [];
-  return [...implied, ...upgraded, ...args.slice(at)];
+  return [...upgraded, ...args.slice(end)];
 }

@@ -91,7 +91,9 @@ function parseValues(
     const words = values.split(values.includes('|') ? '|' : ',');
     return words.map((word) => parseValue(option, word.trim(), context));
   }
-  const [min, max] = [from, to].map((word) => Number(parseValue(option, word, context)));
+  const [min, max] = [from, to].map((word) =>
+    Number(parseValue({ ...option, words: {} }, word, context)),
+  );
   return { min: min!, max: max!, log: log !== undefined };
 }
 

@@ -3,7 +3,7 @@
 import { upgradeRunName } from '../../../base/compat/options.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { didYouMean } from '../../../base/suggest.ts';
-import { isInRange, describeRange } from '../../../models/core/check-option.ts';
+import { resolveWord, isInRange, describeRange } from '../../../models/core/check-option.ts';
 import { suggestOption } from '../../../models/core/suggest-option.ts';
 import { unsupportedOptions, type CommandOption, type Flags } from './option.ts';
 
@@ -16,8 +16,7 @@ export function usageError(problem: string, remedy: string): SystemError {
 export const matchPercent = (word: string): string | undefined =>
   /^(\d+(?:\.\d+)?) ?%$/.exec(word)?.[1];
 
-function parseNumber(option: CommandOption, text: string, helpCommand: string): number | 'auto' {
-  if (text === 'auto' && option.or === 'auto') return text;
+function parseNumber(option: CommandOption, text: string, helpCommand: string): number {
   const percent = matchPercent(text);
   const isShare = option.or === 'share' && percent !== undefined && Number(percent) < 100;
   const value = isShare ? Number(percent) / 100 : text.trim() === '' ? NaN : Number(text);
@@ -128,11 +127,13 @@ function readOption(args: readonly string[], at: number, grammar: Grammar) {
     throw usageError(`--${name} needs a value, got ${got}`, `write --${name} ${placeholder}`);
   }
   const numeric = option.type === 'number' || option.type === 'integer';
-  const value = numeric
-    ? parseNumber(option, text, formatHelpCommand(grammar))
-    : option.type === 'choice'
-      ? parseChoice(option, text, grammar)
-      : text;
+  const value =
+    resolveWord(option, text) ??
+    (numeric
+      ? parseNumber(option, text, formatHelpCommand(grammar))
+      : option.type === 'choice'
+        ? parseChoice(option, text, grammar)
+        : text);
   return { option, value, text, next: at + (attached === undefined ? 2 : 1) };
 }
 

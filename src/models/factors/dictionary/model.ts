@@ -13,6 +13,7 @@ import type { FitResult } from '../../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { estimateBufferBytes } from '../../core/size-estimate.ts';
 import {
+  withWords,
   choice,
   flag,
   integer,
@@ -46,10 +47,13 @@ const options = {
   }),
   nonNegative: flag('constrain atoms and codes to be non-negative', false),
   batchSize: integer('mini-batch size; 0: full batch', { default: 0, min: 0, max: 1e9 }),
-  transformAlgorithm: choice(
-    'encoding of new rows; lasso: as in training; omp: orthogonal matching pursuit; ' +
-      'threshold: dot products with the atoms, thresholded at λ',
-    ['lasso', 'omp', 'threshold'],
+  transformAlgorithm: withWords(
+    choice(
+      'encoding of new rows; lasso: as in training; omp: orthogonal matching pursuit; ' +
+        'threshold: dot products with the atoms, thresholded at λ',
+      ['lasso', 'omp', 'threshold'],
+    ),
+    { lasso_cd: 'lasso', lasso_lars: 'lasso' },
   ),
   transformNNonzeroCoefs: integer(
     'with --transform-algorithm omp: maximum number of nonzero coefficients per row',

@@ -1,4 +1,5 @@
 // The options of fm, and the defaults that follow from the size of the data.
+import { classWeightOption } from '../../core/class-weights.ts';
 import { chooseWorkersForShortSteps } from '../../../base/threads.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
@@ -13,7 +14,7 @@ import {
   type OptionValues,
 } from '../../core/options.ts';
 import { countEntries } from '../../core/run.ts';
-import { classWeightOption, weightsOption } from '../../core/sample-weights.ts';
+import { weightsOption } from '../../core/sample-weights.ts';
 import { countOutputs } from './stored.ts';
 
 export const defaultPasses = 30;

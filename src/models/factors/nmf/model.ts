@@ -16,6 +16,7 @@ import type { FitResult } from '../../core/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { estimateBufferBytes } from '../../core/size-estimate.ts';
 import {
+  withWords,
   choice,
   integer,
   improvementTolerance,
@@ -49,10 +50,13 @@ const options = {
     'frobenius: half the squared error between X and W H; kullback-leibler: for counts',
     ['frobenius', 'kullback-leibler'],
   ),
-  solver: choice(
-    'coordinate: coordinate descent; multiplicative: slower, always used with --beta-loss ' +
-      'kullback-leibler',
-    ['coordinate', 'multiplicative'],
+  solver: withWords(
+    choice(
+      'coordinate: coordinate descent; multiplicative: slower, always used with --beta-loss ' +
+        'kullback-leibler',
+      ['coordinate', 'multiplicative'],
+    ),
+    { cd: 'coordinate', mu: 'multiplicative' },
   ),
   init: choice('initialization; nndsvd: non-negative double SVD', ['nndsvd', 'random']),
   lambda: number('regularization strength λ', { default: 0, min: 0, max: 1e9 }),

@@ -72,7 +72,11 @@ const loss = { kind: 'logistic' } as const;
 
 async function solve(session: Session, request: Request): Promise<LinearSolution> {
   const { options } = request;
-  const data = await applyClassWeights(session, request.data, resolveClassWeights(options, 2));
+  const data = await applyClassWeights(
+    session,
+    request.data,
+    resolveClassWeights(options, request.data),
+  );
   return solveLinear(
     session,
     { ...request, data },
@@ -103,7 +107,7 @@ async function trainScheduled(session: Session, request: Request): Promise<FitRe
   const penalty = { alpha: options.l1Ratio, ...resolveLambdas(options, data) };
   const lossOptions = {
     loss: 'logistic',
-    classWeights: resolveClassWeights(options, 2),
+    classWeights: resolveClassWeights(options, data),
     tolerance,
   } as const;
   const problem = {

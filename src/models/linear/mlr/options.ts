@@ -1,6 +1,7 @@
 // The options of mlr.
+import { classWeightOption } from '../../core/class-weights.ts';
 import { choice, flag, integer, number } from '../../core/options.ts';
-import { classWeightOption, weightsOption } from '../../core/sample-weights.ts';
+import { weightsOption } from '../../core/sample-weights.ts';
 import { maxAllowedLambda } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 import { inversePenaltyOption } from '../shared/inverse-penalty.ts';

@@ -1,7 +1,8 @@
 // Weights of rows by their class.
+import { parseClassWeights, classWeightOption } from '../../core/class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { number, type OptionValues } from '../../core/options.ts';
-import { classWeightOption, balanceClassWeights, weightOf } from '../../core/sample-weights.ts';
+import { balanceClassWeights, weightOf } from '../../core/sample-weights.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
@@ -22,17 +23,19 @@ export type ClassWeights = readonly [number, number, ...number[]] | 'balanced';
 /** @throws ERR_CONFIG */
 export function resolveClassWeights(
   { classWeight, positiveWeight: positive }: OptionValues<typeof classWeightOptions>,
-  classes: number,
+  { classes }: Pick<Samples, 'classes'>,
 ): ClassWeights {
   const fail = (rule: string) => {
     throw new SystemError('ERR_CONFIG', `${rule}: leave --positive-weight ${positive} out`);
   };
-  if (positive !== 1 && classWeight === 'balanced') {
-    fail('--class-weight balanced sets the weights of all classes');
+  if (positive !== 1 && classWeight !== 'none') {
+    fail(`--class-weight ${classWeight} sets the weights of all classes`);
   }
-  if (positive !== 1 && classes !== 2) fail(`--positive-weight needs 2 classes, got ${classes}`);
+  if (positive !== 1 && classes.length !== 2)
+    fail(`--positive-weight needs 2 classes, got ${classes.length}`);
   if (classWeight === 'balanced') return 'balanced';
-  return [1, positive, ...Array.from({ length: Math.max(0, classes - 2) }, () => 1)];
+  const [first = 1, second = 1, ...others] = parseClassWeights(classWeight, classes);
+  return [first, second * positive, ...others];
 }
 
 /** The data with a new array of row weights: the sample weights times the class weights. */
@@ -52,6 +55,6 @@ export const applyClassWeights = async (
   data: Samples,
   classWeights: ClassWeights,
 ): Promise<Samples> =>
-  classWeights !== 'balanced' && classWeights[1] === 1
+  classWeights !== 'balanced' && classWeights.every((weight) => weight === 1)
     ? data
     : computeRowCosts(session, data, classWeights);

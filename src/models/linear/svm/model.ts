@@ -97,7 +97,7 @@ async function train(session: Session, request: Request): Promise<FitResult> {
     intercept,
     interceptScaling: options.interceptScaling,
   };
-  const classWeights = resolveClassWeights(options, data.classes.length);
+  const classWeights = resolveClassWeights(options, data);
   const weighted = await applyClassWeights(session, data, classWeights);
   const {
     fit: found,

@@ -61,7 +61,7 @@ export const boosting = defineModel({
   options,
   defaultPasses: 'same as --n-estimators',
   unused: (userOptions, data) => {
-    const { task, validationFraction, validation, earlyStopping, loss, interval } = userOptions;
+    const { task, validationFraction, validation, loss, interval } = userOptions;
     const hasHoldout = validationFraction > 0 || validation !== undefined;
     const notRanking = task !== 'ranking' && 'without --task ranking';
     const hasClasses = task === 'auto' || task === 'classification';
@@ -71,12 +71,14 @@ export const boosting = defineModel({
       tol: 'because it stops after its rounds, or by --validation-fraction',
       top: notRanking,
       classWeight: notClasses,
+      scalePosWeight: notClasses,
       earlyStoppingRounds:
+        userOptions.earlyStoppingRounds !== 0 &&
         !hasHoldout &&
         interval === undefined &&
         !tunesRounds(userOptions, data) &&
         'without --validation-fraction',
-      earlyStopping: earlyStopping !== 'auto' && validation !== undefined && 'with --validation',
+
       evalMetric:
         resolveEarlyStopping(userOptions) === false && !hasHoldout && 'without a validation set',
       power: loss !== 'tweedie' && 'without --loss tweedie',

@@ -1,6 +1,8 @@
 // The options of boosting, and the defaults that depend on the data.
+import { classWeightOption } from '../../core/class-weights.ts';
 import { evalMetricOption, validationOption } from '../../core/holdout.ts';
 import {
+  withWords,
   dataDependent,
   choice,
   flag,
@@ -11,7 +13,7 @@ import {
   type OptionValues,
 } from '../../core/options.ts';
 import { intervalOption, lossOptions } from '../../core/regression-loss.ts';
-import { classWeightOption, weightsOption } from '../../core/sample-weights.ts';
+import { weightsOption } from '../../core/sample-weights.ts';
 
 /**
  * Tables with at most this many rows are easily overfitted. For them, up to three trial trainings on part of the rows
@@ -38,6 +40,7 @@ export const coarseShape = { leaves: 16, rowsPerLeaf: 20 };
  */
 export const defaultMinLeaf = { usual: 1, ofMany: 0.1, classes: 10 };
 
+const depthLimit = 30;
 export const defaultPatience = 20;
 
 export const options = {
@@ -73,13 +76,16 @@ export const options = {
       max: 1,
     },
   ),
-  maxDepth: integer('maximum tree depth', {
-    min: 1,
-    max: 30,
-    defaultText:
-      `${defaultShape.depth}; on small data sets ${smallDepth} to ${trialDepth}, ` +
-      'whichever validates better',
-  }),
+  maxDepth: withWords(
+    integer('maximum tree depth', {
+      min: 1,
+      max: depthLimit,
+      defaultText:
+        `${defaultShape.depth}; on small data sets ${smallDepth} to ${trialDepth}, ` +
+        'whichever validates better',
+    }),
+    { none: depthLimit },
+  ),
   maxLeaves: integer(
     'maximum number of leaves per tree, grown best first; 0: as many as --max-depth allows',
     {
@@ -118,14 +124,17 @@ export const options = {
   earlyStopping: orAuto(
     dataDependent(
       flag('first choose the number of rounds on a 20% validation set', true),
-      'on, except for large data sets, and with --n-estimators but no --early-stopping-rounds',
+      'on, except for large data sets, and with --n-estimators unless --early-stopping-rounds or --validation-fraction is given',
     ),
   ),
-  earlyStoppingRounds: integer('early stopping: rounds without improvement on the validation set', {
-    defaultText: `${defaultPatience}`,
-    min: 1,
-    max: 100_000,
-  }),
+  earlyStoppingRounds: integer(
+    'early stopping: rounds without improvement on the validation set; 0: never stop',
+    {
+      defaultText: `${defaultPatience}`,
+      min: 0,
+      max: 100_000,
+    },
+  ),
   ...validationOption,
   ...evalMetricOption,
   monotoneConstraints: text(
@@ -135,6 +144,11 @@ export const options = {
     },
   ),
   ...classWeightOption,
+  scalePosWeight: number('binary classification: weight of the positive class', {
+    min: 1e-9,
+    max: 1e9,
+    defaultText: '1',
+  }),
   ...weightsOption,
 };
 

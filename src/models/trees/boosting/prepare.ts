@@ -17,9 +17,9 @@ import { parseInteractions, parseMonotone } from './constraints.ts';
 import { computeInitialScores, computeMeanExposure } from './initial-scores.ts';
 import { createHistogramLayout } from './layout.ts';
 import { checkLoss, inferLink, lossMetadata, chooseLoss, addLossUnit, type Loss } from './loss.ts';
-import { defaultPatience, type options, type Options } from './options.ts';
+import type { options, Options } from './options.ts';
 import { chooseLeafLimits, chooseShape, selectRamp } from './shape.ts';
-import { countMaxRounds, planTrials, tunesRounds } from './trials.ts';
+import { choosePatience, countMaxRounds, planTrials, tunesRounds } from './trials.ts';
 import { countOutputs, type BoostOptions } from './worker-group.ts';
 
 /** Maximum number of interleaved columns: a cache line. */
@@ -86,13 +86,14 @@ export async function prepareBoosting(
 ) {
   const { from, passes = Infinity, partitions = defaultPartitionCount(session.world) } = request;
   const given = checkOptions(request);
-  const { task, subsample: sample, earlyStoppingRounds: patience = defaultPatience } = given;
+  const { task, subsample: sample } = given;
   const { data, holdout, groups, bounds } = await arrangeRows(session, request.data, {
     partitions,
     validation: request.validation,
     heldOut: given.validationFraction,
     top: task === 'ranking' ? given.top : undefined,
   });
+  const patience = choosePatience(given, holdout.held);
   const width = chooseGroupWidth(data.columns);
   const isLegacy = session.keeping?.hasLegacyTrees === true;
   const shape = chooseShape(request.data, given, selectRamp(isLegacy));

@@ -231,7 +231,7 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const plan = ctx.options.withBlocks && (state.blocks ?? firstBlockPlan);
   const hasBlocks = plan?.round === turn;
   const round = { turn, offset, scales, hasBlocks, noise: estimateNoise(ctx, state) };
-  const stops = () => isLast || (held > 0 && turn - state.best.turn >= patience);
+  const stops = () => isLast || (held > 0 && patience > 0 && turn - state.best.turn >= patience);
   // The trees share the clock of the gradients, unless the evaluation of the round must come first.
   const grows =
     !stops() && !stopsByMetric(ctx.options) && loss.kind !== 'quantile' && !growsLocally(ctx);
@@ -251,7 +251,7 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
 }
 
 function finish(ctx: Ctx, { best, turn, offset, objective }: State): void {
-  const usesBest = ctx.options.held > 0 && best.turn > 0;
+  const usesBest = ctx.options.held > 0 && ctx.options.patience > 0 && best.turn > 0;
   endForest(ctx, (usesBest ? best.turn : turn) * ctx.options.outputs);
   const results = [usesBest ? best.turn : turn, offset, usesBest ? best.objective : objective];
   ctx.arena.f64.set(results, ctx.buffer('results') / 8 + 3);

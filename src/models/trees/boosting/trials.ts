@@ -4,6 +4,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
 import { countEffectiveRows } from '../../core/sample-weights.ts';
 import {
+  defaultPatience,
   coarseShape,
   largeRows,
   maxTrialCells,
@@ -18,18 +19,28 @@ import type { BoostOptions } from './worker-group.ts';
 
 type RoundOptions = Pick<
   Options,
-  'earlyStopping' | 'evalMetric' | 'task' | 'nEstimators' | 'earlyStoppingRounds'
+  | 'earlyStopping'
+  | 'evalMetric'
+  | 'task'
+  | 'nEstimators'
+  | 'earlyStoppingRounds'
+  | 'validationFraction'
 >;
 type Size = Pick<Samples, 'rows' | 'weights'>;
 
 /** An explicit number of rounds is exact, unless another option asks for early stopping. `auto`: except on large data. */
-export const resolveEarlyStopping = ({
-  earlyStopping,
-  nEstimators,
-  earlyStoppingRounds,
-}: RoundOptions): boolean | 'auto' =>
-  earlyStopping ??
-  (nEstimators === undefined || earlyStoppingRounds !== undefined ? 'auto' : false);
+export function resolveEarlyStopping(options: RoundOptions): boolean | 'auto' {
+  const { earlyStopping, nEstimators, earlyStoppingRounds, validationFraction } = options;
+  if (earlyStoppingRounds === 0) return false;
+  const isExact =
+    nEstimators !== undefined && earlyStoppingRounds === undefined && validationFraction === 0;
+  return earlyStopping ?? (isExact ? false : 'auto');
+}
+
+/** 0 if the validation set, a fraction `held` of the rows, is only monitored. */
+export const choosePatience = (options: RoundOptions, held: number): number =>
+  options.earlyStoppingRounds ??
+  (held > 0 && resolveEarlyStopping(options) === false ? 0 : defaultPatience);
 
 /** How far the number of rounds moves from a trial's choice (0) to the maximum (1). `--n-estimators` takes over sooner, and twice as fast. */
 function measureFade(

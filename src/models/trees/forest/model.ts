@@ -7,6 +7,7 @@
 // it is the share of wrong rows, for numbers the mean squared error. A warm start keeps the model's trees and adds
 // others until there are --n-estimators; its objective is the error of the added trees. With several targets, each tree
 // grows for all of them (multi-target.ts), and the objective is the sum of their errors.
+import { classWeightOption } from '../../core/class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -16,17 +17,20 @@ import { labellingForTask, requireClasses, resolveTask } from '../../core/labels
 import { classMetadata, defineModel } from '../../core/define.ts';
 import { withFeatureStats } from '../../core/feature-stats.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import { choice, integer, number, type Metrics, type OptionValues } from '../../core/options.ts';
+import {
+  orShare,
+  withWords,
+  choice,
+  integer,
+  number,
+  type Metrics,
+  type OptionValues,
+} from '../../core/options.ts';
 import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { checkInterval, intervalOption } from '../../core/regression-loss.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
-import {
-  classWeightOption,
-  countWeights,
-  weightsInMemory,
-  weightsOption,
-} from '../../core/sample-weights.ts';
+import { countWeights, weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
 import { binnedBytes } from '../bins.ts';
 import { remapTrees } from '../remap.ts';
 import { validateStoredTrees, treeTensors } from '../stored.ts';
@@ -54,25 +58,45 @@ const options = {
     'classification',
     'regression',
   ]),
-  maxDepth: integer('maximum tree depth; 0: no limit', { default: 0, min: 0, max: 1000 }),
+  maxDepth: withWords(
+    integer('maximum tree depth; 0: no limit', { default: 0, min: 0, max: 1000 }),
+    { none: 0 },
+  ),
   minSamplesLeaf: number('minimum number of rows in a leaf, or sum of their weights', {
     above: 0,
     max: 1e9,
     defaultText: '1; for regression 5 or 2, whichever validates better',
   }),
-  maxFeatures: integer('number of features tried at each split: fewer decorrelate the trees', {
-    min: 1,
-    max: 1_000_000,
-    defaultText:
-      'the square root of the number of features; for regression a third or all, whichever ' +
-      'validates better',
-  }),
+  maxFeatures: withWords(
+    orShare(
+      integer('features tried at each split: a count, a fraction, sqrt, log2 or all', {
+        min: 1,
+        max: 1_000_000,
+        defaultText:
+          'the square root of the number of features; for regression a third or all, whichever ' +
+          'validates better',
+      }),
+    ),
+    { sqrt: 'sqrt', log2: 'log2', all: 'all', none: 'all', '1.0': 'all', '100%': 'all' },
+  ),
   ...classWeightOption,
   ...intervalOption,
   ...weightsOption,
 };
 
 type ForestOptions = OptionValues<typeof options>;
+
+/** Resolves --max-features for this number of non-constant columns. */
+function countSplitFeatures(
+  { maxFeatures }: ForestOptions,
+  columns: number,
+  isNumber: boolean,
+): number {
+  if (maxFeatures === undefined && isNumber) return Math.round(columns / 3);
+  if (typeof maxFeatures === 'number')
+    return maxFeatures < 1 ? Math.floor(maxFeatures * columns) : maxFeatures;
+  return maxFeatures === 'all' ? columns : Math.floor(Math[maxFeatures ?? 'sqrt'](columns));
+}
 
 /** The trees for a target, and the data with this target as its label. */
 type TargetForest = Omit<Bagged, 'bags'> & { readonly trained: TrainedModel };
@@ -298,7 +322,6 @@ export const randomForest = defineModel({
     checkInterval({ ...userOptions, task });
     const isNumber = task === 'regression';
     const { binned, columns, draws, encoded } = await buildForestTable(session, request);
-    const share = isNumber ? columns.length / 3 : Math.floor(Math.sqrt(columns.length));
     const first = locateWarmStartTrees(from);
     const before = first?.trees ?? 0;
     const treeCount = countTrees(session, { before, trees: userOptions.nEstimators, passes });
@@ -320,7 +343,7 @@ export const randomForest = defineModel({
       minLeaf: chooseMinLeaf(data, userOptions.minSamplesLeaf, isNumber),
       several,
       trees: treeCount,
-      tries: userOptions.maxFeatures ?? Math.max(1, Math.round(share)),
+      tries: Math.max(1, countSplitFeatures(userOptions, columns.length, isNumber)),
     };
     const room = await agreeOnBudget(session, data, largestForest({ data, options: unsized }));
     const options = { ...unsized, room };
@@ -357,7 +380,7 @@ export const randomForest = defineModel({
 /** @throws ERR_CONFIG for options that need a single target */
 function checkSingleTarget({ classWeight }: { classWeight: string }): void {
   if (classWeight === 'none') return;
-  const rule = '--class-weight balanced supports only one target';
+  const rule = `--class-weight ${classWeight} supports only one target`;
   throw new SystemError('ERR_CONFIG', `${rule}: remove it, or choose one with --label`);
 }
 
