@@ -89,7 +89,7 @@ const passed: readonly (readonly [header: string, label: string, why: RegExp, Sa
     ['w,year,id', 'w', /is a row ID/],
     ['age,churn,event_id', 'churn', /is a row ID/],
     ['age,w,city,notes', 'city', /so the target is "city"/],
-    ['age,churn,w', 'churn', /is used by --weights/, { rowColumns: { weights: 'w' } }],
+    ['age,churn,w', 'churn', /is used by --sample-weight/, { rowColumns: { weights: 'w' } }],
     ['age,churn,w', 'churn', /is used by --drop/, { table: { drop: ['w'] } }],
   ];
 

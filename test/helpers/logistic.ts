@@ -55,7 +55,7 @@ export async function solve(host: Host, samples: PlainSamples, ask: SolveOptions
   const options = {
     ...(path === 0 ? { lambda } : { path, 'path-ratio': lambda }),
     'l1-ratio': ratio,
-    intercept,
+    'fit-intercept': intercept,
     'positive-weight': positive,
     schedule,
     'class-weight': balanced === true ? 'balanced' : 'none',

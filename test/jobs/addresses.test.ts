@@ -177,7 +177,7 @@ test('addresses: a killed training resumes from its state in a bucket', () =>
     assert.is((await ended).code, 143);
     assert.ok(states().length <= 3, states().join());
     const other = await perpetuum([...line, ...saved, '--seed', '7'], folder);
-    assert.match(other.err, /bucket\/state is from a different training run: .*--seed/);
+    assert.match(other.err, /bucket\/state is from a different training run: .*--random-state/);
     const [rest, whole] = await Promise.all([
       perpetuum([...line, ...saved], folder),
       perpetuum(line, folder),

@@ -55,8 +55,11 @@ test('checkpoint: killed twice, on other threads each time', () =>
     const others = ['--seed', '7', '--seeding', 'kmeans++'];
     const other = await perpetuum([...line, ...often, ...others], folder);
     assert.is(other.code, 2);
-    assert.match(other.err, /is from a different training run: .*--seed was 1 and is now 7/);
-    assert.match(other.err, /--seeding was "parallel" and is now "kmeans\+\+"/);
+    assert.match(
+      other.err,
+      /is from a different training run: .*--random-state was 1 and is now 7/,
+    );
+    assert.match(other.err, /--init was "parallel" and is now "k-means\+\+"/);
 
     cpSync(join(folder, 'state'), join(folder, 'damaged'), { recursive: true });
     listStates(folder).forEach((name) => damage(join(folder, 'damaged', name)));

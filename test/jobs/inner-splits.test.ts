@@ -206,7 +206,7 @@ test('weights: holdouts, test files and evaluate --weights score like repeated r
   }
   assert.match(
     await captureRefusal(() => runCommand(`evaluate ${out} ${repeated} --weights w`)),
-    'ERR_CONFIG --weights must name a column',
+    'ERR_CONFIG --sample-weight must name a column',
   );
   const unusable = write(
     'unusable.csv',

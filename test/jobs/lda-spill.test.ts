@@ -19,7 +19,7 @@ const text = plantedDocuments(200, topics, 1)
 writeFileSync(data, text);
 const spill = join(folder, 'files');
 mkdirSync(spill);
-const options = { topics, alpha: 0.5 };
+const options = { 'n-components': topics, 'doc-topic-prior': 0.5 };
 
 async function refused(job: () => Promise<unknown>, code: string, words: RegExp): Promise<void> {
   try {

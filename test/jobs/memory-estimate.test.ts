@@ -48,9 +48,9 @@ const factored = [
   { given: { solver: 'als' } },
   { given: { implicit: true } },
   // Counts of each user in each block would take 100 MB.
-  { given: { rank: 2, blocks: 64 }, sides: { users: 400_000, items: 2000 }, most: 100e6 },
+  { given: { 'n-components': 2, blocks: 64 }, sides: { users: 400_000, items: 2000 }, most: 100e6 },
   // A second copy of the factors would take as much again: 160 MB.
-  { given: { rank: 64 }, sides: { users: 400_000, items: 2000 }, most: 240e6 },
+  { given: { 'n-components': 64 }, sides: { users: 400_000, items: 2000 }, most: 240e6 },
 ];
 
 const models = [
@@ -106,7 +106,7 @@ test('memory need: mf', () =>
 longTest('memory need: one host has the factors of items once while mf is tried', () =>
   withFolder(async (folder) => {
     const data = writeRatings(folder, { ratings: 20_000, users: 2000, items: 400_000 });
-    const job = { data, passes: 1, options: { rank: 64 } };
+    const job = { data, passes: 1, options: { 'n-components': 64 } };
     const more =
       (await measureUsedBytes('mf', { ...job, test: data })) - (await measureUsedBytes('mf', job));
     // To read another file takes 40 MB; a copy would take 109 MB.
@@ -147,7 +147,7 @@ test('memory need: each host needs less where more share the weights of wide row
 });
 
 test('memory need: a network on several hosts has a replica, its anchor and a velocity', () => {
-  const options = withDefaults(specsFor('dnn'), { layers: '2000,2000' });
+  const options = withDefaults(specsFor('dnn'), { 'hidden-layer-sizes': '2000,2000' });
   const [one = 0, two = 0] = [1, 2].map(
     (hosts) =>
       estimateMemory(resolved('dnn'), options, estimateSamples(rows), { threads, hosts }).inMemory,
@@ -161,7 +161,7 @@ test('memory need: hosts keep their shares on disk where they have no addresses 
   const arena = openArena(createMemory(layout.bytes), layout, true);
   const choosePolicy = (model: string, memory?: number, spill?: string, hosts = 2) =>
     createSpillPolicy({
-      job: { data: ['rows'], options: { clusters: 3 }, memory, spill },
+      job: { data: ['rows'], options: { 'n-clusters': 3 }, memory, spill },
       model: resolved(model),
       host: { arena, loaders: 0, threads: 1 } as unknown as JobHost,
       hooks: { signal: new AbortController().signal, onEvent: () => undefined },
@@ -202,7 +202,7 @@ test('memory need: several processes have enough memory where one lacks addresse
   const layout = planLayout(1, 2 ** 28);
   const arena = openArena(createMemory(layout.bytes), layout, true);
   const createRequest = (job: Partial<TrainJob>) => ({
-    job: { data: ['ratings'], options: { rank: 128, solver: 'sgd' }, ...job } as TrainJob,
+    job: { data: ['ratings'], options: { 'n-components': 128, solver: 'sgd' }, ...job } as TrainJob,
     model: resolved('mf'),
     host: { arena, loaders: 0, threads: 1 } as unknown as JobHost,
     hooks: { signal: new AbortController().signal, onEvent: () => undefined },

@@ -21,9 +21,9 @@ const names = writeRatings(join(folder, 'names.csv'), 'names');
 for (const [data, options] of [
   [numbers, {}],
   [names, { blocks: 3, bias: false }],
-  [numbers, { solver: 'als', rank: 6 }],
+  [numbers, { solver: 'als', 'n-components': 6 }],
   [names, { implicit: true }],
-  [numbers, { solver: 'ccd', subspace: 4, rank: 6 }],
+  [numbers, { solver: 'ccd', subspace: 4, 'n-components': 6 }],
 ] as const) {
   test(`ratings on disk: ${JSON.stringify(options)}: the model that memory gives, and no file`, async () => {
     const job = { data, test: data, passes: 9, options };
@@ -37,7 +37,7 @@ for (const [data, options] of [
 test('ratings on disk: a limit decides, and says what a pass reads; what it keeps of users has to fit', async () => {
   const told: string[] = [];
   const onEvent = (event: JobEvent) => event.kind === 'facts' && told.push(event.text);
-  const job = { data: numbers, passes: 2, onEvent, options: { rank: 1 } };
+  const job = { data: numbers, passes: 2, onEvent, options: { 'n-components': 1 } };
   const { modelHash } = await trainOn('mf', { ...job, memory: 1e9 });
   assert.not.match(told.join(), /are kept in/);
   const filed = await trainOn('mf', { ...job, memory: 150_000 });
@@ -53,7 +53,7 @@ test('ratings on disk: a limit decides, and says what a pass reads; what it keep
 });
 
 test('ratings on disk: a test set that does not fit beside the training is measured as from memory', async () => {
-  const job = { data: numbers, test: numbers, passes: 2, options: { rank: 1 } };
+  const job = { data: numbers, test: numbers, passes: 2, options: { 'n-components': 1 } };
   const { metrics } = await trainOn('mf', job);
   let files = 0;
   const onEvent = ({ kind }: JobEvent) => {

@@ -44,25 +44,25 @@ const few = mixed('few.csv', 5);
 const towns = mixed('towns.csv', 80);
 
 const cases = [
-  ['kmeans', two, { clusters: 3 }],
-  ['kmeans', cells, { clusters: 3, standardize: true, seeding: 'kmeans++' }],
-  ['pca', cells, { components: 3 }],
-  ['nmf', two, { rank: 3 }],
-  ['sparse-coding', cells, { atoms: 4 }],
+  ['kmeans', two, { 'n-clusters': 3 }],
+  ['kmeans', cells, { 'n-clusters': 3, standardize: true, init: 'k-means++' }],
+  ['pca', cells, { 'n-components': 3 }],
+  ['nmf', two, { 'n-components': 3 }],
+  ['sparse-coding', cells, { 'n-components': 4 }],
   ['logistic', two, {}],
   ['logistic', cells, { standardize: true, 'l1-ratio': 1, lambda: 0.01 }],
   ['mlr', three, {}],
   ['mlr', cells, { standardize: true, 'class-weight': 'balanced' }],
-  ['svm', three, { loss: 'squared' }],
+  ['svm', three, { loss: 'squared_hinge' }],
   ['fm', two, { standardize: true }],
-  ['svr', two, { loss: 'squared', standardize: true }],
-  ['pca', few, { components: 2 }],
+  ['svr', two, { loss: 'squared_epsilon_insensitive', standardize: true }],
+  ['pca', few, { 'n-components': 2 }],
   ['logistic', towns, {}],
   ['boosting', cells, {}],
-  ['boosting', three, { 'held-out': 0.2 }],
-  ['boosting', towns, { task: 'classification', sample: 0.5 }],
+  ['boosting', three, { 'validation-fraction': 0.2 }],
+  ['boosting', towns, { task: 'classification', subsample: 0.5 }],
   ['random-forest', cells, {}],
-  ['random-forest', few, { trees: 6 }],
+  ['random-forest', few, { 'n-estimators': 6 }],
 ] as const;
 
 for (const [model, data, options] of cases) {
@@ -78,8 +78,8 @@ for (const [model, data, options] of cases) {
 for (const [model, data, options] of [
   ['lasso', two, { path: 5 }],
   ['lasso', amounts, { standardize: true }],
-  ['elastic-net', amounts, { folds: 3, path: 4 }],
-  ['lasso', two, { 'working-set': 8, 'lambda-ratio': 0.001 }],
+  ['elastic-net', amounts, { cv: 3, path: 4 }],
+  ['lasso', two, { 'working-set': 8, 'alpha-ratio': 0.001 }],
 ] as const) {
   const name = `${model}, ${basename(data)}`;
   test(`rows on disk: ${name}: columns are read some partitions at a time`, async () => {
@@ -91,7 +91,7 @@ for (const [model, data, options] of [
 
 for (const [model, data, label, options] of [
   ['mlr', mixed('more.csv', 12, 6 * rows), 'class,city', {}],
-  ['random-forest', few, 'class,city', { trees: 6 }],
+  ['random-forest', few, 'class,city', { 'n-estimators': 6 }],
   ['boosting', towns, 'class,age', {}],
 ] as const) {
   test(`rows on disk: ${model} learns several columns, the models that memory gives`, async () => {
@@ -107,14 +107,14 @@ test('rows on disk: trees on wide sparse rows need less than a byte per cell', a
   const line = (i: number) => `${i % 2} ${1 + (i % 2) + below(3)}:1 ${5 + below(3000)}:2\n`;
   writeFileSync(data, Array.from({ length: 4 * rows }, (_, i) => line(i)).join(''));
   for (const model of ['boosting', 'random-forest']) {
-    const job = { data, options: { trees: 2, depth: 3 } };
+    const job = { data, options: { 'n-estimators': 2, 'max-depth': 3 } };
     const { modelHash } = await trainOn(model, job);
     assert.is((await trainFromFile(model, { ...job, memory: 100e6 })).modelHash, modelHash);
   }
 });
 
 test('rows on disk: elastic-net finds the optimum with more dense columns than are solved together', async () => {
-  const job = { data: amounts, options: { 'working-set': 8, 'lambda-ratio': 0.001 } };
+  const job = { data: amounts, options: { 'working-set': 8, 'alpha-ratio': 0.001 } };
   const inMemory = await trainOn('elastic-net', job);
   const filed = await trainFromFile('elastic-net', job);
   assert.ok(filed.converged && inMemory.converged);
@@ -124,7 +124,7 @@ test('rows on disk: elastic-net finds the optimum with more dense columns than a
 test('rows on disk: a test set that does not fit beside the training is scored as from memory', async () => {
   for (const [model, data, options] of [
     ['logistic', two, {}],
-    ['kmeans', cells, { clusters: 3 }],
+    ['kmeans', cells, { 'n-clusters': 3 }],
   ] as const) {
     const job = { data, test: data, passes: 2, partitions: 1, options };
     const { metrics } = await trainOn(model, job);
@@ -153,14 +153,14 @@ async function refused(job: () => Promise<unknown>, code: string, words: RegExp)
 }
 
 const scored = [
-  ['kmeans', two, { clusters: 3 }],
-  ['pca', cells, { components: 3 }],
-  ['nmf', two, { rank: 3 }],
-  ['sparse-coding', cells, { atoms: 4 }],
+  ['kmeans', two, { 'n-clusters': 3 }],
+  ['pca', cells, { 'n-components': 3 }],
+  ['nmf', two, { 'n-components': 3 }],
+  ['sparse-coding', cells, { 'n-components': 4 }],
   ['logistic', cells, {}],
   ['mlr', three, {}],
   ['svm', three, {}],
-  ['dnn', two, { layers: '4' }],
+  ['dnn', two, { 'hidden-layer-sizes': '4' }],
   ['boosting', cells, {}],
   ['neighbours', cells, {}],
 ] as const;
@@ -240,8 +240,8 @@ test('rows on disk: distances and rankings are evaluated with all rows in memory
   const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
   const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
   for (const [model, path, options] of [
-    ['dml', two, { rank: 2, pairs: 100 }],
-    ['boosting', groups, { task: 'ranking', trees: 2 }],
+    ['dml', two, { 'n-components': 2, pairs: 100 }],
+    ['boosting', groups, { task: 'ranking', 'n-estimators': 2 }],
   ] as const) {
     const out = join(folder, `whole-${model}`);
     await trainOn(model, { data: path, passes: 2, options, out });
@@ -280,7 +280,7 @@ test('rows on disk: an evaluation without memory for rankings leaves them out, a
 test('rows on disk: an error or an abort leaves no file', async () => {
   const broken = join(folder, 'broken.libsvm');
   writeFileSync(broken, '0 1:2\n0 1:x\n');
-  const job = { data: two, memory, passes: 3, options: { clusters: 3 } };
+  const job = { data: two, memory, passes: 3, options: { 'n-clusters': 3 } };
   await refused(() => trainOn('kmeans', { ...job, test: broken }), 'ERR_DATA', /broken\.libsvm:2:/);
   const stop = new AbortController();
   const onEvent = ({ kind }: JobEvent) => kind === 'progress' && stop.abort();

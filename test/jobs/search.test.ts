@@ -39,7 +39,7 @@ test('search: a grid finds the depth, reads the file once, and gives the model o
   assert.is(modelHash, (await run(`${boosting} --depth 3 --learning-rate 0.5`)).modelHash);
   assert.match(
     formatSearch(search, false),
-    /^Best of 4 candidates: --depth 3 --learning-rate 0.5\n.*\n +\* +3 +0.5 /,
+    /^Best of 4 candidates: --max-depth 3 --learning-rate 0.5\n.*\n +\* +3 +0.5 /,
   );
 });
 
@@ -104,7 +104,7 @@ test('search: an interrupted search resumes from its checkpoint, which no other 
   const saved = `${line} --checkpoint ${state}`;
   assert.match(await runUntil(saved, 0.75 * allRuns).then(String, String), /interrupted/);
   const other = await runUntil(saved.replace('3,4', '3,5')).then(String, String);
-  assert.match(other, /from a different training run: --depth was/);
+  assert.match(other, /from a different training run: --max-depth was/);
   const { search, modelHash } = await runUntil(saved);
   assert.equal([search, modelHash], [expected.search, expected.modelHash]);
   assert.ok(runs < allRuns / 2, `${runs} of ${allRuns} runs`);
@@ -142,7 +142,7 @@ test('search: interactions without ratings are compared by NDCG', async () => {
 test('search: wrong spaces and combinations are refused', async () => {
   const cases = {
     '--search dept=1,2': /cannot vary "dept" of boosting.*depth/,
-    '--search depth=0..4': /--depth must be an integer from 1 to 30, got "0"/,
+    '--search depth=0..4': /--max-depth must be an integer from 1 to 30, or none, got "0"/,
     '--search depth': /must be NAME=VALUES/,
     '--search trees=1,2': /either set or searched/,
     '--search weights=x,z': /cannot vary "weights"/,

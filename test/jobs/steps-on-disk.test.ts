@@ -13,9 +13,13 @@ const sorted = writeSparse(join(folder, 'sorted.libsvm'), { classes: 3, base: 0,
 const cells = writeTable(join(folder, 'cells.csv'));
 
 const cases = [
-  ['dnn', two, { layers: '16' }],
-  ['dnn', sorted, { layers: '16', 'held-out': 0, 'class-weight': 'balanced' }],
-  ['dnn', cells, { task: 'autoencoder', layers: '8,2,8' }],
+  ['dnn', two, { 'hidden-layer-sizes': '16' }],
+  [
+    'dnn',
+    sorted,
+    { 'hidden-layer-sizes': '16', 'validation-fraction': 0, 'class-weight': 'balanced' },
+  ],
+  ['dnn', cells, { task: 'autoencoder', 'hidden-layer-sizes': '8,2,8' }],
   ['cnn', cells, { image: '8x5', layers: 'conv 4, pool, 8' }],
   ['mlr', sorted, { solver: 'sgd', 'class-weight': 'balanced' }],
   ['svm', sorted, { 'multi-class': 'crammer-singer' }],
@@ -38,7 +42,7 @@ for (const [model, data, options] of cases) {
 
 test('steps on disk: dnn learns a class and a number together, as well as from memory', async () => {
   const input = { format: undefined, label: 'class,c7', delimiter: undefined, header: undefined };
-  const job = { data: cells, test: cells, passes: 6, input, options: { layers: '16' } };
+  const job = { data: cells, test: cells, passes: 6, input, options: { 'hidden-layer-sizes': '16' } };
   const readErrors = ({ test: holdout }: TrainDone) => {
     const [label, number] = holdout!.targets!.map((target) => target.metrics);
     return [1 - Number(label!['accuracy']), Number(number!['rmse'])] as const;

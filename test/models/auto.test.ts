@@ -70,7 +70,7 @@ longTest('auto: a table of squares goes to trees, and is saved as their model', 
   const done = await trainOn('auto', {
     data,
     out,
-    options: { folds: 3 },
+    options: { cv: 3 },
     onEvent: (event) => event.kind === 'facts' && told.push(event.text),
   });
   assert.ok((done.metrics['heldOutAccuracy'] ?? 0) > 0.9, JSON.stringify(done.metrics));
@@ -240,7 +240,7 @@ test('auto: the best probabilities win where few rows are of one class; --by nam
     { threads: [1] },
     () => ({}),
   ).then(() => 'trained', String);
-  assert.match(wrong, /--by must be one of accuracy, auc, .*, got rmse/);
+  assert.match(wrong, /--scoring must be one of accuracy, auc, .*, got rmse/);
 });
 
 longTest('auto: a few rows are enough, of few and of very many columns', async () => {

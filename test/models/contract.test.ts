@@ -92,18 +92,18 @@ type Card = { readonly training: { readonly passes: number; readonly objective: 
 
 /** Small enough for the smallest data, and quick. */
 const small: Readonly<Record<string, Readonly<Record<string, number | string>>>> = {
-  kmeans: { clusters: 1 },
-  mf: { rank: 4 },
-  lda: { topics: 2 },
-  medlda: { topics: 2 },
-  pca: { components: 1 },
-  nmf: { rank: 2 },
-  dml: { rank: 1, pairs: 200 },
-  'sparse-coding': { atoms: 3 },
-  dnn: { layers: '4', 'batch-size': 30 },
+  kmeans: { 'n-clusters': 1 },
+  mf: { 'n-components': 4 },
+  lda: { 'n-components': 2 },
+  medlda: { 'n-components': 2 },
+  pca: { 'n-components': 1 },
+  nmf: { 'n-components': 2 },
+  dml: { 'n-components': 1, pairs: 200 },
+  'sparse-coding': { 'n-components': 3 },
+  dnn: { 'hidden-layer-sizes': '4', 'batch-size': 30 },
   cnn: { layers: 'conv 2, mean', 'batch-size': 30 },
-  boosting: { trees: 12 },
-  'random-forest': { trees: 12 },
+  boosting: { 'n-estimators': 12 },
+  'random-forest': { 'n-estimators': 12 },
 };
 
 const breaking: FaultPlan = {

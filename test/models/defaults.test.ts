@@ -122,7 +122,7 @@ type Case = {
   readonly passes?: number;
 };
 
-const net = { layers: '4' };
+const net = { 'hidden-layer-sizes': '4' };
 const images = { layers: 'conv 2, mean' };
 const stated: Readonly<Record<string, readonly Case[]>> = {
   'logistic lambda': [{ file: 'class', stated: 1 / rows, other: 0.1 }],
@@ -135,24 +135,31 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
       beside: { solver: 'sgd' },
     },
   ],
-  'random-forest min-leaf': [
-    { file: 'class', stated: 1, other: 5, beside: { trees: 5 } },
-    { file: 'number', stated: 5, other: 1, beside: { trees: 5 } },
+  'random-forest min-samples-leaf': [
+    { file: 'class', stated: 1, other: 5, beside: { 'n-estimators': 5 } },
+    { file: 'number', stated: 5, other: 1, beside: { 'n-estimators': 5 } },
   ],
-  'random-forest tries': [
-    { file: 'class', stated: 3, other: 1, beside: { trees: 5 } },
-    { file: 'number', stated: 3, other: 1, beside: { trees: 5 } },
+  'random-forest max-features': [
+    { file: 'class', stated: 3, other: 1, beside: { 'n-estimators': 5 } },
+    { file: 'number', stated: 3, other: 1, beside: { 'n-estimators': 5 } },
   ],
   'boosting group': [
-    { file: 'groups', stated: 'qid', other: 'other', beside: { trees: 5, task: 'ranking' } },
+    {
+      file: 'groups',
+      stated: 'qid',
+      other: 'other',
+      beside: { 'n-estimators': 5, task: 'ranking' },
+    },
   ],
-  'boosting loss': [{ file: 'number', stated: 'squared', other: 'huber', beside: { trees: 5 } }],
+  'boosting loss': [
+    { file: 'number', stated: 'squared_error', other: 'huber', beside: { 'n-estimators': 5 } },
+  ],
   'boosting delta': [
     {
       file: 'number',
       stated: (computeQuantile(numbers, 0.75) - computeQuantile(numbers, 0.25)) / 2,
       other: 9,
-      beside: { trees: 5, loss: 'huber' },
+      beside: { 'n-estimators': 5, loss: 'huber' },
     },
   ],
   'elastic-net delta': [
@@ -163,64 +170,77 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
       beside: { loss: 'huber' },
     },
   ],
-  'boosting depth': [
-    { file: 'many', stated: 5, other: 2, beside: { trees: 5, 'column-sample': 1 } },
-    { file: 'large', stated: 6, other: 5, beside: { trees: 5 } },
+  'boosting max-depth': [
+    { file: 'many', stated: 5, other: 2, beside: { 'n-estimators': 5, 'colsample-bytree': 1 } },
+    { file: 'large', stated: 6, other: 5, beside: { 'n-estimators': 5 } },
   ],
-  'boosting trees': [
-    { file: 'many', stated: 500, other: 5 },
-    { file: 'many', stated: 200, other: 5, beside: { 'early-stopping': 'no' } },
+  'boosting n-estimators': [
+    { file: 'many', stated: 500, other: 5, beside: { 'early-stopping': true } },
+    { file: 'many', stated: 200, other: 5, beside: { 'early-stopping': false } },
   ],
-  'boosting min-leaf': [
-    { file: 'many', stated: 1, other: 0.1, beside: { trees: 5 } },
-    { file: 'letters', stated: 0.1, other: 1, beside: { trees: 5 } },
+  'boosting min-child-weight': [
+    { file: 'many', stated: 1, other: 0.1, beside: { 'n-estimators': 5 } },
+    { file: 'letters', stated: 0.1, other: 1, beside: { 'n-estimators': 5 } },
   ],
-  'boosting lambda': [
-    { file: 'number', stated: 1, other: 9, beside: { trees: 5 } },
+  'boosting reg-lambda': [
+    { file: 'number', stated: 1, other: 9, beside: { 'n-estimators': 5 } },
     {
       file: 'amounts',
       stated: computeQuantile(amounts, 0.5),
       other: 1,
-      beside: { trees: 5, loss: 'poisson' },
+      beside: { 'n-estimators': 5, loss: 'poisson' },
     },
   ],
-  'boosting column-sample': [
-    { file: 'many', stated: 0.6, other: 1, beside: { trees: 5 } },
-    { file: 'pixels', stated: 0.2, other: 1, beside: { trees: 5 } },
-    { file: 'large', stated: 1, other: 0.6, beside: { trees: 5 } },
+  'boosting colsample-bytree': [
+    { file: 'many', stated: 0.6, other: 1, beside: { 'n-estimators': 5 } },
+    { file: 'pixels', stated: 0.2, other: 1, beside: { 'n-estimators': 5 } },
+    { file: 'large', stated: 1, other: 0.6, beside: { 'n-estimators': 5 } },
+  ],
+  'boosting early-stopping': [
+    { file: 'class', stated: true, other: false },
+    { file: 'class', stated: false, other: true, beside: { 'n-estimators': 30 } },
+  ],
+  'boosting early-stopping-rounds': [{ file: 'class', stated: 20, other: 0 }],
+  'boosting scale-pos-weight': [
+    { file: 'class', stated: 1, other: 3, beside: { 'n-estimators': 5 } },
   ],
   'svm lambda': [{ file: 'class', stated: 1 / rows, other: 0.1 }],
   'svm loss': [
-    { file: 'class', stated: 'squared', other: 'hinge' },
-    { file: 'class', stated: 'hinge', other: 'squared', beside: { kernel: 'rbf' } },
+    { file: 'class', stated: 'squared_hinge', other: 'hinge' },
+    { file: 'class', stated: 'hinge', other: 'squared_hinge', beside: { kernel: 'rbf' } },
   ],
   // With --cache-rows, the number of partitions does not depend on whether a batch size is given.
   'fm batch-size': [{ file: 'class', stated: 32, other: 8, beside: { 'cache-rows': 9 } }],
   'fm shuffle': [{ file: 'class', stated: true, other: false }],
-  'fm held-out': [{ file: 'noise', stated: 0, other: 0.3 }],
+  'fm validation-fraction': [{ file: 'noise', stated: 0, other: 0.3 }],
   'svr lambda': [
     {
       file: 'number',
       stated: 1 / rows / robustDeviation(numbers),
       other: 0.1,
-      beside: { loss: 'hinge' },
+      beside: { loss: 'epsilon_insensitive' },
     },
     { file: 'number', stated: 1 / rows, other: 0.1 },
   ],
   'svr loss': [
-    { file: 'number', stated: 'squared', other: 'hinge' },
-    { file: 'number', stated: 'hinge', other: 'squared', beside: { epsilon: 0.1 } },
+    { file: 'number', stated: 'squared_epsilon_insensitive', other: 'epsilon_insensitive' },
+    {
+      file: 'number',
+      stated: 'epsilon_insensitive',
+      other: 'squared_epsilon_insensitive',
+      beside: { epsilon: 0.1 },
+    },
   ],
   'svr epsilon': [
     {
       file: 'number',
       stated: robustDeviation(numbers) / 10,
       other: 0.5,
-      beside: { loss: 'hinge' },
+      beside: { loss: 'epsilon_insensitive' },
     },
-    { file: 'number', stated: 0, other: 0.5, beside: { loss: 'squared' } },
+    { file: 'number', stated: 0, other: 0.5, beside: { loss: 'squared_epsilon_insensitive' } },
   ],
-  'dnn layers': [
+  'dnn hidden-layer-sizes': [
     { file: 'class', stated: '128,64', other: '64', passes: 2 },
     { file: 'class', stated: '64,8,64', other: '8', passes: 2, beside: { task: 'autoencoder' } },
   ],
@@ -238,27 +258,27 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     { file: 'class', stated: 16, other: 32, passes: 2, beside: net },
     { file: 'many', stated: 64, other: 128, passes: 2, beside: net },
   ],
-  'dnn held-out': [
+  'dnn validation-fraction': [
     { file: 'class', stated: 0, other: 0.1, passes: 2, beside: net },
     { file: 'many', stated: 0.1, other: 0, passes: 2, beside: net },
   ],
   'cnn learning-rate': [{ file: 'class', stated: 0.005, other: 0.05, passes: 2, beside: images }],
   'cnn batch-size': [{ file: 'class', stated: 16, other: 32, passes: 2, beside: images }],
-  'cnn held-out': [{ file: 'class', stated: 0, other: 0.1, passes: 2, beside: images }],
+  'cnn validation-fraction': [{ file: 'class', stated: 0, other: 0.1, passes: 2, beside: images }],
   'cnn image': [
     { file: 'class', stated: '3x3x1', other: '9x1x1', passes: 2, beside: { layers: 'conv 2' } },
   ],
   'cnn shift': [{ file: 'pixels', stated: 2, other: 1, passes: 2, beside: images }],
-  'kmeans restarts': [
-    { file: 'class', stated: 1, other: 50, beside: { clusters: 12 } },
+  'kmeans n-init': [
+    { file: 'class', stated: 1, other: 50, beside: { 'n-clusters': 12 } },
     { file: 'words', stated: 5, other: 1 },
   ],
-  'pca components': [
+  'pca n-components': [
     { file: 'ratings', stated: 3, other: 2 },
     { file: 'pixels', stated: 10, other: 9 },
   ],
-  'dml rank': [{ file: 'class', stated: 9, other: 2, beside: { pairs: 200 } }],
-  'mf rank': [
+  'dml n-components': [{ file: 'class', stated: 9, other: 2, beside: { pairs: 200 } }],
+  'mf n-components': [
     { file: 'ratings', stated: 32, other: 3 },
     { file: 'ratings', stated: 4, other: 2, beside: { implicit: true } },
   ],
@@ -281,24 +301,28 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     },
   ],
   'mf learning-rate': [{ file: 'ratings', stated: 0.12, other: 0.01 }],
-  'lda alpha': [{ file: 'texts', stated: 5, other: 0.1, passes: 5, beside: { topics: 2 } }],
-  'medlda alpha': [{ file: 'texts', stated: 3.2, other: 0.1, passes: 5, beside: { topics: 2 } }],
+  'lda doc-topic-prior': [
+    { file: 'texts', stated: 5, other: 0.1, passes: 5, beside: { 'n-components': 2 } },
+  ],
+  'medlda doc-topic-prior': [
+    { file: 'texts', stated: 3.2, other: 0.1, passes: 5, beside: { 'n-components': 2 } },
+  ],
 };
 
 /** Options whose default depends on the data in ways that help does not describe. */
 const byData = ['cnn layers', 'fm cache-rows', 'mf shrinkage', 'svm gamma'];
 /** Held by the tests below. */
 const apart = [
-  'lasso lambda',
-  'lasso lambda-ratio',
-  'elastic-net lambda',
-  'elastic-net lambda-ratio',
-  'neighbours neighbours',
-  'sparse-coding nonzeros',
+  'lasso alpha',
+  'lasso alpha-ratio',
+  'elastic-net alpha',
+  'elastic-net alpha-ratio',
+  'neighbours n-neighbors',
+  'sparse-coding transform-n-nonzero-coefs',
   'lda title',
   'medlda title',
   'auto budget',
-  'auto by',
+  'auto scoring',
   'mf implicit',
 ];
 
@@ -353,7 +377,7 @@ test('defaults that a saved model knows: λ, neighbours, nonzeros of a code', as
   for (const model of ['lasso', 'elastic-net']) {
     const computeRatio = async (file: 'chance' | 'line') => {
       const { lambda } = await trainForMetadata(model, file);
-      const { lambda: whole } = await trainForMetadata(model, file, { 'lambda-ratio': 1 });
+      const { lambda: whole } = await trainForMetadata(model, file, { 'alpha-ratio': 1 });
       return lambda! / whole!;
     };
     const ratio = await computeRatio('chance');
@@ -362,7 +386,10 @@ test('defaults that a saved model knows: λ, neighbours, nonzeros of a code', as
   }
   const { neighbours = 0 } = await trainForMetadata('neighbours', 'class');
   assert.ok(neighbours >= 1 && neighbours <= 25, `${neighbours} neighbours`);
-  assert.is((await trainForMetadata('sparse-coding', 'class', { atoms: 30 }))['nonzeros'], 3);
+  assert.is(
+    (await trainForMetadata('sparse-coding', 'class', { 'n-components': 30 }))['nonzeros'],
+    3,
+  );
 });
 
 test('pairs without ratings are implicit, and als learns from them', async () => {

@@ -43,13 +43,13 @@ const ways: Readonly<Record<string, readonly ModelOptions[]>> = {
   'elastic-net': [{}, { loss: 'poisson' }, { loss: 'huber', interval: 80 }],
   mlr: [{}, { solver: 'sgd' }],
   svm: [{}, { kernel: 'rbf', landmarks: 8 }, { 'calibration-folds': 2 }],
-  boosting: [{ trees: 3 }],
-  'random-forest': [{ trees: 3 }],
-  kmeans: [{ clusters: 2 }],
-  nmf: [{ rank: 2 }],
+  boosting: [{ 'n-estimators': 3 }],
+  'random-forest': [{ 'n-estimators': 3 }],
+  kmeans: [{ 'n-clusters': 2 }],
+  nmf: [{ 'n-components': 2 }],
   dml: [{ pairs: 50 }],
-  'sparse-coding': [{ atoms: 3 }],
-  dnn: [{ layers: '4' }],
+  'sparse-coding': [{ 'n-components': 3 }],
+  dnn: [{ 'hidden-layer-sizes': '4' }],
   cnn: [{ layers: 'conv 2, mean' }],
 };
 
@@ -104,7 +104,7 @@ for (const model of models.filter(({ input }) => input === 'corpus') as readonly
       const request = createTrainRequest(
         model.name,
         data,
-        { topics: 2 },
+        { 'n-components': 2 },
         { passes: 3, audit: false },
       );
       await model.train(createTestSession(host), request);

@@ -39,8 +39,8 @@ const models: readonly (readonly [string, Record<string, unknown>])[] = [
   ['mlr', { solver: 'sgd' }],
   ['svm', { standardize: true }],
   ['svr', {}],
-  ['lasso', { lambda: 1e-3 }],
-  ['elastic-net', { lambda: 1e-3, loss: 'huber' }],
+  ['lasso', { alpha: 1e-3 }],
+  ['elastic-net', { alpha: 1e-3, loss: 'huber' }],
 ];
 
 /** The same rows, with a column of the data in `step`. */
@@ -108,7 +108,7 @@ test('columns that no row has: sgd continues from their weights', async () => {
       facts: { ...data, features: columns, intercept: false },
       tensors: [{ name: 'weights', shape: [columns, 2], at }],
     };
-    const options = { solver: 'sgd', intercept: false, lambda: 1e-4 };
+    const options = { solver: 'sgd', 'fit-intercept': false, lambda: 1e-4 };
     const request = createTrainRequest('mlr', data, options, { from, passes: 2 });
     const outcome = await model.train(createTestSession(host), { ...request, audit: false });
     const weights = readTensor(host, outcome, 'weights');

@@ -113,7 +113,7 @@ for (const model of ['pca', 'sparse-coding']) {
       await trainOn(model, { data, passes: 2, options, onEvent });
       return found.filter((text) => text.includes('times the scale of'));
     };
-    const own = model === 'pca' ? { components: 1 } : { atoms: 2 };
+    const own = { 'n-components': model === 'pca' ? 1 : 2 };
     const [told = ''] = await collectWarnings(10_000, own);
     assert.match(told, /^money has \d+ times the scale of age/);
     assert.equal(await collectWarnings(1, own), []);

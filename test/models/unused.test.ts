@@ -44,18 +44,25 @@ const files = Object.fromEntries(
 const variants: Readonly<Record<string, readonly ModelOptions[]>> = {
   logistic: [{}, { updates: 'independent' }],
   mlr: [{}, { solver: 'sgd' }],
-  lasso: [{}, { lambda: 0.01, updates: 'independent' }, { path: 4 }],
-  'random-forest': [{ trees: 5 }],
-  boosting: [{ trees: 5 }],
-  dnn: [{ layers: '4' }, { layers: '4', patience: 0 }],
+  lasso: [{}, { alpha: 0.01, updates: 'independent' }, { path: 4 }],
+  'random-forest': [{ 'n-estimators': 5 }],
+  boosting: [
+    { 'n-estimators': 5, 'early-stopping': 'auto' },
+    { 'n-estimators': 5, 'early-stopping': false },
+  ],
+  dnn: [{ 'hidden-layer-sizes': '4' }, { 'hidden-layer-sizes': '4', 'n-iter-no-change': 0 }],
   cnn: [{ layers: 'conv 2, mean' }],
-  kmeans: [{ clusters: 2 }],
-  nmf: [{ rank: 2 }, { rank: 2, loss: 'kullback-leibler' }],
-  'sparse-coding': [{ atoms: 3 }],
-  dml: [{ rank: 1, pairs: 200 }],
-  mf: [{ rank: 4 }, { rank: 4, solver: 'als' }, { rank: 4, solver: 'als', implicit: true }],
-  lda: [{ topics: 2 }],
-  medlda: [{ topics: 2 }],
+  kmeans: [{ 'n-clusters': 2 }],
+  nmf: [{ 'n-components': 2 }, { 'n-components': 2, 'beta-loss': 'kullback-leibler' }],
+  'sparse-coding': [{ 'n-components': 3 }],
+  dml: [{ 'n-components': 1, pairs: 200 }],
+  mf: [
+    { 'n-components': 4 },
+    { 'n-components': 4, solver: 'als' },
+    { 'n-components': 4, solver: 'als', implicit: true },
+  ],
+  lda: [{ 'n-components': 2 }],
+  medlda: [{ 'n-components': 2 }],
 };
 
 /** Another value than the usual one. */
@@ -98,9 +105,9 @@ for (const model of models) {
       const more = await trainOn(model.name, {
         ...job,
         options: { ...options, ...others },
-        ...(ignored.includes('tolerance') && { tolerance: 0.5 }),
-        ...(ignored.includes('passes') && { passes: 7 }),
-        typed: [...ignored, 'seed'],
+        ...(ignored.includes('tol') && { tolerance: 0.5 }),
+        ...(ignored.includes('max-iter') && { passes: 7 }),
+        typed: [...ignored, 'random-state'],
         onEvent,
       });
       assert.is(more.modelHash, plain.modelHash, ignored.join());
@@ -120,15 +127,15 @@ for (const model of models) {
 test('boosting: a line for each reason, for what was given alone', async () => {
   const told: string[] = [];
   const onEvent = (event: JobEvent) => event.kind === 'warning' && told.push(event.text);
-  const typed = ['consistency', 'staleness', 'tolerance', 'trees', 'drop', 'user', 'vocabulary'];
+  const typed = ['consistency', 'staleness', 'tol', 'n-estimators', 'drop', 'user', 'vocabulary'];
   const policy = { consistency: 'ssp', staleness: 3, tolerance: 0.1 } as const;
-  const options = { trees: 2 };
+  const options = { 'n-estimators': 2 };
   await trainOn('boosting', { data: files['class']!, options, ...policy, typed, onEvent });
   assert.equal(
     told.filter((text) => / ignores /.test(text)),
     [
       'boosting ignores --consistency and --staleness because it is synchronous',
-      'boosting ignores --tolerance because it stops after its rounds, or by --held-out',
+      'boosting ignores --tol because it stops after its rounds, or by --validation-fraction',
       'boosting ignores --user and --vocabulary because it trains on rows',
     ],
   );
@@ -163,9 +170,9 @@ test('options that count on some data only are reported where they have no effec
   ]);
   // Trial runs stop early, and have faded out at twice their limit.
   const [small, large] = [60, 2 * largeRows].map((length) => Array.from({ length }, lines.class));
-  assert.equal(await collectWarnings('boosting', small!, ['patience']), []);
-  assert.equal(await collectWarnings('boosting', large!, ['patience']), [
-    'boosting ignores --patience without --held-out',
+  assert.equal(await collectWarnings('boosting', small!, ['early-stopping-rounds']), []);
+  assert.equal(await collectWarnings('boosting', large!, ['early-stopping-rounds']), [
+    'boosting ignores --early-stopping-rounds without --validation-fraction',
   ]);
 });
 

@@ -45,14 +45,14 @@ type Case = readonly [
 ];
 
 const cases: readonly Case[] = [
-  ['lasso', numbers, { lambda: 0.01, standardize: true }, 1, 1e-5],
-  ['lasso', numbers, { lambda: 0.01, updates: 'independent' }, 2, 1e-5],
+  ['lasso', numbers, { alpha: 0.01, standardize: true }, 1, 1e-5],
+  ['lasso', numbers, { alpha: 0.01, updates: 'independent' }, 2, 1e-5],
   ['logistic', classes, { 'l1-ratio': 1, 'lambda-ratio': 0.05 }, 3, 2e-5],
   ['logistic', classes, { lambda: 0.01, updates: 'independent', standardize: true }, 2, 2e-5],
   ['mlr', classes, { lambda: 1e-3, standardize: true }, 4, 2e-4],
   ['mlr', classes, { lambda: 1e-3, solver: 'sgd' }, 2, 0.1],
-  ['mf', ratings, { rank: 4, solver: 'als' }, 2, 0.01],
-  ['mf', ratings, { rank: 4, solver: 'ccd' }, 2, 0.01],
+  ['mf', ratings, { 'n-components': 4, solver: 'als' }, 2, 0.01],
+  ['mf', ratings, { 'n-components': 4, solver: 'ccd' }, 2, 0.01],
 ];
 
 for (const [model, data, options, passes, slack] of some(cases, 4)) {
@@ -78,7 +78,7 @@ test('warm start: users and items are known by their ids; new ones begin as ever
   };
   const first = put('first.csv', 600, rated(20));
   const more = put('more.csv', 700, rated(25));
-  const job = { options: { rank: 8, solver: 'als', lambda: 0.01 } };
+  const job = { options: { 'n-components': 8, solver: 'als', lambda: 0.01 } };
   await trainOn('mf', { ...job, data: first, passes: 30, out: warmStart });
   const cold = await trainOn('mf', { ...job, data: more, passes: 1 });
   const warm = await trainOn('mf', { ...job, data: more, passes: 1, warmStart });
@@ -108,8 +108,8 @@ test('warm start: a weighted batch of one month, with its columns in another ord
   const march = put('march.csv', 30, (i) =>
     i === 0 ? 'price,w,day,city' : cells(i, ['Bern', 'Rome'], 3).reverse().join(),
   );
-  await trainOn('lasso', { data: year, options: { weights: 'w' }, out: warmStart });
-  await trainOn('lasso', { data: march, options: { weights: 'w' }, warmStart, out });
+  await trainOn('lasso', { data: year, options: { 'sample-weight': 'w' }, out: warmStart });
+  await trainOn('lasso', { data: march, options: { 'sample-weight': 'w' }, warmStart, out });
   const names = readMetadata(warmStart)['columnNames'] as string[];
   assert.equal(readMetadata(out)['columnNames'], names.toSpliced(2, 0, 'city=Bern'));
 });
@@ -122,7 +122,11 @@ test('warm start: medlda appends new words and classes, and still knows the abse
       const words = Array.from({ length: 15 }, () => subject + 'abcdef'[prng.below(6)]!);
       return i === 0 ? 'label,text' : `${subject},${words.join(' ')}`;
     });
-  const job = { options: { topics: 6, alpha: 0.1 }, passes: 30, out: warmStart };
+  const job = {
+    options: { 'n-components': 6, 'doc-topic-prior': 0.1 },
+    passes: 30,
+    out: warmStart,
+  };
   const first = texts('subjects.csv', ['money', 'river']);
   await trainOn('medlda', { ...job, data: first });
   await trainOn('medlda', { ...job, data: texts('later.csv', ['chess', 'river']), warmStart });
@@ -141,16 +145,16 @@ async function refused(model: string, job: Parameters<typeof trainOn>[1]): Promi
 
 test('warm start: models that do not fit are refused with advice', async () => {
   const warmStart = join(folder, 'odd');
-  await trainOn('kmeans', { data: classes, options: { clusters: 3 }, out: warmStart });
+  await trainOn('kmeans', { data: classes, options: { 'n-clusters': 3 }, out: warmStart });
   const kind = await refused('mlr', { data: 'not-read.csv', warmStart });
   assert.match(
     kind,
     /^ERR_CONFIG warm start: mlr can only continue from a mlr model, got kmeans\n/,
   );
-  const size = await refused('kmeans', { data: classes, options: { clusters: 4 }, warmStart });
+  const size = await refused('kmeans', { data: classes, options: { 'n-clusters': 4 }, warmStart });
   assert.match(
     size,
-    /^ERR_CONFIG .*the model has --clusters 3, but this run has 4\nuse --clusters 3$/,
+    /^ERR_CONFIG .*the model has --n-clusters 3, but this run has 4\nuse --n-clusters 3$/,
   );
   const none = await refused('kmeans', { data: classes, warmStart: join(folder, 'nowhere') });
   assert.match(none, /^ERR_CHECKPOINT .*nowhere/);

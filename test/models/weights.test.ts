@@ -31,7 +31,7 @@ type Case = {
   readonly share?: number;
 };
 
-const fullBatch = { 'batch-size': 1000, patience: 0, optimizer: 'momentum' } as const;
+const fullBatch = { 'batch-size': 1000, 'n-iter-no-change': 0, optimizer: 'momentum' } as const;
 
 const cases: readonly Case[] = [
   { model: 'logistic', options: {}, labels: 'class' },
@@ -70,7 +70,7 @@ const cases: readonly Case[] = [
     share: 1e-5,
   },
   { model: 'svm', options: {}, labels: 'class' },
-  { model: 'svm', options: { loss: 'squared' }, labels: 'class', classes: 3 },
+  { model: 'svm', options: { loss: 'squared_hinge' }, labels: 'class', classes: 3 },
   { model: 'svm', options: { 'class-weight': 'balanced' }, labels: 'class', classes: 3 },
   {
     model: 'svm',
@@ -80,41 +80,54 @@ const cases: readonly Case[] = [
     passes: 50_000,
   },
   { model: 'svr', options: {}, labels: 'number' },
-  { model: 'svr', options: { loss: 'squared', standardize: true }, labels: 'number' },
+  {
+    model: 'svr',
+    options: { loss: 'squared_epsilon_insensitive', standardize: true },
+    labels: 'number',
+  },
   { model: 'lasso', options: {}, labels: 'number' },
   { model: 'elastic-net', options: { standardize: true }, labels: 'number' },
   { model: 'elastic-net', options: { path: 5 }, labels: 'number' },
-  { model: 'kmeans', options: { clusters: 2, restarts: 4 }, labels: 'none' },
-  { model: 'kmeans', options: { clusters: 2, restarts: 4, standardize: true }, labels: 'none' },
-  { model: 'kmeans', options: { clusters: 2, restarts: 4, 'batch-size': 1000 }, labels: 'none' },
-  { model: 'pca', options: { components: 2, standardize: true }, labels: 'none' },
+  { model: 'kmeans', options: { 'n-clusters': 2, 'n-init': 4 }, labels: 'none' },
+  { model: 'kmeans', options: { 'n-clusters': 2, 'n-init': 4, standardize: true }, labels: 'none' },
+  {
+    model: 'kmeans',
+    options: { 'n-clusters': 2, 'n-init': 4, 'batch-size': 1000 },
+    labels: 'none',
+  },
+  { model: 'pca', options: { 'n-components': 2, standardize: true }, labels: 'none' },
   // Steps end early: rounding of the weights adds up over the passes.
-  { model: 'nmf', options: { rank: 2 }, labels: 'none', passes: 20, share: 1e-5 },
+  { model: 'nmf', options: { 'n-components': 2 }, labels: 'none', passes: 20, share: 1e-5 },
   {
     model: 'nmf',
-    options: { rank: 3, lambda: 0.1, 'l1-ratio': 0.5, solver: 'multiplicative' },
+    options: { 'n-components': 3, lambda: 0.1, 'l1-ratio': 0.5, solver: 'multiplicative' },
     labels: 'none',
     passes: 20,
     share: 1e-5,
   },
   {
     model: 'nmf',
-    options: { rank: 2, loss: 'kullback-leibler', start: 'random' },
+    options: { 'n-components': 2, 'beta-loss': 'kullback-leibler', init: 'random' },
     labels: 'none',
     passes: 20,
     share: 1e-5,
   },
-  { model: 'sparse-coding', options: { atoms: 4, lambda: 0.1 }, labels: 'none', share: 1e-5 },
+  {
+    model: 'sparse-coding',
+    options: { 'n-components': 4, alpha: 0.1 },
+    labels: 'none',
+    share: 1e-5,
+  },
   {
     model: 'dnn',
-    options: { ...fullBatch, layers: '8' },
+    options: { ...fullBatch, 'hidden-layer-sizes': '8' },
     labels: 'number',
     passes: 4,
     share: 1e-5,
   },
   {
     model: 'dnn',
-    options: { ...fullBatch, layers: '8', 'class-weight': 'balanced' },
+    options: { ...fullBatch, 'hidden-layer-sizes': '8', 'class-weight': 'balanced' },
     labels: 'class',
     classes: 3,
     passes: 4,
@@ -122,7 +135,7 @@ const cases: readonly Case[] = [
   },
   {
     model: 'dnn',
-    options: { ...fullBatch, layers: '8', 'class-weight': 'balanced' },
+    options: { ...fullBatch, 'hidden-layer-sizes': '8', 'class-weight': 'balanced' },
     labels: 'class',
     classes: 3,
     without: 2,
@@ -215,7 +228,7 @@ for (const given of cases) {
       await withHost(2, async (host) => {
         const samples = randomRows(storage, given, 3);
         const weighted = await trainForObjective(host, given, samples, {
-          weights: String(weightColumn),
+          'sample-weight': String(weightColumn),
         });
         const wanted = await trainForObjective(host, given, repeated(samples), {});
         for (const [name, value] of Object.entries(wanted)) {

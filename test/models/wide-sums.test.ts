@@ -65,7 +65,7 @@ test('kmeans: each of 4 hosts sends sums and centres less than twice a pass, and
     const start = createTrainRequest(
       'kmeans',
       data,
-      { clusters, restarts: 1 },
+      { 'n-clusters': clusters, 'n-init': 1 },
       { passes: 1, audit: false },
     );
     const { trained: from } = await kmeans.train(session, start);

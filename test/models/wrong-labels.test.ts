@@ -45,7 +45,7 @@ async function decided(data: string): Promise<string> {
   const said: string[] = [];
   await trainOn('random-forest', {
     data,
-    options: { trees: 2 },
+    options: { 'n-estimators': 2 },
     onEvent: (event) => event.kind === 'facts' && said.push(event.text),
   });
   return (
@@ -74,7 +74,7 @@ test('a label that is different in every row is questioned', async () => {
   const warnings: string[] = [];
   await trainOn('random-forest', {
     data: writeCsv('size,customer', (i) => `${i % 4},C${100 + i}`),
-    options: { trees: 2 },
+    options: { 'n-estimators': 2 },
     onEvent: (event) => event.kind === 'warning' && warnings.push(event.text),
   });
   assert.match(warnings.join('\n'), '"customer" is unique in every row');

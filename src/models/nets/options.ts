@@ -2,7 +2,15 @@
 import { classWeightOption } from '../core/class-weights.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
-import { withWords, choice, flag, integer, number, text, type OptionValues } from '../core/options.ts';
+import {
+  withWords,
+  choice,
+  flag,
+  integer,
+  number,
+  text,
+  type OptionValues,
+} from '../core/options.ts';
 import { optimizers, schedules } from './optimizer.ts';
 import type { TrainRequest } from '../core/model.ts';
 import { evalMetricOption, validationOption } from '../core/holdout.ts';
@@ -18,7 +26,10 @@ const trainingOptions = {
   kernels: text('WebAssembly module with the kernels of custom layers', {
     placeholder: 'FILE.wasm',
   }),
-  activation: withWords(choice('activation function of hidden units', ['relu', 'gelu', 'tanh', 'sigmoid']), { logistic: 'sigmoid' }),
+  activation: withWords(
+    choice('activation function of hidden units', ['relu', 'gelu', 'tanh', 'sigmoid']),
+    { logistic: 'sigmoid' },
+  ),
   loss: choice(
     'auto: softmax for classification, squared_error for regression; logistic: binary; huber: ' +
       'robust to outliers',

@@ -68,7 +68,7 @@ test('Lasso: wrong options and data are refused by name', async () => {
     [() => plain.fit({ ...sparse, rowStart: [1, 2] }, [1]), 'ERR_CONFIG rowStart[0]'],
     [() => plain.fit({ ...sparse, columns: 3 }, data.y), 'ERR_CONFIG index['],
     [() => plain.fit({ ...sparse, value: [] }, data.y), 'ERR_CONFIG index and value'],
-    [() => new Lasso({ ...options, folds: 1 }).fit(X, data.y), 'ERR_CONFIG folds must'],
+    [() => new Lasso({ ...options, folds: 1 }).fit(X, data.y), 'ERR_CONFIG cv must'],
   ] as const) {
     const found = await captureRefusal(body);
     assert.ok(found.startsWith(words), `${words}: ${found}`);
@@ -119,7 +119,7 @@ test('lasso: trained from a file, saved, evaluated and used', async () => {
       audit: false,
       pushTimeoutMs: 20_000,
       input,
-      options: withDefaults(lasso.options, { 'lambda-ratio': 0.05 }),
+      options: withDefaults(lasso.options, { 'alpha-ratio': 0.05 }),
     },
     hooks,
   );

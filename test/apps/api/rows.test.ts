@@ -134,7 +134,7 @@ const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] =
   [
     'passes that cannot be',
     () => new Mlr({ passes: 1.5 }).fit(X, ['a', 'b']),
-    /^ERR_CONFIG passes must be an integer >= 1, got 1.5$/,
+    /^ERR_CONFIG maxIter must be an integer >= 1, got 1.5$/,
   ],
 ];
 

@@ -228,7 +228,7 @@ const paths: readonly Path[] = [
       ...stoppingAfter('deadline'),
       'startGrace',
       `failure 124 ERR_DEADLINE --deadline 5 s passed ${at12}${unsaved}\nincrease ` +
-        '--deadline, or decrease --passes',
+        '--deadline, or decrease --max-iter',
       'exit 124',
     ],
   ],
@@ -339,7 +339,7 @@ const paths: readonly Path[] = [
       ...stopping,
       'startGrace',
       `failure 124 ERR_DEADLINE --deadline 5 s passed ${at12}${unsaved}\nincrease ` +
-        '--deadline, or decrease --passes',
+        '--deadline, or decrease --max-iter',
       'exit 124',
     ],
   ],

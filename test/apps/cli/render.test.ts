@@ -287,13 +287,13 @@ test('result of train: not converged names the remedy; nothing saved says how', 
       trainJob('train mlr a'),
       detailed,
     );
-  const remedy = 'increase --passes or --tolerance';
+  const remedy = 'increase --max-iter or --tol';
   assert.ok(read({}).includes(`no, after 10 epochs: gap 0.0009 > tolerance 0.001; ${remedy}\n`));
-  assert.ok(read({ gap: null }).includes('no, after 10 epochs: increase --passes\n'));
+  assert.ok(read({ gap: null }).includes('no, after 10 epochs: increase --max-iter\n'));
   for (const stalled of ['rounding', 'divergence'] as const) {
     const alone = read({ stalled });
     assert.match(alone, /no, after 10 epochs: gap 0.0009 > tolerance 0.001; /);
-    assert.not.match(alone, /increase --passes or/, 'a solver that ended by itself');
+    assert.not.match(alone, /increase --max-iter or/, 'a solver that ended by itself');
   }
   assert.ok(read({}).includes('Not saved: add --out DIR to save the model.'));
   assert.not(read({}).includes('staleness   '));

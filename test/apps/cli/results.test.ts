@@ -278,7 +278,7 @@ test('train: rows of a file, parts that differ, an end that came early', () => {
   assert.match(train({ test: files }, 'train mlr a --test b.csv'), 'Test set: 800 rows of b.csv.');
   assert.match(train({ stoppedEarly: 'SIGTERM' }), 'Stopped by SIGTERM after 9 iterations.');
   const open = train({ converged: false });
-  assert.match(open, 'Did not converge in 9 iterations: increase --passes or --tolerance.');
+  assert.match(open, 'Did not converge in 9 iterations: increase --max-iter or --tol.');
 });
 
 test('evaluate: many classes, the largest first', () => {

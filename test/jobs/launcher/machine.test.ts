@@ -435,7 +435,7 @@ const paths: readonly Path[] = [
       'show 0 progress',
       ...stopsAfter('deadline'),
       'failure 124 ERR_DEADLINE --deadline 5 s passed while training, at clock ' +
-        `12${unsaved}\nincrease --deadline, or decrease --passes`,
+        `12${unsaved}\nincrease --deadline, or decrease --max-iter`,
       'exit 124',
     ],
   ],
@@ -520,7 +520,7 @@ const paths: readonly Path[] = [
       'warn the deadline has passed',
       ...stops,
       'failure 124 ERR_DEADLINE --deadline 5 s passed before its first progress ' +
-        `report${unsaved}\nincrease --deadline, or decrease --passes`,
+        `report${unsaved}\nincrease --deadline, or decrease --max-iter`,
       'exit 124',
     ],
   ],

@@ -73,9 +73,9 @@ const troubles: readonly (readonly [string, FaultPlan])[] = [
 const cases: readonly (readonly [string, string, string, ModelOptions])[] = [
   ['logistic', 'sparse and wide, L2', data.wideClasses, { lambda: 0.01 }],
   ['logistic', 'dense, L2', data.classes, { lambda: 0.01 }],
-  ['lasso', 'dense', data.numbers, { lambda: 0.02 }],
+  ['lasso', 'dense', data.numbers, { alpha: 0.02 }],
   ['lasso', 'sparse, a path', data.sparse, { path: 8 }],
-  ['elastic-net', 'dense, standardized', data.numbers, { lambda: 0.05, standardize: true }],
+  ['elastic-net', 'dense, standardized', data.numbers, { alpha: 0.05, standardize: true }],
   ['logistic', 'sparse, L1', data.sparseClasses, { lambda: 0.01, 'l1-ratio': 1 }],
 ];
 
@@ -114,7 +114,7 @@ for (const [model, what, path, options] of some(cases, 2)) {
 test('lasso on simulated hosts: a host that is cut off for good ends it, and says at what', async () => {
   const gone = { ...cut, untilMs: Infinity };
   const faults = { ...noFaults, link, cuts: [gone, { ...gone, from: 0, to: 1 }] };
-  const job = a9aJob({ model: 'lasso', data: [data.numbers], options: { lambda: 0.02 } });
+  const job = a9aJob({ model: 'lasso', data: [data.numbers], options: { alpha: 0.02 } });
   const error: unknown = await trainSimulated(job, [1, 1], faults).then(
     () => undefined,
     (thrown: unknown) => thrown,

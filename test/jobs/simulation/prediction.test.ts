@@ -141,7 +141,12 @@ test('hosts that await several gathers at once, as those of mf do, are timed too
     const path = join(folder, 'ratings.txt');
     const lines = Array.from({ length: 4000 }, (_, i) => `${i % 401} ${i % 17} ${1 + (i % 5)}\n`);
     writeFileSync(path, lines.join(''));
-    const train = a9aJob({ model: 'mf', data: [path], options: { rank: 4 }, partitions: 8 });
+    const train = a9aJob({
+      model: 'mf',
+      data: [path],
+      options: { 'n-components': 4 },
+      partitions: 8,
+    });
     return predictScaling({ ...createJob(2), train }, hooks, { startMs: 0, memories: [] });
   });
   assert.is(times[1]!.limitedBy, 'bandwidth');

@@ -52,7 +52,13 @@ async function rotated(partitions: number) {
   await withFolder(async (folder) => {
     const data = join(folder, 'train.svm');
     writeFileSync(data, formatLibsvm(known.documents));
-    const job = { model: 'lda', options: { topics: 6 }, data: [data], passes: 8, partitions };
+    const job = {
+      model: 'lda',
+      options: { 'n-components': 6 },
+      data: [data],
+      passes: 8,
+      partitions,
+    };
     await trainSimulated(a9aJob(job), [1, 2, 1], noFaults, change, (event) => {
       if (event.kind !== 'progress' || event.values['drift'] === undefined) return;
       passes.push({ strata, drift: event.values['drift'] });

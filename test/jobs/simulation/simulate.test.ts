@@ -149,7 +149,7 @@ test('simulate: matrix factorization, too', async () => {
     const path = join(folder, 'ratings');
     const line = (i: number) => `${(i * 37) % 61} ${(i * i) % 23} ${1 + ((i * 7) % 5)}\n`;
     writeFileSync(path, Array.from({ length: 900 }, (_, i) => line(i)).join(''));
-    const train = a9aJob({ model: 'mf', data: [path], options: { rank: 4 }, passes: 2 });
+    const train = a9aJob({ model: 'mf', data: [path], options: { 'n-components': 4 }, passes: 2 });
     const hashes = new Set<string>();
     for (const hosts of [2, 3]) {
       const { policies: rows } = await simulate({ train, hosts, network: { latency: '1ms' } });

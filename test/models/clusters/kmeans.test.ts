@@ -98,7 +98,7 @@ test('bytes, floats and sparse rows have one result', async () => {
   assert.equal(sparse.centres, dense.centres);
   const text = X.map((row) => row.join(',')).join('\n');
   writeFileSync(join(folder, 'bytes.csv'), `${text}\n`);
-  const fit = { data: join(folder, 'bytes.csv'), options: { clusters: 7 } };
+  const fit = { data: join(folder, 'bytes.csv'), options: { 'n-clusters': 7 } };
   const results = [];
   for (const threads of some([[1], [3], [1, 2, 1], [1, 1]], 2))
     results.push(await fitSamples(kmeans, threads, fit));
@@ -118,7 +118,7 @@ test('wide sparse rows, which one host sums by cluster, give the bits of several
     () => `0 ${Array.from({ length: 6 }, drawEntry).join(' ')}\n`,
   );
   writeFileSync(join(folder, 'wide.svm'), lines.join(''));
-  const fit = { data: join(folder, 'wide.svm'), options: { clusters: 5, restarts: 6 } };
+  const fit = { data: join(folder, 'wide.svm'), options: { 'n-clusters': 5, 'n-init': 6 } };
   const { hash } = await fitSamples(kmeans, [1, 1], fit);
   for (const threads of [1, 3]) assert.is((await fitSamples(kmeans, [threads], fit)).hash, hash);
 });
@@ -135,7 +135,7 @@ test('bounds for groups of centres change nothing: the centres are those of sing
   }
   assert.equal([whole.summary.passes, whole.centres], [12, stepped.centres]);
   writeFileSync(join(folder, 'groups.csv'), X.map((row) => `${row.join(',')}\n`).join(''));
-  const fit = { data: join(folder, 'groups.csv'), options: { clusters: 45 } };
+  const fit = { data: join(folder, 'groups.csv'), options: { 'n-clusters': 45 } };
   const [one, several] = [
     await fitSamples(kmeans, [1], fit),
     await fitSamples(kmeans, [1, 2], fit),
@@ -215,7 +215,7 @@ longTest('auto finds the number of groups, on threads and hosts', async () => {
   }
   const csv = drawRows(60, 5, 60).map((row) => `${row.join(',')}\n`);
   writeFileSync(join(folder, 'auto.csv'), csv.join(''));
-  const fit = { data: join(folder, 'auto.csv'), options: { clusters: 'auto' } };
+  const fit = { data: join(folder, 'auto.csv'), options: { 'n-clusters': 'auto' } };
   const found = [];
   for (const threads of [[1], [1, 2]]) found.push(await fitSamples(kmeans, threads, fit));
   assert.is(found[0]!.hash, found[1]!.hash, 'the same on threads and hosts');
@@ -264,7 +264,7 @@ test('rows as objects, without a label; saved, loaded, and refused', async () =>
   assert.match(await refused(() => load(join(folder, 'saved'), Lda)), /contains kmeans: use load/);
   assert.match(
     await refused(() => new Kmeans({ clusters: 91 }).fit(rows)),
-    /clusters must be at most the number of rows, 90, got 91/,
+    /nClusters must be at most the number of rows, 90, got 91/,
   );
 });
 

@@ -81,20 +81,26 @@ test('choices: the scores of a float64 solution, on any number of threads', asyn
   const hashes = new Set<string>();
   for (const threads of [1, 3]) {
     await withHost(threads, async (host) => {
-      const { hash } = await fit(host, { train: triples }, { rank: 3 }, {}, (_, trained) => {
-        const [p, q] = ['userChoices', 'itemChoices'].map((name) =>
-          readTensor(host, { trained }, name),
-        );
-        for (let user = 0; user < shape.users; user++) {
-          for (let item = 0; item < shape.items; item++) {
-            let score = 0;
-            for (let k = 0; k < 3; k++) score += p![user * 3 + k]! * q![item * 3 + k]!;
-            const want = wanted[user]![item]!;
-            assert.ok(Math.abs(score - want) < 0.02, `${user}, ${item}: ${score}, want ${want}`);
+      const { hash } = await fit(
+        host,
+        { train: triples },
+        { 'n-components': 3 },
+        {},
+        (_, trained) => {
+          const [p, q] = ['userChoices', 'itemChoices'].map((name) =>
+            readTensor(host, { trained }, name),
+          );
+          for (let user = 0; user < shape.users; user++) {
+            for (let item = 0; item < shape.items; item++) {
+              let score = 0;
+              for (let k = 0; k < 3; k++) score += p![user * 3 + k]! * q![item * 3 + k]!;
+              const want = wanted[user]![item]!;
+              assert.ok(Math.abs(score - want) < 0.02, `${user}, ${item}: ${score}, want ${want}`);
+            }
           }
-        }
-        return Promise.resolve();
-      });
+          return Promise.resolve();
+        },
+      );
       hashes.add(hash);
     });
   }

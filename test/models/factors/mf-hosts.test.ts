@@ -69,9 +69,9 @@ function fit(threads: readonly number[], options: ModelOptions, { isSpilled, ...
 }
 
 for (const options of [
-  { rank: 4, blocks: 16 },
-  { rank: 4, solver: 'als' },
-  { rank: 4, implicit: true },
+  { 'n-components': 4, blocks: 16 },
+  { 'n-components': 4, solver: 'als' },
+  { 'n-components': 4, implicit: true },
 ] as const) {
   test(`shards: named ids, repeated pairs and a test set, in memory and on disk: ${JSON.stringify(options)}`, async () => {
     const files = { data: names, test: held };
@@ -124,7 +124,7 @@ test('als: the pilot gets only the rows of its own users', async () => {
   );
   const data = join(folder, 'many.txt');
   writeFileSync(data, lines.join(''));
-  const options = { solver: 'als', rank, bias: false };
+  const options = { solver: 'als', 'n-components': rank, bias: false };
   const { model, sent } = await fit([1, 2, 1], options, { data });
   assert.equal(model, (await fit([2], options, { data })).model);
   // A user's row goes to at most two hosts: in 2 passes, an eighth of them in 4 pilot passes, and in 4 rounds of choices.

@@ -29,7 +29,14 @@ test('mf --implicit: objective and minimum of the dense form in float64', async 
       [6, 2, 10, 4],
       [9, 1, 0.5, 8],
     ] as const) {
-      const options = { solver: 'als', implicit: true, rank, lambda, confidence, subspace };
+      const options = {
+        solver: 'als',
+        implicit: true,
+        'n-components': rank,
+        lambda,
+        confidence,
+        subspace,
+      };
       const shape = { ...known, rank, lambda, confidence };
       const ask = { passes: 800, tolerance: 1e-8 };
       const fitted = await fit(host, { train, known }, options, ask);
@@ -64,7 +71,7 @@ longTest('mf: recommended items are compared with liked ones, beside popular ite
     const found: string[] = [];
     for (const threads of [1, 3]) {
       await withHost(threads, async (host) => {
-        const options = { solver, implicit, rank: 3, lambda: 0.1 };
+        const options = { solver, implicit, 'n-components': 3, lambda: 0.1 };
         const { outcome, factors, judged } = await fit(
           host,
           { train, held, known },
@@ -133,7 +140,7 @@ test('mf --implicit: few items have few factors by default, and a warm start tho
     const ranks: unknown[] = [];
     for (const items of [20, 600, 9000]) ranks.push((await chooseRank(items)).facts['rank']);
     assert.equal(ranks, [4, 8, 32]);
-    const first = await chooseRank(20, { rank: 5 });
+    const first = await chooseRank(20, { 'n-components': 5 });
     assert.is((await chooseRank(20, {}, { from: first })).facts['rank'], 5);
   });
 });

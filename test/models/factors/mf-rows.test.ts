@@ -31,7 +31,7 @@ for (const solver of some(solvers, 1)) {
           [30, 12],
         ] as const) {
           const label = `bias ${bias} rank ${rank} subspace ${subspace}`;
-          const options = { solver, rank, subspace, bias, lambda: 0.05 };
+          const options = { solver, 'n-components': rank, subspace, bias, lambda: 0.05 };
           const { outcome, factors, objectives } = await fit(host, ratings, options, {
             passes: 12,
             tolerance: 0,
@@ -64,7 +64,7 @@ for (const solver of some(solvers, 1)) {
         [3, 6, 0.05, 4],
       ] as const) {
         const { train, known } = plant({ users: 50, items: 30, share: 0.6 }, seed);
-        const options = { solver, rank, lambda, subspace, bias: false };
+        const options = { solver, 'n-components': rank, lambda, subspace, bias: false };
         const ask = { passes: 600, tolerance: 1e-8 };
         const { outcome } = await fit(host, { train, known }, options, ask);
         const best = alternatingLeastSquares(
@@ -86,7 +86,7 @@ for (const solver of some(solvers, 1)) {
     const hashes = new Set<string>();
     for (const threads of [1, 2, 3, 2]) {
       await withHost(threads, async (host) => {
-        const options = { solver, rank: 9, subspace: 4, schedule: 'random' };
+        const options = { solver, 'n-components': 9, subspace: 4, schedule: 'random' };
         hashes.add((await fit(host, ratings, options, { passes: 4 })).hash);
       });
     }
@@ -97,7 +97,7 @@ for (const solver of some(solvers, 1)) {
     await withHost(2, async (host) => {
       const ratings = plant({ users: 70, items: 40, share: 0.5 }, 7);
       for (const bias of [true, false]) {
-        const options = { solver, rank: 10, bias, lambda: 0.02, 'non-negative': true };
+        const options = { solver, 'n-components': 10, bias, lambda: 0.02, 'non-negative': true };
         const ask = { passes: 15, tolerance: 0 };
         const { factors, outcome, objectives } = await fit(host, ratings, options, ask);
         for (const rows of [factors.users, factors.items]) {
@@ -116,7 +116,13 @@ for (const solver of some(solvers, 1)) {
   test(`mf ${solver}: rank 1000`, async () => {
     await withHost(2, async (host) => {
       const ratings = plant({ users: 60, items: 50, share: 0.5 }, 8);
-      const options = { solver, rank: 1000, lambda: 0.01, bias: false, continuation: false };
+      const options = {
+        solver,
+        'n-components': 1000,
+        lambda: 0.01,
+        bias: false,
+        continuation: false,
+      };
       const ask = { passes: 3, tolerance: 0 };
       const { outcome, factors, objectives } = await fit(host, ratings, options, ask);
       close(outcome.objective, objective(factors, ratings.train, 0.01), 1e-6, 'objective');
@@ -138,7 +144,7 @@ for (const solver of some(solvers, 1)) {
       await withHost(2, async (host) => {
         for (const bias of [true, false]) {
           for (const lambda of [0, 0.05]) {
-            const options = { solver, rank: 5, lambda, bias };
+            const options = { solver, 'n-components': 5, lambda, bias };
             const { factors, outcome, objectives } = await fit(host, { train }, options);
             const label = `bias ${bias} lambda ${lambda}`;
             const all = [factors.users, factors.items, factors.userBias, factors.itemBias];
@@ -185,7 +191,7 @@ for (const solver of solvers) {
         const noisy = (triples: readonly Triple[]) =>
           triples.map(([u, i, r]) => [u, i, r + 3 * (prng.uniform() - 0.5)] as const);
         const ratings = { train: noisy(train), held: noisy(held), known };
-        const options = { solver, rank: 24, lambda: 0.02, bias: false };
+        const options = { solver, 'n-components': 24, lambda: 0.02, bias: false };
         const after = async (passes: number, continuation: boolean) =>
           (await fit(host, ratings, { ...options, continuation }, { passes, tolerance: 0 }))
             .outcome;
@@ -223,7 +229,7 @@ test('mf: rank 1, one item: the closed form of a ridge', async () => {
     const train = [4, 2, 5, 1].map((rating, user) => [user, 0, rating] as const);
     const lambda = 0.5;
     for (const solver of solvers) {
-      const options = { solver, rank: 1, lambda, bias: false };
+      const options = { solver, 'n-components': 1, lambda, bias: false };
       const ask = { passes: 200, tolerance: 0 };
       const { factors } = await fit(host, { train }, options, ask);
       const q = factors.items[0]!;
@@ -243,7 +249,7 @@ test('mf: a user or an item without ratings keeps factors and a bias of 0', asyn
     const { train, known } = plant({ users: 40, items: 30, share: 0.6 }, 3);
     const rated = train.filter(([user, item]) => user !== 7 && item !== 9);
     for (const solver of solvers) {
-      const { factors } = await fit(host, { train: rated, known }, { solver, rank: 6 });
+      const { factors } = await fit(host, { train: rated, known }, { solver, 'n-components': 6 });
       assert.ok(factors.users.slice(42, 48).every((value) => value === 0));
       assert.ok(factors.items.slice(54, 60).every((value) => value === 0));
       assert.is(factors.userBias[7], 0);
@@ -257,7 +263,14 @@ longTest('mf ccd: every schedule ends near the same objective', async () => {
     const ratings = plant({ users: 80, items: 60, share: 0.5 }, 11);
     const ends: number[] = [];
     for (const schedule of ['cyclic', 'static', 'random', 'dynamic']) {
-      const options = { solver: 'ccd', rank: 12, subspace: 4, lambda: 0.1, schedule, bias: false };
+      const options = {
+        solver: 'ccd',
+        'n-components': 12,
+        subspace: 4,
+        lambda: 0.1,
+        schedule,
+        bias: false,
+      };
       const ask = { passes: 300, tolerance: 1e-8, audit: true };
       const { outcome, objectives } = await fit(host, ratings, options, ask);
       assertNonIncreasing(objectives, schedule);
@@ -275,7 +288,7 @@ longTest(
       const ratings = plant({ users: 1000, items: 400, share: 1 }, 12);
       assert.ok(ratings.train.length > 200_000, 'enough for a pilot');
       for (const solver of solvers) {
-        const options = { solver, rank: 8, subspace: 4, lambda: 0.05 };
+        const options = { solver, 'n-components': 8, subspace: 4, lambda: 0.05 };
         const ask = { passes: 10, tolerance: 0 };
         const { outcome, factors, objectives } = await fit(host, ratings, options, ask);
         close(outcome.objective, objective(factors, ratings.train, 0.05), 1e-6, solver);

@@ -100,7 +100,7 @@ for (const bias of some([true, false], 1)) {
         const lambda = 0.01 * rank;
         const shape = { users: 60, items: 40, rank: 3, noise: 0.3, share: 0.5 };
         const ratings = plant(shape, rank);
-        const fitted = await fit(host, ratings, { rank, lambda, bias });
+        const fitted = await fit(host, ratings, { 'n-components': rank, lambda, bias });
         assert.is(fitted.factors.users.length, 60 * rank);
         assert.is(fitted.factors.userBias.length, bias ? 60 : 0);
         const { mean } = fitted.factors;
@@ -116,7 +116,7 @@ test('mf: planted factors are found: the error on held-out ratings is near the n
     const noise = 0.1;
     const ratings = plant({ users: 300, items: 120, rank: 4, noise, share: 0.4 }, 1);
     for (const bias of [true, false]) {
-      const options = { rank: bias ? 4 : 5, lambda: 0.002, shrinkage: 0, bias };
+      const options = { 'n-components': bias ? 4 : 5, lambda: 0.002, shrinkage: 0, bias };
       const { outcome } = await fit(host, ratings, options, { passes: 80 });
       const { rmse = NaN } = outcome.metrics;
       assert.ok(rmse < 1.3 * noise, `bias ${bias}: ${rmse}, noise ${noise}`);
@@ -134,7 +134,7 @@ longTest('mf: within 1% of the best that alternating least squares finds', async
     ] as const) {
       const shape = { users: 50, items: 30, rank: 3, noise: 0.5, share: 0.7 };
       const ratings = plant(shape, seed);
-      const options = { rank, lambda, shrinkage: 0, bias: false };
+      const options = { 'n-components': rank, lambda, shrinkage: 0, bias: false };
       const { outcome } = await fit(host, ratings, options, { passes: 400 });
       // Without biases sgd factorizes the difference to the mean.
       const mean = meanRating(ratings.train);
@@ -162,7 +162,7 @@ test('mf: the same bits for 1, 2 and 4 threads, others for another seed', async 
       [2, 7],
     ] as const) {
       await withHost(threads, async (host) => {
-        const { hash } = await fit(host, ratings, { rank: 6, bias }, { seed, passes: 4 });
+        const { hash } = await fit(host, ratings, { 'n-components': 6, bias }, { seed, passes: 4 });
         hashes.push(hash);
       });
     }
@@ -192,7 +192,7 @@ for (const [name, train, held] of cases) {
   test(`mf: ${name}`, async () => {
     await withHost(2, async (host) => {
       for (const bias of [true, false]) {
-        const fitted = await fit(host, { train, held }, { rank: 5, lambda: 0.05, bias });
+        const fitted = await fit(host, { train, held }, { 'n-components': 5, lambda: 0.05, bias });
         checkReport(fitted, train, held, 0.05, `bias ${bias}`);
         for (const name of ['users', 'items', 'userBias', 'itemBias'] as const) {
           assert.ok(Array.from(fitted.factors[name]).every(Number.isFinite), name);
@@ -215,7 +215,7 @@ test('mf: an unknown user or item is predicted by what is known', async () => {
       [5, 3, 3],
     ];
     for (const bias of [true, false]) {
-      const options = { rank: 4, lambda: 0.02, bias };
+      const options = { 'n-components': 4, lambda: 0.02, bias };
       const fitted = await fit(host, { train, held, known }, options);
       checkReport(fitted, train, held, 0.02, `bias ${bias}`);
       if (!bias) continue;
@@ -237,7 +237,7 @@ longTest('mf: an id in a gap of the training ids is predicted by what is known',
     ];
     const { known } = all;
     for (const shrinkage of [0, 5]) {
-      const fitted = await fit(host, { train, held, known }, { rank: 4, shrinkage });
+      const fitted = await fit(host, { train, held, known }, { 'n-components': 4, shrinkage });
       const { factors, predictions } = fitted;
       const [user, item] = [factors.itemBias[3]!, factors.userBias[5]!];
       close(predictions[0], factors.mean + user, 0.02, 'a user of no ratings');
@@ -269,7 +269,7 @@ longTest('mf: a mean of a hundred deviations is not left to the factors', async 
     const { train, held } = plant({ users: 60, items: 40, rank: 2, noise: 0.2, share: 0.5 }, 6);
     const far = (triples: readonly Triple[]) =>
       triples.map(([user, item, rating]) => [user, item, 100 + rating] as const);
-    const options = { rank: 4, bias: false };
+    const options = { 'n-components': 4, bias: false };
     const near = await fit(host, { train, held }, options);
     const { outcome } = await fit(host, { train: far(train), held: far(held) }, options);
     close(outcome.metrics['rmse'], near.outcome.metrics['rmse']!, 1e-3, 'rmse');
@@ -285,7 +285,7 @@ for (const solver of some(['als', 'sgd', 'ccd'], 1)) {
       for (const lambda of [undefined, 0.1]) {
         const options = (unit: number) => ({
           solver,
-          rank: 4,
+          'n-components': 4,
           ...(lambda !== undefined && { lambda: unit * lambda }),
         });
         const plain = await fit(host, { train, held }, options(1));
@@ -336,7 +336,7 @@ test('mf: 130,000 items keep their own ratings beside one that most users have r
     return k < users ? [k, 0, 3] : [k % 1000, k - users + 1, makeRating(k - users + 1)];
   });
   await withHost(1, async (host) => {
-    const options = { rank: 1, blocks: 4 };
+    const options = { 'n-components': 1, blocks: 4 };
     const { factors } = await fitMf(host, { train }, options, { passes: 1 });
     const wrong = factors.itemBias.filter((bias, item) => item > 0 && bias > 0 !== item % 2 > 0);
     assert.is(wrong.length, 0);

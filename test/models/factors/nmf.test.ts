@@ -134,7 +134,10 @@ test('bytes, floats and sparse rows have the same parts, on threads and hosts', 
   const results: Fitted[] = [];
   const casts = some([[1], [3], [1, 2]], 2);
   for (const loss of ['frobenius', 'kullback-leibler']) {
-    const fit = { data: join(folder, 'bytes.csv'), options: { rank: 4, loss } };
+    const fit = {
+      data: join(folder, 'bytes.csv'),
+      options: { 'n-components': 4, 'beta-loss': loss },
+    };
     for (const threads of casts) results.push(await fitSamples(nmf, threads, fit));
   }
   results.forEach(({ hash }, i) => assert.is(hash, results[i - (i % casts.length)]!.hash));

@@ -95,7 +95,7 @@ test('bytes and floats are bit-identical on threads and hosts', async () => {
       const X = drawRows((x) => unit * x);
       const data = join(folder, `rows-${unit}.csv`);
       writeFileSync(data, X.map((row) => `${row.join(',')}\n`).join(''));
-      const fit = { data, options: { components: 3 } };
+      const fit = { data, options: { 'n-components': 3 } };
       const [one, several] = [await fitSamples(pca, [1], fit), await fitSamples(pca, [1, 2], fit)];
       assert.equal([several.hash, several.objective], [one.hash, one.objective]);
       const rest = eigenpairs(covariance(X))

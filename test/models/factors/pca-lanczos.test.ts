@@ -88,7 +88,7 @@ test('the row side is bit-identical on threads and hosts, dense and sparse', asy
       'rows.csv': X.map(String),
       'rows.svm': X.map(formatSparse),
     })) {
-      const fit = { data: join(folder, name), options: { components: 3 } };
+      const fit = { data: join(folder, name), options: { 'n-components': 3 } };
       writeFileSync(fit.data, `${lines.join('\n')}\n`);
       const [one, several] = [await fitSamples(pca, [1], fit), await fitSamples(pca, [1, 2], fit)];
       assert.is(several.hash, one.hash, name);

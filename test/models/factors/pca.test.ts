@@ -89,7 +89,7 @@ test('bytes, floats and sparse rows have the same components, on threads and hos
     assert.ok(Math.abs(codes[0][3]![t]! - codes[1][3]![t]!) < 1e-2, `row 3, component ${t}`);
   });
   writeFileSync(join(folder, 'bytes.csv'), `${X.map((row) => row.join(',')).join('\n')}\n`);
-  const fit = { data: join(folder, 'bytes.csv'), options: { components: 5 } };
+  const fit = { data: join(folder, 'bytes.csv'), options: { 'n-components': 5 } };
   const results = [];
   for (const threads of [[1], [3], [1, 2]]) results.push(await fitSamples(pca, threads, fit));
   for (const { hash, objective } of results) {
@@ -142,7 +142,7 @@ test('rows as objects; a step before a model; saved, loaded, refused', async () 
     /contains pca: use load\(…, Pca\)/,
   );
   const many = new Pca({ components: 7 }).fit(drawRows(9, 6));
-  assert.match(await refused(many), /components must be at most the number of columns, 6, got 7/);
+  assert.match(await refused(many), /nComponents must be at most the number of columns, 6, got 7/);
 });
 
 test.run();

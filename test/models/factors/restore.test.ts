@@ -111,7 +111,7 @@ test('predict --inverse reads what predict has written', async () => {
     const wrong = await run('train pca x.csv --components 100%');
     assert.match(
       wrong.err,
-      /--components must be an integer .* or a share such as 95%, got "100%"/,
+      /--n-components must be an integer .* or a share such as 95%, got "100%"/,
     );
     await run('train kmeans x.csv --clusters 2 --out k');
     assert.match(

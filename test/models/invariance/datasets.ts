@@ -132,7 +132,7 @@ const sparseColumns = { a: 1, b: 2, c: 3, w: 4, region: 10, last: 40 };
 
 /** The option that names the column `w` as the weights. */
 export const weightsOption = ({ layout }: Variant) =>
-  `--weights ${layout === 'sparse' ? sparseColumns.w : 'w'}`;
+  `--sample-weight ${layout === 'sparse' ? sparseColumns.w : 'w'}`;
 
 /** A row of a sparse file as a dense vector. */
 export function toVector(row: Row): number[] {

@@ -7,7 +7,7 @@ export const isListed = (entries: readonly Entry[], name: string): boolean =>
 /** Properties that a model cannot have, for a mathematical reason or by design. These cells do not run. */
 export const exemptions: readonly Entry[] = [
   {
-    cells: /--no-intercept.*: (labels|column) \+/,
+    cells: /--no-fit-intercept.*: (labels|column) \+/,
     reason: 'without an intercept the model passes through the origin',
   },
   {
@@ -69,7 +69,7 @@ export const refusals: readonly Entry[] = [
   },
   {
     cells:
-      /^((lasso|elastic-net|svr) .*--interval|elastic-net .*--loss .*--folds|[cd]nn .*--stop-by).*: (hosts [23]|.* three hosts)/,
+      /^((lasso|elastic-net|svr) .*--interval|elastic-net .*--loss .*--cv|[cd]nn .*--eval-metric).*: (hosts [23]|.* three hosts)/,
     reason: 'the held-out rows must be on one host',
   },
   {

@@ -79,7 +79,7 @@ export function formatTraining(variant: Variant, { rows, options = '' }: Trainin
     layout === 'mixed' && model.name === 'nmf' && '--missing mean',
     hasOption(variant, 'task') &&
       `--task ${isClassifier(variant) ? 'classification' : 'regression'}`,
-    gap !== undefined && `--tolerance ${gap}`,
+    gap !== undefined && `--tol ${gap}`,
   ].filter((option) => option !== false);
   return `${model.name} ${writeRows(variant, rows)} ${mergeOptions(...implied, variant.options, options)}`;
 }
@@ -185,6 +185,6 @@ export const canSpill = (variant: Variant): boolean =>
   variant.model.mustNotSpill !== undefined &&
   variant.model.mustNotSpill(parseOptions(variant)) === undefined;
 
-/** The options that update a model. A forest counts the model's trees in --trees. */
+/** The options that update a model. A forest counts the model's trees in --n-estimators. */
 export const formatWarmStart = ({ variant, directory }: Fit): string =>
-  `--warm-start ${directory}${variant.model.name === 'random-forest' ? ' --trees 40' : ''}`;
+  `--warm-start ${directory}${variant.model.name === 'random-forest' ? ' --n-estimators 40' : ''}`;

@@ -30,13 +30,13 @@ const sampleShare = 0.02;
 const pinnedCells = [
   'boosting regression table --loss poisson: labels × 1e-7',
   'dnn multiclass sparse: warm start with fewer classes',
-  'dnn multiclass table --held-out 0.2 --stop-by accuracy: hosts 1, threads 1, sorted',
+  'dnn multiclass table --validation-fraction 0.2 --eval-metric accuracy: hosts 1, threads 1, sorted',
   'elastic-net regression sparse: warm start with another order',
   'lasso regression mixed: weight 2 equals the row twice',
   'mf regression ratings --solver als --no-continuation: hosts 1, threads 1, disk, warmStart',
   'nmf unsupervised mixed: weight 2 equals the row twice',
-  'nmf unsupervised table --loss kullback-leibler: warm start with fewer categories',
-  'nmf unsupervised table --loss kullback-leibler: warm start with more categories',
+  'nmf unsupervised table --beta-loss kullback-leibler: warm start with fewer categories',
+  'nmf unsupervised table --beta-loss kullback-leibler: warm start with more categories',
 ];
 
 /** A number in [0, 1) that depends on the name alone, so that a new cell does not change the sample of the others. */

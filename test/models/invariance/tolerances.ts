@@ -78,7 +78,10 @@ export function assertSameMetrics(actual: Metrics, expected: Metrics, what: stri
 
 /** The same training with another seed and another order of the rows. */
 const fitReplicate = (variant: Variant, { rows, options = '' }: Training, seed: number) =>
-  fit(variant, { rows: shuffleRows(rows, seed), options: mergeOptions(options, `--seed ${seed}`) });
+  fit(variant, {
+    rows: shuffleRows(rows, seed),
+    options: mergeOptions(options, `--random-state ${seed}`),
+  });
 
 /** A training to compare with, and the rows to compare on. */
 export type Reference = Training & { readonly test: readonly Row[] };

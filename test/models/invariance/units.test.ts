@@ -32,13 +32,13 @@ registerProperties([
     // A robust loss has the same slope for all large errors, so the size of an outlier does not matter.
     name: 'one wild label',
     applies: ({ task, options }) =>
-      task === 'regression' && /--loss (huber|hinge)|--quantile/.test(options),
+      task === 'regression' && /--loss (huber|epsilon_insensitive)|--quantile/.test(options),
     async check(variant) {
       const testRows = drawTestRows(variant);
       const withLabel = (y: number) =>
         drawTrainingRows(variant).map((row, i) => (i === 17 ? { ...row, y } : row));
       // The quantile of a smaller leaf can be the outlier itself.
-      const options = variant.options.includes('--quantile') ? '--min-leaf 10' : '';
+      const options = variant.options.includes('--quantile') ? '--min-child-weight 10' : '';
       const predictions = await predict(
         await fit(variant, { rows: withLabel(9999), options }),
         testRows,

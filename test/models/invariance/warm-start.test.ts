@@ -144,9 +144,12 @@ test('a forest that has all its trees says that it ignores the batch', async () 
   const rows = drawRows(forest, { seed: 3 });
   const countWarnings = async (options: string) => {
     const { warnings = [] } = (await update(forest, rows, options)).updated;
-    return warnings.filter((text) => text.includes('--trees 40')).length;
+    return warnings.filter((text) => text.includes('--n-estimators 40')).length;
   };
-  assert.equal([await countWarnings('--trees 20'), await countWarnings('--trees 21')], [1, 0]);
+  assert.equal(
+    [await countWarnings('--n-estimators 20'), await countWarnings('--n-estimators 21')],
+    [1, 0],
+  );
 });
 
 test('a network warns of a batch that lacks a class', async () => {

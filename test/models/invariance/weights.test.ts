@@ -12,7 +12,7 @@ import {
 } from './tolerances.ts';
 import { hasOption, variants, type Variant } from './variants.ts';
 
-const applies = (variant: Variant) => hasOption(variant, 'weights');
+const applies = (variant: Variant) => hasOption(variant, 'sample-weight');
 
 /** Weights of 1 and 2 that tell the label, so that a model would gain from learning from them. */
 function addWeights(rows: readonly Row[], factor = 1): readonly Row[] {
@@ -92,11 +92,11 @@ registerProperties([
       let options = matchStepCount(variant, repeated.length / rows.length);
       // With so many columns, folds choose λ, and they separate the copies of a row. For one λ the models are equal.
       if (/^(lasso|elastic-net) regression mixed$/.test(variant.name)) {
-        const warning = /rows are duplicates, .* --weights/;
+        const warning = /rows are duplicates, .* --sample-weight/;
         assert.match(String((await fit(variant, { rows: repeated })).warnings), warning);
         assert.not.match(String(weighted.warnings), warning);
         const { lambda, alpha } = readCard(weighted.directory).facts;
-        options = `--lambda ${lambda}${hasOption(variant, 'l1-ratio') ? ` --l1-ratio ${alpha}` : ''}`;
+        options = `--alpha ${lambda}${hasOption(variant, 'l1-ratio') ? ` --l1-ratio ${alpha}` : ''}`;
       }
       await assertEquivalent(variant, predictions, { rows: repeated, options, test: testRows });
     },

@@ -41,7 +41,7 @@ type Case = {
   readonly objective: number;
   readonly coefficients: readonly number[];
 };
-const ridge = { 'l1-ratio': 0, lambda: 0.01 } as const;
+const ridge = { 'l1-ratio': 0, alpha: 0.01 } as const;
 const cases: readonly Case[] = [
   {
     y: 'counts',
@@ -71,7 +71,7 @@ const cases: readonly Case[] = [
     y: 'outliers',
     options: {
       'l1-ratio': 0,
-      lambda: 0.0013857175849559245,
+      alpha: 0.0013857175849559245,
       loss: 'huber',
       delta: 0.3741437479380996,
     },
@@ -168,7 +168,7 @@ const refusals = [
   [{ loss: 'poisson' }, 'ERR_DATA', 'row 3 has -1'],
   [{ loss: 'gamma' }, 'ERR_DATA', 'row 1 has 0'],
   [{ loss: 'squared', exposure: 'years' }, 'ERR_CONFIG', 'exposure needs'],
-  [{ loss: 'huber', folds: 3, lambda: 1 }, 'ERR_CONFIG', 'lambda sets a single value'],
+  [{ loss: 'huber', folds: 3, lambda: 1 }, 'ERR_CONFIG', 'alpha sets a single value'],
 ] as const;
 for (const [options, code, words] of refusals) {
   test(`elastic-net: ${JSON.stringify(options)} is refused (${words})`, async () => {

@@ -90,7 +90,7 @@ test('lasso: rank 0 trains alone on small data, and for a path on short columns'
     return lasso.cutBy!(sizes as Samples, { ...options }, hosts);
   };
   assert.is(count({ path: 20 }, 1e7), 1);
-  assert.is(count({ folds: 5 }, 2e7), 1);
+  assert.is(count({ cv: 5 }, 2e7), 1);
   assert.is(count({ path: 20 }, 1e8), undefined);
   assert.is(count({}, 1e7), 1);
   assert.is(count({}, 2e7), undefined);

@@ -41,8 +41,13 @@ for (const shape of shapes) {
       for (const kind of kinds) {
         const { alpha } = kind;
         const model = alpha === 1 ? 'lasso' : 'elastic-net';
-        const rest = { intercept: kind.intercept, standardize: kind.standardize };
-        const ratio = { ...rest, 'lambda-ratio': 0.05, 'l1-ratio': alpha, model } as const;
+        const rest = { 'fit-intercept': kind.intercept, standardize: kind.standardize };
+        const ratio = {
+          ...rest,
+          'alpha-ratio': 0.05,
+          ...(alpha < 1 && { 'l1-ratio': alpha }),
+          model,
+        } as const;
         const { outcome, beta, intercept, facts } = await fit(host, data, ratio);
         const label = JSON.stringify(kind);
         const problem = createLassoProblem(data, {
@@ -68,7 +73,7 @@ test('elastic-net: labels of any unit, the same model in their unit', async () =
   const data = randomRegression(shapes[0]);
   const dear = { ...data, y: data.y.map((label) => label * 2 ** 17) };
   await withHost(1, async (host) => {
-    for (const ask of [{}, { folds: 4 }, { updates: 'independent' }]) {
+    for (const ask of [{}, { cv: 4 }, { updates: 'independent' }]) {
       const options = { ...ask, model: 'elastic-net', 'l1-ratio': 0.5 } as const;
       const [plain, scaled] = [await fit(host, data, options), await fit(host, dear, options)];
       const label = JSON.stringify(ask);
@@ -81,10 +86,10 @@ test('elastic-net: labels of any unit, the same model in their unit', async () =
 test('lasso: a given λ, also above λmax; ridge regression by --l1-ratio 0', async () => {
   const data = randomRegression(shapes[0]);
   await withHost(1, async (host) => {
-    const none = await fit(host, data, { lambda: 100 });
+    const none = await fit(host, data, { alpha: 100 });
     assert.is(none.facts.nonzeros, 0);
     close(none.intercept, data.y.reduce((sum, y) => sum + y, 0) / 90, 1e-9, 'the mean');
-    const ridge = await fit(host, data, { model: 'elastic-net', 'l1-ratio': 0, lambda: 0.3 });
+    const ridge = await fit(host, data, { model: 'elastic-net', 'l1-ratio': 0, alpha: 0.3 });
     const problem = createLassoProblem(data, { alpha: 0, lambda: 0.3 });
     const best = lassoObjective(problem, solveLasso(problem));
     close(ridge.outcome.objective, best, 1e-8 * best, 'ridge');
@@ -117,7 +122,7 @@ test('lasso: an orthogonal design is soft thresholding', async () => {
   const data: Regression = { storage: 'f32', values, y, scale: 1 };
   await withHost(2, async (host) => {
     for (const lambda of [0.02, 0.1, 0.3]) {
-      const { beta } = await fit(host, data, { lambda });
+      const { beta } = await fit(host, data, { alpha: lambda });
       values[0]!.forEach((_, j) => {
         const z = y.reduce((sum, value, i) => sum + value * values[i]![j]!, 0) / 16;
         close(beta[j]!, Math.sign(z) * Math.max(0, Math.abs(z) - lambda), 1e-6, `β ${j}`);
@@ -133,7 +138,7 @@ test('lasso: the support that made the labels is found', async () => {
   );
   const y = values.map((row) => Math.fround([0, 2, 4, 6, 8].reduce((s, j) => s + row[j]!, 0)));
   await withHost(2, async (host) => {
-    const options = { 'lambda-ratio': 0.5, standardize: true };
+    const options = { 'alpha-ratio': 0.5, standardize: true };
     const { beta } = await fit(host, { storage: 'csr', values, y, scale: 1 }, options);
     const support = beta.flatMap((value, j) => (value === 0 ? [] : [j]));
     assert.equal(support, [0, 2, 4, 6, 8]);
@@ -197,7 +202,7 @@ function foldMasks(host: Host, rows: number, folds: number): number[][] {
 
 test('lasso: folds score each λ on rows that were left out', async () => {
   const data = randomRegression(shapes[0]);
-  const options = { folds: 4, path: 8, 'path-ratio': 0.01 };
+  const options = { cv: 4, path: 8, 'path-ratio': 0.01 };
   const found = await withHost(2, (host) => fit(host, data, options));
   const { path } = found.facts;
   const errors = path.map(({ error }) => error!);
@@ -214,9 +219,9 @@ test('lasso: folds score each λ on rows that were left out', async () => {
     assert.equal(again.facts.path, path, 'one thread finds the same');
     const careful = await fit(host, data, { ...options, 'one-standard-error': true });
     assert.ok(careful.facts.lambda >= found.facts.lambda);
-    await rejects(fit(host, data, { folds: 91 }), 'ERR_CONFIG');
-    await rejects(fit(host, data, { folds: 1 }), 'ERR_CONFIG');
-    await rejects(fit(host, data, { path: 5, lambda: 1 }), 'ERR_CONFIG');
+    await rejects(fit(host, data, { cv: 91 }), 'ERR_CONFIG');
+    await rejects(fit(host, data, { cv: 1 }), 'ERR_CONFIG');
+    await rejects(fit(host, data, { path: 5, alpha: 1 }), 'ERR_CONFIG');
     await rejects(fit(host, data, { model: 'elastic-net', 'l1-ratio': 0 }), 'ERR_CONFIG');
   });
 });
@@ -226,7 +231,7 @@ test('lasso, elastic-net: without a given λ a relation that is exact is not shr
   const exact = data.values.map(([a = 0, b = 0, c = 0]) => Math.fround(a + 2 * b - c));
   await withHost(2, async (host) => {
     for (const model of ['lasso', 'elastic-net'] as const) {
-      const given = { model, 'lambda-ratio': 0.01 };
+      const given = { model, 'alpha-ratio': 0.01 };
       const computeError = async (options: Parameters<typeof fit>[2], y = exact) =>
         (await fit(host, { ...data, y }, options)).outcome.metrics['trainRmse']!;
       assert.ok((await computeError({ model })) < 0.1 * (await computeError(given)), model);
@@ -239,7 +244,7 @@ test('lasso, elastic-net: without a given λ a relation that is exact is not shr
 test('lasso: a path whose best λ is its last is extended, and says so', async () => {
   const data = randomRegression(shapes[0]);
   const exact = data.values.map(([a = 0, b = 0, c = 0]) => Math.fround(a + 2 * b - c));
-  const options = { folds: 3, path: 4, 'path-ratio': 0.1 };
+  const options = { cv: 3, path: 4, 'path-ratio': 0.1 };
   await withHost(2, async (host) => {
     const { facts, outcome, warnings } = await fit(host, { ...data, y: exact }, options);
     const lambdas = facts.path.map(({ lambda }) => lambda);
@@ -269,7 +274,7 @@ longTest('lasso: folds whose own λmax is a little above the path’s', async ()
   for (const seed of some([1, 2, 3, 4, 5], 2)) {
     const data = randomRegression({ ...shapes[0], rows: 3000, columns: 3, seed });
     await withHost(1, async (host) => {
-      const { facts, outcome } = await fit(host, data, { folds: 3, path: 5 });
+      const { facts, outcome } = await fit(host, data, { cv: 3, path: 5 });
       assert.is(outcome.converged, true);
       const masks = foldMasks(host, 3000, 3);
       for (const { lambda, error } of facts.path) {
@@ -285,7 +290,7 @@ test('elastic-net: folds that one worker solves take the memory of one', async (
   const options = { 'working-set': 8, 'l1-ratio': 0.1, path: 3, 'path-ratio': 0.01 };
   await withHost(1, async (host) => {
     const measureBytes = async (folds: number) => {
-      const own = { model: 'elastic-net', ...options, folds } as const;
+      const own = { model: 'elastic-net', ...options, cv: folds } as const;
       return (await fit(host, data, own, { tolerance: 1e-6 })).bytes;
     };
     const more = (await measureBytes(6)) - (await measureBytes(2));
@@ -299,7 +304,7 @@ test('lasso: folds that did not converge are reported', async () => {
     const { outcome, warnings } = await fit(
       host,
       data,
-      { folds: 3, path: 5 },
+      { cv: 3, path: 5 },
       { passes: 1, tolerance: 1e-3 },
     );
     assert.is(outcome.converged, false);
@@ -321,9 +326,9 @@ async function rejects(promise: Promise<unknown>, code: string): Promise<void> {
 test('lasso: every schedule ends at the same optimum', async () => {
   const data = randomRegression({ storage: 'csr', rows: 60, columns: 300, seed: 8 });
   await withHost(2, async (host) => {
-    const best = await fit(host, data, { 'lambda-ratio': 0.1 });
+    const best = await fit(host, data, { 'alpha-ratio': 0.1 });
     for (const schedule of ['static', 'random', 'cyclic']) {
-      const { outcome } = await fit(host, data, { 'lambda-ratio': 0.1, schedule });
+      const { outcome } = await fit(host, data, { 'alpha-ratio': 0.1, schedule });
       assert.is(outcome.converged, true, schedule);
       close(outcome.objective, best.outcome.objective, 1e-8 * outcome.objective, schedule);
     }
@@ -338,7 +343,7 @@ longTest('lasso: more coefficients than the working set holds', async () => {
         const label = `${storage} ${JSON.stringify(kind)}`;
         const { alpha, ...rest } = kind;
         const model = alpha === 1 ? 'lasso' : 'elastic-net';
-        const few = { 'lambda-ratio': 0.01, 'working-set': 8 };
+        const few = { 'alpha-ratio': 0.01, 'working-set': 8 };
         const options = { ...few, ...rest, 'l1-ratio': alpha, model } as const;
         const { outcome, facts, hash } = await fit(host, data, options, { partitions: 3 });
         const problem = createLassoProblem(data, {
@@ -353,13 +358,13 @@ longTest('lasso: more coefficients than the working set holds', async () => {
         const again = await withHost(1, (alone) => fit(alone, data, options, { partitions: 3 }));
         assert.is(again.hash, hash, `${label}: the same bits on one thread`);
       }
-      const path = { path: 4, 'path-ratio': 0.05, folds: 3 };
+      const path = { path: 4, 'path-ratio': 0.05, cv: 3 };
       const whole = await fit(host, data, path);
       const swept = await fit(host, data, { ...path, 'working-set': 8 });
       whole.facts.path.forEach(({ error }, i) => {
         close(swept.facts.path[i]!['error']!, error!, 1e-4 * error!, `${storage}: error of λ ${i}`);
       });
-      const ridge = { model: 'elastic-net', 'l1-ratio': 0, lambda: 1, 'working-set': 8 } as const;
+      const ridge = { model: 'elastic-net', 'l1-ratio': 0, alpha: 1, 'working-set': 8 } as const;
       await rejects(fit(host, data, ridge), 'ERR_CONFIG');
     });
   }
@@ -385,7 +390,7 @@ test('lasso: degenerate data has its answer', async () => {
         const { outcome, beta, facts } = await fit(
           host,
           { ...data, storage },
-          { 'lambda-ratio': 0.1 },
+          { 'alpha-ratio': 0.1 },
           { tolerance: 1e-7 },
         );
         const problem = createLassoProblem(data, { lambda: facts.lambda });
@@ -404,8 +409,8 @@ test('lasso: degenerate data has its answer', async () => {
     close(flat.intercept, 4, 1e-9, 'equal labels');
     assert.is(flat.facts.nonzeros, 0);
     const huge = change((row) => row.map((x) => Math.fround(x * 1e30)));
-    const { outcome } = await fit(host, huge, { 'lambda-ratio': 0.1 });
-    const usual = await fit(host, base, { 'lambda-ratio': 0.1 });
+    const { outcome } = await fit(host, huge, { 'alpha-ratio': 0.1 });
+    const usual = await fit(host, base, { 'alpha-ratio': 0.1 });
     close(outcome.objective, usual.outcome.objective, 1e-5, 'huge values');
   });
 });
@@ -430,7 +435,7 @@ test('lasso: several hosts reach the same objective, folds too', async () => {
       Promise.all(
         hosts.map(async (host) => {
           const session = { ...createTestSession(host), world: host.world };
-          const options = { folds: 3, path: 4, 'path-ratio': 0.05 };
+          const options = { cv: 3, path: 4, 'path-ratio': 0.05 };
           const asked = { audit: false, partitions: 16, tolerance: 1e-9 };
           const samples = await loadOn(host, path);
           const request = createTrainRequest('lasso', samples, options, asked);
@@ -452,7 +457,7 @@ test('lasso: several hosts reach the same objective, folds too', async () => {
       Promise.all(
         hosts.map(async (host) => {
           const session = { ...createTestSession(host), world: host.world };
-          const options = { 'lambda-ratio': 0.01, 'working-set': 8 };
+          const options = { 'alpha-ratio': 0.01, 'working-set': 8 };
           const asked = { audit: false, partitions: 16, tolerance: 1e-6 };
           const samples = await loadOn(host, path);
           return lasso.train(session, createTrainRequest('lasso', samples, options, asked));

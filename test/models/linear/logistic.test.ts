@@ -190,7 +190,12 @@ test('logistic: λ in two ways, or a share of what is not there, are refused', a
       host.arena,
       randomSamples({ storage: 'f32', columns: 3, rows: 9, seed: 2 }),
     );
-    const base = { 'l1-ratio': 1, intercept: true, 'positive-weight': 1, 'class-weight': 'none' };
+    const base = {
+      'l1-ratio': 1,
+      'fit-intercept': true,
+      'positive-weight': 1,
+      'class-weight': 'none',
+    };
     for (const [options, words] of [
       [{ lambda: 1e-3, path: 4 }, /remove one of them/],
       [{ lambda: 1e-3, 'lambda-ratio': 0.1 }, /remove one of them/],
@@ -212,7 +217,12 @@ longTest('logistic: a path by independent updates is that of joint ones', async 
   await withHost(2, async (host) => {
     const samples = randomSamples({ storage: 'f32', columns: 6, rows: 60, seed: 4 });
     const data = placeSamples(host.arena, samples);
-    const base = { 'l1-ratio': 1, intercept: true, 'positive-weight': 1, 'class-weight': 'none' };
+    const base = {
+      'l1-ratio': 1,
+      'fit-intercept': true,
+      'positive-weight': 1,
+      'class-weight': 'none',
+    };
     const paths: (readonly PathPoint[])[] = [];
     for (const updates of ['joint', 'independent']) {
       const phases = { damping: true, 'dependency-threshold': 1, 'phase-size': 1, schedulers: 1 };
@@ -324,7 +334,7 @@ longTest('logistic on a9a: the optima of another solver', async () => {
     [0, a9a.ridge],
     [1, a9a.lasso],
   ] as const) {
-    const options = { lambda: 1 / a9a.rows, 'l1-ratio': ratio, intercept: false };
+    const options = { lambda: 1 / a9a.rows, 'l1-ratio': ratio, 'fit-intercept': false };
     const done = await trainOn('logistic', { data: exampleData('a9a.gz'), options });
     const { objective: found, gap, converged, metrics } = done;
     assert.ok(converged && gap !== null && gap <= 1e-5, `gap ${gap}`);

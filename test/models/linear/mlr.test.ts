@@ -66,7 +66,7 @@ async function solve(host: Host, samples: PlainSamples, ask: SolveOptions) {
   const request = createTrainRequest(
     'mlr',
     data,
-    { lambda, intercept, method },
+    { lambda, 'fit-intercept': intercept, method },
     { passes, tolerance },
   );
   const outcome = await mlr.train(createTestSession(host), request);

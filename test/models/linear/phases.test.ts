@@ -254,7 +254,7 @@ longTest('phases: a path ends at each λ where a run of its own does', async () 
     assert.is(values[0]!.nonzeros, 0, 'λmax');
     assert.ok(Math.abs(values[4]!.lambda / values[0]!.lambda - 0.05) < 1e-12);
     for (const { lambda, objective, nonzeros } of values.slice(1)) {
-      const alone = await solve({ lambda });
+      const alone = await solve({ alpha: lambda });
       assert.ok(nonzeros > 0);
       // Both gaps are at most 1e-6 of the objective of w = 0, which is the first one.
       const off = Math.abs(alone.objective - objective) / values[0]!.objective;
@@ -262,7 +262,7 @@ longTest('phases: a path ends at each λ where a run of its own does', async () 
     }
     const ended = await solve({ path: 5, 'path-ratio': 0.001 }, 1);
     assert.is(ended.converged, false, 'one λ is enough');
-    await rejects(solve({ folds: 3 }), 'ERR_CONFIG', /does not support cross-validation/);
+    await rejects(solve({ cv: 3 }), 'ERR_CONFIG', /does not support cross-validation/);
     host.arena.release(mark);
   });
 });
@@ -341,7 +341,7 @@ longTest('phases: --updates independent ends where joint updates do', async () =
       const design = createDesign(shapes.wide, 7, { loss, intercept: true });
       const mark = host.arena.mark();
       const data = placeDesign(host.arena, design);
-      const least = model === lasso ? { 'lambda-ratio': 0.2 } : { lambda: 0.05, 'l1-ratio': 0.9 };
+      const least = model === lasso ? { 'alpha-ratio': 0.2 } : { lambda: 0.05, 'l1-ratio': 0.9 };
       const objectives: number[] = [];
       for (const updates of ['joint', 'independent']) {
         const options = { ...least, updates, 'phase-size': 4, 'dependency-threshold': 0.3 };

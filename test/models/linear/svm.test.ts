@@ -64,7 +64,7 @@ function createProblem(samples: PlainSamples, ask: SolveOptions, positiveClass =
     labels: targets.map((target) => (target === positiveClass ? 1 : -1)),
     costs: targets.map((target) => (target === 1 ? ((ask['positive-weight'] as number) ?? 1) : 1)),
     squared: ask['loss'] !== 'hinge',
-    intercept: ask['intercept'] !== false,
+    intercept: ask['fit-intercept'] !== false,
   };
 }
 
@@ -87,7 +87,7 @@ longTest(
     for (const threads of [1, 2]) {
       await withHost(threads, async (host) => {
         for (const intercept of threads === 1 ? [true, false] : [true]) {
-          const ask = { lambda: 1e-3, intercept };
+          const ask = { lambda: 1e-3, 'fit-intercept': intercept };
           const request = { tolerance: 1e-4, partitions: 2 };
           const { outcome, weights, hash, ...solved } = await solve(host, samples, ask, request);
           if (intercept) hashes.add(hash);
@@ -124,11 +124,16 @@ for (const storage of ['u8', 'f32', 'csr'] as const) {
   test(`svm: the optimum of an oracle (${storage})`, async () => {
     await withHost(2, async (host) => {
       let seed = 0;
-      for (const loss of ['hinge', 'squared']) {
+      for (const loss of ['hinge', 'squared_hinge']) {
         for (const intercept of [true, false]) {
           for (const lambda of [1e-1, 1e-2]) {
             const samples = randomSamples({ storage, columns: 4, rows: 20 + seed, seed: ++seed });
-            const ask = { lambda, loss, intercept, 'positive-weight': 1 + (seed % 2) };
+            const ask = {
+              lambda,
+              loss,
+              'fit-intercept': intercept,
+              'positive-weight': 1 + (seed % 2),
+            };
             const { outcome, weights, intercept: b } = await solve(host, samples, ask);
             const problem = createProblem(samples, ask);
             const at = objective(problem, [...weights, ...b]);
@@ -195,7 +200,7 @@ test('svm: wide sparse rows end at the optimum of an oracle by the solver of sev
   await withHost(2, async (host) => {
     for (const [classes, ask] of [
       [2, { lambda: 1e-2 }],
-      [2, { lambda: 1e-3, intercept: false, 'positive-weight': 3 }],
+      [2, { lambda: 1e-3, 'fit-intercept': false, 'positive-weight': 3 }],
       [3, { lambda: 1e-2, 'multi-class': 'one-vs-rest' }],
     ] as const) {
       const samples = wideRows(60, classes);
@@ -233,7 +238,7 @@ test('svm: one margin for all classes is the least there is', async () => {
     for (const storage of ['f32', 'csr'] as const) {
       const samples = threeClasses(storage, 60, 6);
       for (const intercept of [false, true]) {
-        const ask = { lambda: 1e-2, 'multi-class': 'crammer-singer', intercept };
+        const ask = { lambda: 1e-2, 'multi-class': 'crammer-singer', 'fit-intercept': intercept };
         const solved = await solve(host, samples, ask, { tolerance: 1e-4 });
         const { outcome } = solved;
         const rows = toPairs(samples);
@@ -268,7 +273,7 @@ test('svm: one margin for all classes is the least there is', async () => {
 test('svm: the same bits for any number of threads', async () => {
   const ways = [
     [randomSamples({ storage: 'csr', columns: 700, rows: 400, seed: 9 }), {}],
-    [randomSamples({ storage: 'f32', columns: 7, rows: 200, seed: 8 }), { loss: 'squared' }],
+    [randomSamples({ storage: 'f32', columns: 7, rows: 200, seed: 8 }), { loss: 'squared_hinge' }],
     [threeClasses('csr', 300, 600), {}],
     [threeClasses('f32', 90, 9), { 'multi-class': 'crammer-singer' }],
   ] as const;
@@ -291,7 +296,7 @@ test('svm: columns of any scale end at the optimum all the same', async () => {
     const plain = randomSamples({ storage: 'f32', columns: 3, rows: 60, seed: 5 });
     const values = plain.values.map((row) => [row[0]! * 2 ** 12, row[1]! * 2 ** -6, row[2]!, 7, 0]);
     const samples = { ...plain, values, columns: 5 };
-    for (const loss of ['hinge', 'squared']) {
+    for (const loss of ['hinge', 'squared_hinge']) {
       const ask = { lambda: 1e-3, loss };
       const { outcome, weights, intercept } = await solve(host, samples, ask, { tolerance: 1e-4 });
       const at = objective(createProblem(samples, ask), [...weights, ...intercept]);
@@ -303,7 +308,7 @@ test('svm: columns of any scale end at the optimum all the same', async () => {
     const three = threeClasses('f32', 90, 3);
     const apart = three.values.map((row) => [row[0]! * 2 ** 9, row[0]! + row[1]! / 99, row[2]!]);
     for (const intercept of [true, false]) {
-      const ask = { lambda: 1e-3, 'multi-class': 'crammer-singer', intercept };
+      const ask = { lambda: 1e-3, 'multi-class': 'crammer-singer', 'fit-intercept': intercept };
       const own = { ...three, values: apart };
       const { outcome } = await solve(host, own, ask, { tolerance: 1e-5 });
       assert.ok(outcome.converged, `one margin: gap ${outcome.gap} in ${outcome.passes} passes`);

@@ -139,9 +139,9 @@ test('dnn: the same bits on 1, 2 and 3 threads, with all that draws or adds up',
     }).join(''),
   );
   const ways: readonly (readonly [string, ModelOptions])[] = [
-    [spirals, { dropout: 0.2, 'batch-norm': true, layers: '24,12' }],
+    [spirals, { dropout: 0.2, 'batch-norm': true, 'hidden-layer-sizes': '24,12' }],
     [spirals, { optimizer: 'adarevision', 'learning-rate': 0.1 }],
-    [wide, { optimizer: 'momentum', layers: '16' }],
+    [wide, { optimizer: 'momentum', 'hidden-layer-sizes': '16' }],
   ];
   for (const [data, options] of some(ways, 2)) {
     const hashes = [];
@@ -151,13 +151,17 @@ test('dnn: the same bits on 1, 2 and 3 threads, with all that draws or adds up',
     }
     assert.is(new Set(hashes).size, 1, `${JSON.stringify(options)} ${hashes.join(' ')}`);
   }
-  const { metrics } = await trainOn('dnn', { data: wide, options: { layers: '16' }, passes: 20 });
+  const { metrics } = await trainOn('dnn', {
+    data: wide,
+    options: { 'hidden-layer-sizes': '16' },
+    passes: 20,
+  });
   assert.is(metrics['trainAccuracy'], 1, 'columns of sparse rows are learnt');
 });
 
 test('dnn: rows go through layers of a user, too', async () => {
   const kernels = join(packageFolder, 'build/wasm/slope.kernel.wasm');
-  const options = { kernels, layers: '16 none, own slope weights 1, 8' };
+  const options = { kernels, 'hidden-layer-sizes': '16 none, own slope weights 1, 8' };
   const { metrics } = await trainOn('dnn', { data: corner, threads: 1, options, passes: 30 });
   assert.ok(metrics['trainAccuracy']! > 0.97, `${metrics['trainAccuracy']}`);
 });
@@ -165,19 +169,24 @@ test('dnn: rows go through layers of a user, too', async () => {
 longTest('dnn: every optimizer, schedule, activation and loss learns', async () => {
   const ways: readonly ModelOptions[] = [
     { optimizer: 'momentum', schedule: 'linear', activation: 'tanh', 'learning-rate': 0.2 },
-    { optimizer: 'adarevision', 'learning-rate': 0.3, schedule: 'constant', patience: 0 },
+    { optimizer: 'adarevision', 'learning-rate': 0.3, schedule: 'constant', 'n-iter-no-change': 0 },
     { activation: 'sigmoid', 'learning-rate': 0.02, loss: 'logistic' },
     { 'batch-norm': true, activation: 'gelu', dropout: 0.05, 'learning-rate': 0.02 },
   ];
   for (const options of ways) {
-    const job = { data: corner, options: { layers: '24,12', ...options }, passes: 20, threads: 1 };
+    const job = {
+      data: corner,
+      options: { 'hidden-layer-sizes': '24,12', ...options },
+      passes: 20,
+      threads: 1,
+    };
     const { trainAccuracy = 0 } = (await trainOn('dnn', job)).metrics;
     assert.ok(trainAccuracy > 0.95, `${JSON.stringify(options)}: ${trainAccuracy}`);
   }
 });
 
 test('dnn: partitions of their own, and hosts that lag behind, reach the same loss', async () => {
-  const options = { layers: '16', 'learning-rate': 0.02, 'batch-size': 30 };
+  const options = { 'hidden-layer-sizes': '16', 'learning-rate': 0.02, 'batch-size': 30 };
   const job = { ...a9aJob({ model: 'dnn', options }), data: [corner] };
   const found = [];
   for (const staleness of all ? [0, 1, 2, 4, 8] : [0, 8]) {
@@ -192,7 +201,11 @@ test('dnn: partitions of their own, and hosts that lag behind, reach the same lo
 });
 
 test('dnn: the threads of several hosts change no bit of the model', async () => {
-  const job = { ...a9aJob({ model: 'dnn', options: { layers: '8' } }), data: [corner], passes: 2 };
+  const job = {
+    ...a9aJob({ model: 'dnn', options: { 'hidden-layer-sizes': '8' } }),
+    data: [corner],
+    passes: 2,
+  };
   const hashes: string[] = [];
   for (const threads of [
     [1, 1],
@@ -212,7 +225,7 @@ test('dnn: training ends when rows that are held out have long not got better', 
   const noise = put(
     Array.from({ length: 400 }, () => `${prng.uniform()},${prng.below(2) ? 'a' : 'b'}\n`).join(''),
   );
-  const options = { 'held-out': 0.5, patience: 3, 'learning-rate': 0.05 };
+  const options = { 'validation-fraction': 0.5, 'n-iter-no-change': 3, 'learning-rate': 0.05 };
   const { passes } = await trainOn('dnn', { data: noise, options, passes: 400 });
   assert.ok(passes < 100, `${passes} passes`);
 });
@@ -223,9 +236,12 @@ test('dnn: refuses what cannot be learned, and says what can', async () => {
       () => 'trained',
       ({ message }: Error) => message,
     );
-  assert.match(await refused({ layers: '64,x' }), /a layer is a number of units, or .*; got "x"/);
   assert.match(
-    await refused({ layers: 'conv 8' }),
+    await refused({ 'hidden-layer-sizes': '64,x' }),
+    /a layer is a number of units, or .*; got "x"/,
+  );
+  assert.match(
+    await refused({ 'hidden-layer-sizes': 'conv 8' }),
     /must be layer sizes, .*; use cnn for images; got/,
   );
   assert.match(await refused({ loss: 'huber' }), /--loss huber is for numbers, got --task class/);

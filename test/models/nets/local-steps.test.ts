@@ -140,7 +140,7 @@ test('local steps: rank 0 trains alone where more hosts would be slower', () => 
   assert.is(choose({}), undefined);
   assert.is(choose({ rows: 2000 }), 1);
   assert.is(choose({ rows: 2000 }, {}, 1), undefined);
-  assert.is(choose({}, { layers: '8' }), 1);
+  assert.is(choose({}, { 'hidden-layer-sizes': '8' }), 1);
   assert.is(choose({ storage: 'csr', columns: 1e5, nonzeros: 6e6 }), 1);
   assert.is(choose({}, { optimizer: 'adarevision' }), 1);
 });

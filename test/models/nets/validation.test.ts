@@ -27,12 +27,13 @@ const [same, other] = [write('same.csv', 101, 0), write('other.csv', 101, 0.5)];
 
 for (const model of ['dnn', 'cnn']) {
   test(`${model}: rows of a file validate the passes, and none is trained on`, async () => {
-    const weights = model === 'dnn' && { weights: 'weight' };
+    const own =
+      model === 'dnn' ? { 'hidden-layer-sizes': '8', 'sample-weight': 'weight' } : { layers: '8' };
     const trainBy = (validation: string, passes: number) =>
       trainOn(model, {
         data,
         passes,
-        options: { validation, layers: '8', 'learning-rate': 0.01, ...weights },
+        options: { validation, 'learning-rate': 0.01, ...own },
       });
     // The loss falls in the first passes, by whatever rows: the last one is the best.
     const [one, two] = [await trainBy(same, 1), await trainBy(other, 1)];
@@ -46,7 +47,12 @@ for (const model of ['dnn', 'cnn']) {
 
 test('dnn: the best pass is that of the metric', async () => {
   const scoreBy = async (metric: string, stopBy: string) => {
-    const options = { validation: other, layers: '8', 'learning-rate': 0.01, 'stop-by': stopBy };
+    const options = {
+      validation: other,
+      'hidden-layer-sizes': '8',
+      'learning-rate': 0.01,
+      'eval-metric': stopBy,
+    };
     const done = await trainOn('dnn', { data, test: other, passes: 40, options });
     return done.metrics[metric]!;
   };

@@ -176,13 +176,13 @@ async function fitMf(
 }
 
 const factorings = [
-  ['biases', { rank: 6, lambda: 0.05 }],
-  ['no biases', { rank: 5, lambda: 0.02, bias: false }],
-  ['a grid of 3', { rank: 3, blocks: 3 }],
-  ['als', { solver: 'als', rank: 6, subspace: 4 }],
-  ['als, implicit', { solver: 'als', implicit: true, rank: 5, confidence: 3, lambda: 1 }],
-  ['ccd', { solver: 'ccd', rank: 9, subspace: 4, schedule: 'dynamic' }],
-  ['ccd, not negative', { solver: 'ccd', rank: 6, subspace: 4, 'non-negative': true }],
+  ['biases', { 'n-components': 6, lambda: 0.05 }],
+  ['no biases', { 'n-components': 5, lambda: 0.02, bias: false }],
+  ['a grid of 3', { 'n-components': 3, blocks: 3 }],
+  ['als', { solver: 'als', 'n-components': 6, subspace: 4 }],
+  ['als, implicit', { solver: 'als', implicit: true, 'n-components': 5, confidence: 3, lambda: 1 }],
+  ['ccd', { solver: 'ccd', 'n-components': 9, subspace: 4, schedule: 'dynamic' }],
+  ['ccd, not negative', { solver: 'ccd', 'n-components': 6, subspace: 4, 'non-negative': true }],
 ] as const;
 // Hosts bring rows of others in several rounds, for some of their parts at a time.
 Object.assign(limits, { remoteRowCacheBytes: 4000 });

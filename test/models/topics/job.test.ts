@@ -35,7 +35,7 @@ function writeDocuments(name: string, documents: number, seed: number, labels = 
 
 const data = writeDocuments('train.svm', 300, 1);
 const holdoutFile = writeDocuments('test.svm', 60, 2);
-const options = { topics, alpha: 0.1 };
+const options = { 'n-components': topics, 'doc-topic-prior': 0.1 };
 
 test('train lda: a table of topics, a page, and perplexity of both kinds', async () => {
   const page = join(folder, 'new', 'topics.html');
@@ -103,7 +103,12 @@ for (const model of ['lda', 'medlda']) {
   test(`topics, evaluate: a large ${model} stays in its files, and is read in parts`, async () => {
     const modelDirectory = join(folder, `${model}-in-files`);
     const labelled = writeDocuments('labelled.svm', 120, 3, 2);
-    await trainOn(model, { data: labelled, passes: 12, out: modelDirectory, options: { topics } });
+    await trainOn(model, {
+      data: labelled,
+      passes: 12,
+      out: modelDirectory,
+      options: { 'n-components': topics },
+    });
     const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
     const common = { modelDirectory, threads: 1, input, data: [labelled] };
@@ -214,7 +219,12 @@ test('topics: scores are those of the saved counts', async () => {
 
 test('topics: coherence of each topic and of all is that of an evaluation', async () => {
   const modelDirectory = join(folder, 'judged');
-  await trainOn('lda', { data, passes: 40, out: modelDirectory, options: { topics: 'auto' } });
+  await trainOn('lda', {
+    data,
+    passes: 40,
+    out: modelDirectory,
+    options: { 'n-components': 'auto' },
+  });
   const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
   const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
   const common = { modelDirectory, threads: 1, input, data: [data] };

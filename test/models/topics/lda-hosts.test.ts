@@ -25,7 +25,7 @@ import {
 import { some } from '../../helpers/long.ts';
 
 const partitions = 8;
-const shared = { topics: 9, 'optimize-interval': 2, 'evaluate-interval': 2 };
+const shared = { 'n-components': 9, 'optimize-interval': 2, 'evaluate-interval': 2 };
 const runOptions = { passes: 5, audit: false };
 const documentYear = (d: number) => (d % 7 === 0 ? NaN : 1900 + (d % 40));
 
@@ -198,7 +198,7 @@ test('lda: blocks that are sent in several ranges arrive whole, in about 2 bytes
     Array.from({ length: 300 }, (_, i) => (i < 30 ? 0 : prng.below(words))),
   );
   const train = (hosts: number) =>
-    trainParts({ documents, words }, { hosts, parts: 3, passes }, { topics: 20 });
+    trainParts({ documents, words }, { hosts, parts: 3, passes }, { 'n-components': 20 });
   const [alone, three] = [await train(1), await train(3)];
   assert.is(three.hash, alone.hash);
   // Three clocks prepare, one enters the window, and four measure and export.
@@ -212,7 +212,7 @@ test('lda: blocks that are sent in several ranges arrive whole, in about 2 bytes
 test('lda: hosts find the coherence of topics from their own words, as one host does', async () => {
   const known = plantTopics(createTestPrng(3), { topics: 5, documents: 30, length: 18 });
   const train = (hosts: number) =>
-    trainParts(known, { hosts, parts: 3, passes: 6 }, { topics: 'auto' });
+    trainParts(known, { hosts, parts: 3, passes: 6 }, { 'n-components': 'auto' });
   const [alone, three] = [await train(1), await train(3)];
   assert.is(alone.outcome.optionSearch?.values.length, 2);
   assert.equal(three.outcome.optionSearch, alone.outcome.optionSearch);

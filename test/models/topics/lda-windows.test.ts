@@ -15,7 +15,7 @@ import { longTest, some } from '../../helpers/long.ts';
 
 const known = plantTopics(createTestPrng(21), { topics: 5, documents: 160, length: 20 });
 const tokens = known.documents.flat().length;
-const options = { topics: 9, 'optimize-interval': 2, 'evaluate-interval': 2 };
+const options = { 'n-components': 9, 'optimize-interval': 2, 'evaluate-interval': 2 };
 /** The option that makes n windows of the documents. */
 const windowOption = (n: number) => ({ window: (tokens * 16) / (n - 0.5) / 2 ** 20 });
 
@@ -44,7 +44,12 @@ longTest('lda: windows find the same likelihood as none', async () => {
     for (const windows of [1, 6]) {
       const found: number[] = [];
       for (const seed of [1, 2, 3]) {
-        const fixed = { topics: 5, alpha: 0.5, beta: 0.2, 'evaluate-interval': 4 };
+        const fixed = {
+          'n-components': 5,
+          'doc-topic-prior': 0.5,
+          'topic-word-prior': 0.2,
+          'evaluate-interval': 4,
+        };
         const ask = { passes: 64, seed };
         const { progress } = await fitLda(host, known, { ...fixed, ...windowOption(windows) }, ask);
         const told = progress.flatMap((values) => values['logLikelihood'] ?? []).slice(-8);
@@ -91,7 +96,12 @@ test('lda: α is fitted to the documents of all windows', async () => {
   const documents = [...group(0, 150), ...group(6, 50)];
   await withHost(1, async (host) => {
     const windows = windowOption(4).window * (1000 / tokens);
-    const asked = { topics: 2, alpha: 0.5, 'optimize-interval': 1, window: windows };
+    const asked = {
+      'n-components': 2,
+      'doc-topic-prior': 0.5,
+      'optimize-interval': 1,
+      window: windows,
+    };
     const ask = { passes: 30, partitions: 1 };
     const { outcome, arrays } = await fitLda(host, { documents, words: 12 }, asked, ask);
     assert.equal([...arrays.get('topic_totals')!].sort(), [250, 750]);
@@ -184,7 +194,7 @@ test('lda: a file that is cut off or gone while training says so', async () => {
 test('lda: a window has 64 to 256 tokens for each word, unless a small one is asked for', () => {
   const windowsFor = (words: number, window: number, hasShortWindows = false) => {
     const data = { words, tokens: 2 ** 26, documents: 2 ** 20 };
-    const asked = { data, options: { topics: 10, sampler: 'exact', window } };
+    const asked = { data, options: { 'n-components': 10, sampler: 'exact', window } };
     return resolveLdaOptions(asked as unknown as LdaRequest, 8, { hasShortWindows }).windows;
   };
   const vocabularies = [14, 15, 16, 18, 19].map((bits) => 2 ** bits);

@@ -22,7 +22,7 @@ test('lda: prints the formula at the saved counts, and loses none', async () => 
     for (const [topics, partitions, optimize, sampler] of some(ways, 3)) {
       const known = plantTopics(createTestPrng(topics), { topics: 4, documents: 120, length: 15 });
       const intervals = { 'optimize-interval': optimize, 'evaluate-interval': 2 };
-      const options = { topics, sampler, ...intervals };
+      const options = { 'n-components': topics, sampler, ...intervals };
       const fitted = await fitLda(host, known, options, { passes: 8, partitions });
       const label = `${sampler} K=${topics} G=${partitions}`;
       const want = computeLdaObjective(fitted, known);
@@ -51,7 +51,12 @@ for (const sampler of some(samplers, 1)) {
     await withHost(2, async (host) => {
       const topics = 8;
       const known = plantTopics(createTestPrng(11), { topics, documents: 400, length: 30 });
-      const options = { topics, alpha: 0.5, beta: 0.2, sampler };
+      const options = {
+        'n-components': topics,
+        'doc-topic-prior': 0.5,
+        'topic-word-prior': 0.2,
+        sampler,
+      };
       // A chain may stay where one topic is two and two are one: the best of some.
       const runs: Fitted[] = [];
       for (const seed of [1, 2, 3]) {
@@ -89,7 +94,7 @@ for (const sampler of samplers) {
   test(`lda: the seed fixes every bit, for 1, 2 and 3 threads (${sampler})`, async () => {
     const known = plantTopics(createTestPrng(5), { topics: 6, documents: 150, length: 20 });
     const hashes = new Set<string>();
-    const options = { topics: 10, 'optimize-interval': 2, sampler };
+    const options = { 'n-components': 10, 'optimize-interval': 2, sampler };
     for (const threads of [1, 2, 3, 2]) {
       await withHost(threads, async (host) => {
         hashes.add((await fitLda(host, known, options, { passes: 5 })).hash);
@@ -107,7 +112,7 @@ for (const sampler of samplers) {
 test('lda: α and β that are fitted raise the likelihood, and rare topics get less', async () => {
   await withHost(2, async (host) => {
     const known = plantTopics(createTestPrng(7), { topics: 3, documents: 300, length: 25 });
-    const options = { topics: 6, alpha: 2, beta: 0.5 };
+    const options = { 'n-components': 6, 'doc-topic-prior': 2, 'topic-word-prior': 0.5 };
     const fixed = await fitLda(host, known, options, { passes: 40 });
     const fitted = await fitLda(
       host,
@@ -141,7 +146,7 @@ longTest(
           const { hash } = await fitLda(
             host,
             known,
-            { topics, alpha, sampler: name },
+            { 'n-components': topics, 'doc-topic-prior': alpha, sampler: name },
             { passes: 3 },
           );
           hashes.set(name, hash);
@@ -175,7 +180,7 @@ for (const sampler of samplers) {
       const held = plantShared(99, { documents: 100, topics });
       const test = placeCorpus(host.arena, held.documents, { words: held.words });
       for (const seed of [1, 2]) {
-        const options = { topics, sampler, alpha: 0.1 };
+        const options = { 'n-components': topics, sampler, 'doc-topic-prior': 0.1 };
         const { outcome } = await fitLda(host, known, options, { passes: 40, seed, test });
         const { perplexity } = outcome.metrics;
         // Around 40; where words begin in one topic each, it stays at 48 and more.
@@ -188,7 +193,7 @@ for (const sampler of samplers) {
 test('lda: refuses documents without words', async () => {
   await withHost(1, async (host) => {
     try {
-      await fitLda(host, { documents: [[], []], words: 3 }, { topics: 2 });
+      await fitLda(host, { documents: [[], []], words: 3 }, { 'n-components': 2 });
       assert.unreachable();
     } catch (thrown) {
       assert.is((thrown as { code?: string }).code, 'ERR_DATA');
@@ -202,7 +207,12 @@ test('lda: perplexity of held-out documents, and mixtures of a line each', async
     const known = plantTopics(createTestPrng(9), sizes);
     const held = plantTopics(createTestPrng(10), { ...sizes, documents: 40 });
     const test = placeCorpus(host.arena, held.documents, { words: held.words });
-    const { outcome } = await fitLda(host, known, { topics: 4, alpha: 0.1 }, { passes: 50, test });
+    const { outcome } = await fitLda(
+      host,
+      known,
+      { 'n-components': 4, 'doc-topic-prior': 0.1 },
+      { passes: 50, test },
+    );
     const { perplexity } = outcome.metrics;
     // A document has words of two topics at most, nearly: 12 of the 24.
     assert.ok(perplexity! > 6 && perplexity! < 15, `perplexity ${perplexity}`);
@@ -216,7 +226,7 @@ test('lda: a part of the documents indexes only its own words', () =>
     const before = host.arena.mark();
     let taken = 0;
     const onProgress = () => (taken = (host.arena.mark() - before) / words);
-    await fitLda(host, { ...known, words }, { topics: 5 }, { passes: 1 }, { onProgress });
+    await fitLda(host, { ...known, words }, { 'n-components': 5 }, { passes: 1 }, { onProgress });
     // 8 parts would have 4 bytes for each word.
     assert.ok(taken > 0 && taken < 50, `${taken} bytes for each word`);
   }));

@@ -97,7 +97,7 @@ test('medlda: several hosts find the same bits as one', async () => {
     [2, 9, [[4, 1]]],
   ] as const;
   for (const [partitions, topics, casts] of some(ways, 1)) {
-    const job = { partitions, passes: 4, options: { topics, samples: 2 } };
+    const job = { partitions, passes: 4, options: { 'n-components': topics, samples: 2 } };
     const [alone] = await withCluster([2], (hosts) => Promise.all(hosts.map((h) => fit(h, job))));
     for (const threads of some<readonly number[]>(casts, 1)) {
       const label = `hosts of ${threads.join(', ')} threads`;
@@ -123,7 +123,7 @@ test('medlda: a host that goes away ends all, with the usual error', async () =>
     return open.proxy.port;
   };
   const onProgress = () => open.proxy?.block(true);
-  const job = { partitions: 8, passes: 100_000, options: { topics: 6 }, onProgress };
+  const job = { partitions: 8, passes: 100_000, options: { 'n-components': 6 }, onProgress };
   const failures = await withNewCluster(
     [1, 1],
     (hosts) => Promise.all(hosts.map((host) => fit(host, job).catch((error: unknown) => error))),
@@ -143,7 +143,7 @@ longTest(
       const data = join(folder, 'train.svm');
       const records = join(folder, 'records');
       writeFileSync(data, formatLibsvm(known.documents, known.targets));
-      const options = { topics: 6, samples: 2 };
+      const options = { 'n-components': 6, samples: 2 };
       const job = { data, options, passes: 4, partitions: 16, audit: false };
       const real = await trainOn('medlda', job);
       const train = { ...a9aJob({ ...job, model: 'medlda', data: [data] }), partitions: undefined };

@@ -124,7 +124,7 @@ test('medlda: prints the formula at what is saved, and loses no count', async ()
       [40, 3, 2, 10],
     ] as const) {
       const known = plantClasses(createTestPrng(topics), sizes);
-      const options = { topics, cost, margin, samples: 2 };
+      const options = { 'n-components': topics, cost, margin, samples: 2 };
       const fitted = await fit(host, known, options, { passes: 6, partitions });
       const want = computeObjective(fitted, known, [cost, margin]);
       const { objective } = fitted.outcome;
@@ -143,7 +143,7 @@ test('medlda: tells planted classes apart in documents that it has not seen', as
     const known = plantClasses(createTestPrng(21), { ...sizes, documents: 400 });
     const held = plantClasses(createTestPrng(22), sizes);
     const test = placeClasses(host.arena, held, classes);
-    const fitted = await fit(host, known, { topics: 6, alpha: 0.5 }, { test });
+    const fitted = await fit(host, known, { 'n-components': 6, 'doc-topic-prior': 0.5 }, { test });
     const { metrics, trained } = fitted.outcome;
     // A document has some three words of its class' topic, and 1 of 20 has none.
     assert.ok(metrics['trainAccuracy']! > 0.9, `train ${metrics['trainAccuracy']}`);
@@ -165,7 +165,7 @@ test('medlda: labels that no word predicts do not leak into its accuracy', async
     const prng = createTestPrng(27);
     const planted = plantClasses(createTestPrng(28), { ...sizes, documents: 300 });
     const known = { ...planted, targets: planted.targets.map(() => prng.below(classes)) };
-    const { outcome, session } = await fit(host, known, { topics: 20 });
+    const { outcome, session } = await fit(host, known, { 'n-components': 20 });
     const { trainAccuracy = 1 } = outcome.metrics;
     assert.ok(trainAccuracy < 0.7, `train ${trainAccuracy}`);
     const again = placeClasses(host.arena, known, classes);
@@ -179,7 +179,12 @@ test('medlda: documents without a label are read too', async () => {
     const planted = plantClasses(createTestPrng(23), { ...sizes, documents: 400 });
     const targets = planted.targets.map((target, d) => (d % 3 === 0 ? -1 : target));
     const test = placeClasses(host.arena, plantClasses(createTestPrng(24), sizes), classes);
-    const fitted = await fit(host, { ...planted, targets }, { topics: 6, alpha: 0.5 }, { test });
+    const fitted = await fit(
+      host,
+      { ...planted, targets },
+      { 'n-components': 6, 'doc-topic-prior': 0.5 },
+      { test },
+    );
     assert.ok(fitted.outcome.metrics['accuracy']! > 0.8);
     computeObjective(fitted, { ...planted, targets }, [1.6, 64]);
   });
@@ -190,13 +195,13 @@ test('medlda: the seed fixes every bit, for 1, 2 and 3 threads', async () => {
   const hashes = new Set<string>();
   for (const threads of [1, 2, 3, 2]) {
     await withHost(threads, async (host) => {
-      hashes.add((await fit(host, known, { topics: 5 }, { passes: 5 })).hash);
+      hashes.add((await fit(host, known, { 'n-components': 5 }, { passes: 5 })).hash);
     });
   }
   assert.is(hashes.size, 1);
   await withHost(2, async (host) => {
-    hashes.add((await fit(host, known, { topics: 5 }, { passes: 5, seed: 2 })).hash);
-    hashes.add((await fit(host, known, { topics: 5 }, { passes: 5, partitions: 3 })).hash);
+    hashes.add((await fit(host, known, { 'n-components': 5 }, { passes: 5, seed: 2 })).hash);
+    hashes.add((await fit(host, known, { 'n-components': 5 }, { passes: 5, partitions: 3 })).hash);
   });
   assert.is(hashes.size, 3);
 });

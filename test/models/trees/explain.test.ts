@@ -111,7 +111,7 @@ test('explain: a saved model is explained by the column that decides, and by its
   writeFileSync(data, `x,z,colour,label\n${lines.join('\n')}\n`);
   for (const model of ['random-forest', 'boosting']) {
     const out = join(folder, model);
-    await trainOn(model, { data, out, options: { trees: 20 } });
+    await trainOn(model, { data, out, options: { 'n-estimators': 20 } });
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
     const ask = { row: 1, label: 'yes', show: 3, page: undefined };
     const done = await runJob(

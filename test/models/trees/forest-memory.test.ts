@@ -86,7 +86,11 @@ test('forest: trees have the same bits however many share a buffer', async () =>
     const hashes = [];
     for (const threads of [1, 4]) {
       // One thread has 8 trees at a time, some 20,000 nodes; each of four has two.
-      const done = await trainOn('random-forest', { data: path, threads, options: { trees: 60 } });
+      const done = await trainOn('random-forest', {
+        data: path,
+        threads,
+        options: { 'n-estimators': 60 },
+      });
       hashes.push(done.modelHash);
     }
     assert.is(hashes[0], hashes[1]);

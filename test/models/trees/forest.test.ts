@@ -197,12 +197,12 @@ test('a forest of numbers tries that on samples of a large table', async () => {
 test('a warm start keeps the trees and adds to them', async () => {
   const data = exampleData('digits.csv.gz');
   const [first, second] = [join(folder, 'first'), join(folder, 'second')];
-  const few = await trainOn('random-forest', { data, out: first, options: { trees: 8 } });
+  const few = await trainOn('random-forest', { data, out: first, options: { 'n-estimators': 8 } });
   const more = await trainOn('random-forest', {
     data,
     out: second,
     warmStart: first,
-    options: { trees: 40 },
+    options: { 'n-estimators': 40 },
   });
   assert.equal([few.passes, more.passes], [8, 32]);
   assert.ok(more.objective < few.objective, `${more.objective}, ${few.objective} with fewer trees`);
@@ -217,16 +217,23 @@ test('labels that are many numbers are predicted as numbers, unless classes were
     return path;
   });
   for (const data of [few!, many!]) {
-    const { metrics } = await trainOn('random-forest', { data, test: data, options: { trees: 5 } });
+    const { metrics } = await trainOn('random-forest', {
+      data,
+      test: data,
+      options: { 'n-estimators': 5 },
+    });
     assert.ok('rmse' in metrics, JSON.stringify(metrics));
   }
   const measured = join(folder, 'measured.csv');
   writeFileSync(measured, rows.map((_, i) => `${i % 71},${(i % 71) / 4}\n`).join(''));
-  const own = await trainOn('random-forest', { data: measured, options: { trees: 5 } });
+  const own = await trainOn('random-forest', { data: measured, options: { 'n-estimators': 5 } });
   assert.ok('outOfBagRmse' in own.metrics, 'few fractions of many rows');
   const names = join(folder, 'names.csv');
   writeFileSync(names, rows.slice(0, 60).join('').replaceAll(/,(.)/g, ',$1x'));
-  const { metrics } = await trainOn('random-forest', { data: names, options: { trees: 5 } });
+  const { metrics } = await trainOn('random-forest', {
+    data: names,
+    options: { 'n-estimators': 5 },
+  });
   assert.not('outOfBagRmse' in metrics, 'texts stay classes');
   const options = { task: 'classification' };
   const refused = await trainOn('random-forest', { data: many!, options }).catch(

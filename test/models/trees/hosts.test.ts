@@ -164,7 +164,7 @@ test('boosting: the threads of one host share the columns of wide sparse data', 
     const entries = [0, 1, 2, 3].map((i) => `${2 + 700 * i + prng.below(700)}:${prng.uniform()}`);
     return `${x + prng.uniform() > 1 ? 1 : 0} 1:${x} ${entries.join(' ')}`;
   });
-  const options = { trees: 2, depth: 7 };
+  const options = { 'n-estimators': 2, 'max-depth': 7 };
   const one = await trainOn('boosting', { data, threads: 1, options });
   const three = await trainOn('boosting', { data, threads: 3, options });
   assert.is(three.modelHash, one.modelHash);

@@ -128,9 +128,9 @@ test('boosting: a warm start keeps the loss that the first numbers chose', async
   });
   for (const [data, again] of [files, files.toReversed()]) {
     const out = join(folder, 'first');
-    const first = await trainOn('boosting', { data: data!, out, options: { trees: 5 } });
+    const first = await trainOn('boosting', { data: data!, out, options: { 'n-estimators': 5 } });
     for (const next of [data!, again!]) {
-      const options = { trees: 10 };
+      const options = { 'n-estimators': 10 };
       const { passes } = await trainOn('boosting', { data: next, warmStart: out, options });
       assert.equal([first.passes, passes], [5, 10]);
     }
@@ -142,9 +142,9 @@ test('boosting: a warm start without --loss refuses a model whose loss was chose
   const lines = rows.map(({ a, b }) => `${a},${b},${(1 + a / 100) ** 30}`);
   writeFileSync(data, ['a,b,y', ...lines].join('\n'));
   const out = join(folder, 'chosen');
-  const chosen = { trees: 5, loss: 'tweedie', power: 1.2 };
+  const chosen = { 'n-estimators': 5, loss: 'tweedie', power: 1.2 };
   await trainOn('boosting', { data, out, options: chosen });
-  const next = trainOn('boosting', { data, warmStart: out, options: { trees: 10 } });
+  const next = trainOn('boosting', { data, warmStart: out, options: { 'n-estimators': 10 } });
   assert.match(await next.then(() => 'trained', String), 'the model has --loss tweedie');
 });
 

@@ -27,7 +27,10 @@ test('boosting: mostly zeros grow the same trees in either storage', async () =>
     await withHost(threads, async (host) => {
       const grown = async (storage: 'csr' | 'f32') => {
         const data = placeSamples(host.arena, { ...samples, storage });
-        const request = createTrainRequest('boosting', data, { trees: 12, 'early-stopping': 'no' });
+        const request = createTrainRequest('boosting', data, {
+          'n-estimators': 12,
+          'early-stopping': false,
+        });
         return hashTensors(host, await boosting.train(createTestSession(host), request));
       };
       assert.is(await grown('csr'), await grown('f32'));
@@ -41,7 +44,7 @@ test('random-forest: mostly zeros are learned as well in either storage, on any 
     await withHost(threads, async (host) => {
       const fitError = async (storage: 'csr' | 'f32') => {
         const data = placeSamples(host.arena, { ...samples, storage });
-        const request = createTrainRequest('random-forest', data, { trees: 60 });
+        const request = createTrainRequest('random-forest', data, { 'n-estimators': 60 });
         const trained = await randomForest.train(createTestSession(host), request);
         if (storage === 'csr') hashes.add(hashTensors(host, trained));
         return trained.objective;

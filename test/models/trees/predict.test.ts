@@ -34,7 +34,10 @@ for (const { model, storage, trees, rows, columns, compiles } of cases) {
         return placeSamples(host.arena, { ...samples, scale: 1, storage });
       };
       const session = createTestSession(host);
-      const options = { trees, ...(model === boosting && { 'early-stopping': 'no' }) };
+      const options = {
+        'n-estimators': trees,
+        ...(model === boosting && { 'early-stopping': false }),
+      };
       const { trained } = await model.train(
         session,
         createTrainRequest(model.name, place(few), options),

@@ -95,7 +95,12 @@ function put(name: string, text: string): string {
 }
 const some = known.slice(0, 400);
 const table = put('found.csv', formatCsv(some));
-const ranking = { task: 'ranking', group: 'query', trees: 6, 'held-out': 0.2 } as const;
+const ranking = {
+  task: 'ranking',
+  group: 'query',
+  'n-estimators': 6,
+  'validation-fraction': 0.2,
+} as const;
 
 test('the model is the same on 1, 2 and 3 threads, on two hosts, and for scattered groups', async () => {
   const hashes = [];
@@ -130,15 +135,18 @@ test('a validation file has groups of its own, and none of its rows is trained o
     return path;
   };
   // Other queries of the training data have the same names.
-  const options = { task: 'ranking', group: 'query', trees: 12 };
+  const options = { task: 'ranking', group: 'query', 'n-estimators': 12, 'early-stopping': true };
   const data = write('known.csv', known);
   const validation = write('fresh.csv', fresh);
   const done = await trainOn('boosting', { data, options: { ...options, validation } });
-  const plain = await trainOn('boosting', { data, options: { ...options, trees: done.passes } });
+  const plain = await trainOn('boosting', {
+    data,
+    options: { ...options, 'n-estimators': done.passes },
+  });
   assert.is(done.modelHash, plain.modelHash);
   const { summary } = await new BoostingRanker({
     group: 'query',
-    trees: options.trees,
+    trees: options['n-estimators'],
     validation,
   }).fit(known, 'grade');
   assert.is(summary.objective, done.objective);
@@ -148,7 +156,7 @@ test('libsvm has its groups as qid: entries', async () => {
   const line = ({ query, words, age, clicks, grade }: SearchResult) =>
     `${grade} qid:${query.slice(6)} 1:${words} 2:${age} 3:${clicks}`;
   const data = put('found.svm', some.map((row) => `${line(row)}\n`).join(''));
-  const options = { task: 'ranking', trees: 30 } as const;
+  const options = { task: 'ranking', 'n-estimators': 30 } as const;
   const out = join(folder, 'libsvm');
   const done = await trainOn('boosting', { data, options, out });
   assert.ok(done.objective < 0.1, `1 − NDCG is ${done.objective}`);

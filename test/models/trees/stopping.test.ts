@@ -41,7 +41,7 @@ test('boosting: rows of a file decide when to stop, and none of them is trained 
   const objectives: number[] = [];
   const done = await trainOn('boosting', {
     data,
-    options: { validation, trees: 120 },
+    options: { validation, 'n-estimators': 120, 'early-stopping': true },
     onEvent(event) {
       if (event.kind === 'progress') objectives.push(event.values['objective']!);
     },
@@ -50,7 +50,10 @@ test('boosting: rows of a file decide when to stop, and none of them is trained 
   assert.ok(trees > 5 && trees < 100, `${trees} trees`);
   assert.is(done.objective, Math.min(...objectives.slice(1)));
   // As many trees of the known rows alone are the same model.
-  const plain = await trainOn('boosting', { data, options: { trees, 'early-stopping': 'no' } });
+  const plain = await trainOn('boosting', {
+    data,
+    options: { 'n-estimators': trees, 'early-stopping': false },
+  });
   assert.is(done.modelHash, plain.modelHash);
   const mean = new BoostingRegressor({ threads: 1, trees: 120, validation });
   const model = await mean.fit(
@@ -92,8 +95,11 @@ test('boosting: a validation needs labels that are known, and no second share', 
     assert.match(`${thrown!.code} ${thrown!.message}`, expected);
   };
   await fails({ validation: wrong }, /ERR_DATA --validation: none of its labels occur in/);
-  await fails({ validation: data, 'held-out': 0.2 }, /ERR_CONFIG .* are mutually exclusive/);
-  await fails({ 'stop-by': 'rmse' }, /ERR_CONFIG --stop-by must be one of loss, accuracy/);
+  await fails(
+    { validation: data, 'validation-fraction': 0.2 },
+    /ERR_CONFIG .* are mutually exclusive/,
+  );
+  await fails({ 'eval-metric': 'rmse' }, /ERR_CONFIG --eval-metric must be one of loss, accuracy/);
 });
 
 test.run();

@@ -23,7 +23,7 @@ const choicesMax = 45;
 
 const isLongList = (choices: readonly string[]) => choices.join('|').length > choicesMax;
 
-const integerPlaceholders = { none: 'N', auto: 'N|auto', share: 'N|P%' } as const;
+const integerPlaceholders = { none: 'N', auto: 'N|auto', share: 'N|P%', pairs: 'NAME=N' } as const;
 
 /** An option with its value: `--n-estimators N`. */
 export function formatOptionSyntax(option: CommandOption): string {
