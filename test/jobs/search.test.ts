@@ -30,7 +30,7 @@ test('search: a grid finds the depth, reads the file once, and gives the model o
     `${boosting} --search depth=1,3 --search learning-rate=0.001,0.5 --search-folds 3 --search-by log-loss`,
     (event) => event.kind === 'facts' && notes.push(event.text),
   );
-  assert.equal(search!.bestParams, { depth: 3, 'learning-rate': 0.5 });
+  assert.equal(search!.bestParams, { 'max-depth': 3, 'learning-rate': 0.5 });
   assert.equal(
     search!.cvResults.map(({ folds }) => folds.length),
     [3, 3, 3, 3],
@@ -146,7 +146,7 @@ test('search: wrong spaces and combinations are refused', async () => {
     '--search depth': /must be NAME=VALUES/,
     '--search trees=1,2': /either set or searched/,
     '--search weights=x,z': /cannot vary "weights"/,
-    '--search depth=1..4 --search-method grid': /needs a list of values for depth/,
+    '--search depth=1..4 --search-method grid': /needs a list of values for max-depth/,
     '--search-trials 3': /--search-trials needs --search/,
     '--search depth=1,2 --search-by rmse': /--search-by must be one of accuracy/,
     '--search loss=squared,huber': /read it differently/,

@@ -42,7 +42,13 @@ for (const [model, data, options] of cases) {
 
 test('steps on disk: dnn learns a class and a number together, as well as from memory', async () => {
   const input = { format: undefined, label: 'class,c7', delimiter: undefined, header: undefined };
-  const job = { data: cells, test: cells, passes: 6, input, options: { 'hidden-layer-sizes': '16' } };
+  const job = {
+    data: cells,
+    test: cells,
+    passes: 6,
+    input,
+    options: { 'hidden-layer-sizes': '16' },
+  };
   const readErrors = ({ test: holdout }: TrainDone) => {
     const [label, number] = holdout!.targets!.map((target) => target.metrics);
     return [1 - Number(label!['accuracy']), Number(number!['rmse'])] as const;

@@ -48,7 +48,7 @@ function listRangeEnds({ name, minimum, maximum, exclusive, type }: OptionSpec):
 }
 
 /** Options whose largest number is minutes of work for a machine, or nearly. */
-const slow = new Set(['dml --pairs', 'kmeans --restarts']);
+const slow = new Set(['dml --pairs', 'kmeans --n-init']);
 
 for (const model of models) {
   test(`${model.name}: numbers at the ends of their range`, async () => {

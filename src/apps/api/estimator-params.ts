@@ -140,6 +140,13 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
       if (isStrict) rejectUnknownOptions(spec.name, params, keys, advise);
       else checkKeys(model.name, upgraded, keys, advise);
       checkConflicts(spec, params as Params, otherNames);
+      // JavaScript cannot tell the count 1 from the fraction 1.0.
+      if (
+        (params as Params)['maxFeatures'] === 1 &&
+        spec.status !== 'deprecated' &&
+        !('tries' in params)
+      )
+        warnOnce("maxFeatures: 1 is one feature; for scikit-learn's 1.0, write 'all'");
       const values = toOptionValues(specs, resolveSynonyms(upgraded));
       checkOptions(toOptionSpecs(own), toModelOptions(own, values));
       return copyOptions(params, {

@@ -34,6 +34,8 @@ function upgradeFlag(
     if (value === 'auto') return [['--early-stopping=auto'], true];
   }
   const flag = `--${no}${base === kebabCase(base) ? upgradeName(model, base) : base}`;
+  // --tries was always a count, whereas --max-features 1.0 is a fraction.
+  if (name === 'tries' && name in renamed && value === '1.0') return [[`${flag}=1`], true];
   if (value === undefined) return [[flag], false];
   const upgraded =
     name === 'search' ? upgradeSearch(model, value) : upgradeValue(model, name, value);
