@@ -89,8 +89,8 @@ function indexOptions(subject) {
 function listUnlistedOptions(subject, named) {
   const model = catalogue.find(({ name }) => name === subject);
   const optionNames = (model ? model.options : listCommandOptions(subject)).map(({ name }) => name);
-  const hasPasses = model?.tolerance !== undefined || model?.everyday?.includes('passes');
-  const ends = [...(hasPasses ? ['passes'] : []), ...(model?.tolerance ? ['tolerance'] : [])];
+  const hasPasses = model?.tolerance !== undefined || model?.everyday?.includes('max-iter');
+  const ends = [...(hasPasses ? ['max-iter'] : []), ...(model?.tolerance ? ['tol'] : [])];
   return [...optionNames, ...ends].filter((name) => !named.has(name));
 }
 
