@@ -50,7 +50,7 @@ async function leaving() {
   );
   const later = readTable('customers-later.csv');
   const yes = model.classes.indexOf('yes');
-  const probabilities = (await model.predictProbabilities(later)).map((row) => row[yes]);
+  const probabilities = (await model.predictProba(later)).map((row) => row[yes]);
   const order = later.map((_, i) => i).sort((a, b) => probabilities[a] - probabilities[b]);
   const groups = Array.from({ length: 10 }, (_, g) => order.slice(g * 50, g * 50 + 50)).map(
     (indices) => ({

@@ -221,7 +221,7 @@ function rankClasses(
 /**
  * The area under the ROC curve; with more than two classes, the one-vs-rest mean. Scores need not be probabilities. NaN
  * if a class has no rows.
- * @example rocAucScore(yTest, await model.predictProbabilities(XTest), { classes: model.classes });
+ * @example rocAucScore(yTest, await model.predictProba(XTest), { classes: model.classes });
  */
 export function rocAucScore(
   actual: LabelList,

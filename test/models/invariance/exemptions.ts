@@ -11,6 +11,14 @@ export const exemptions: readonly Entry[] = [
     reason: 'without an intercept the model passes through the origin',
   },
   {
+    cells: /--intercept-scaling.*: column \+/,
+    reason: 'a regularized intercept cannot absorb an offset',
+  },
+  {
+    cells: /--C .*: weights ×/,
+    reason: 'C is relative to the weighted sum of losses',
+  },
+  {
     cells: /--loss (poisson|gamma|tweedie).*: labels \+/,
     reason: 'a log link models ratios of labels, which an offset changes',
   },
