@@ -1,10 +1,14 @@
 // The scores behind a prediction, for one loaded row: a classifier's margins, and the distances to cluster centers.
 import { upTo } from '../../base/lists.ts';
 import type { SampleRow } from '../../engine/dataset/rows/samples.ts';
-import type { SavedModel } from '../anywhere/row-model.ts';
 import { createKernelScorer } from '../linear/svm/kernel/one-row.ts';
 import { createTensorLookup, type Tensors } from '../store/tensors.ts';
 import { createTreeScorer, readTreeValues } from '../trees/one-row.ts';
+import type { TrainedModel } from '../core/model.ts';
+
+type SavedModel = Pick<TrainedModel, 'model' | 'facts'> & {
+  readonly tensors: Parameters<typeof createTensorLookup>[0];
+};
 
 type RowScorer = (row: SampleRow) => number[];
 

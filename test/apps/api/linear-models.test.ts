@@ -8,6 +8,7 @@ import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
   close,
+  GammaRegressor,
   gridSearch,
   LinearRegression,
   LinearSVC,
@@ -126,6 +127,7 @@ test('contradictory and unsupported options are refused with the fix', async () 
     ],
     [() => new TweedieRegressor({ power: 3 }), /from 1 to 2/],
     [() => load(saved, Ridge), /ElasticNet/],
+    [() => load(saved, GammaRegressor), /ElasticNet/],
   ];
   for (const [call, message] of refusals) assert.match(await captureRefusal(call), message);
 });

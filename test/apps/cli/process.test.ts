@@ -261,7 +261,7 @@ test('usage errors: exit 2, on stderr; with --json on stdout, too', async () => 
 test('help, version and models: stdout, exit 0, no process', async () => {
   for (const [line, word] of [
     ['--help', 'Usage: perpetuum COMMAND'],
-    ['train mlr --help', '--lambda X'],
+    ['train mlr --help', '--C X'],
     ['--version', 'perpetuum '],
     ['models', 'matrix factorization'],
     ['doctor', 'This machine can run perpetuum.'],

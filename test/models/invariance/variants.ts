@@ -57,7 +57,11 @@ const numericOptions: Readonly<Record<string, readonly string[]>> = {
     '--monotone-constraints a:+',
   ],
   mlr: ['--C 0.5 --l1-ratio 0.5 --standardize'],
-  svm: ['--C 0.5 --intercept-scaling 1 --standardize', '--calibration-folds 3', '--kernel rbf --landmarks 30'],
+  svm: [
+    '--C 0.5 --intercept-scaling 1 --standardize',
+    '--calibration-folds 3',
+    '--kernel rbf --landmarks 30',
+  ],
   svr: ['--interval 80'],
   neighbours: ['--n-neighbors 5'],
   dnn: ['--dropout 0.2', '--validation-fraction 0.2', '--n-iter-no-change 0'],
