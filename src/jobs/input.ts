@@ -48,7 +48,7 @@ async function createPool(
   const chunks =
     paths === undefined ? threadsMax : Math.ceil(estimateInputBytes(paths) / limits.chunkBytes);
   const threads = Math.max(1, Math.min(threadsMax, chunks));
-  const helpers = host.threads >= threads ? host.errands() : undefined;
+  const helpers = host.threads >= threads ? host.getTaskPool() : undefined;
   if (helpers !== undefined && helpers.threads <= capacity)
     return createWorkerLoaderPool(helpers, arena);
   // Imported lazily, so that small jobs do not pay for loading piscina.

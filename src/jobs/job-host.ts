@@ -14,7 +14,7 @@ export function createSession(host: JobHost, hooks: JobHooks, world: World): Ses
     host,
     world,
     signal: hooks.signal,
-    keeping: hooks.checkpointer,
+    checkpointer: hooks.checkpointer,
     onProgress: (clock, values) => hooks.onEvent({ kind: 'progress', clock, values }),
     onEvent(event, thread) {
       if (event.kind !== 'log') return hooks.onEvent(event);

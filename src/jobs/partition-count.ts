@@ -53,7 +53,7 @@ type Loaded = { readonly loaded: TrainingData; readonly resumed: ResumeInfo | un
 async function chooseForHosts(training: Training, { loaded, resumed }: Loaded) {
   const { job, model, world } = training;
   const askModel = (hosts: number) => {
-    const count = model.cutBy?.(loaded.data as never, job.options, hosts);
+    const count = model.choosePartitions?.(loaded.data as never, job.options, hosts);
     const isUsable =
       count !== undefined && (resumed === undefined || matchesCheckpoint(resumed, count));
     return isUsable ? count : undefined;

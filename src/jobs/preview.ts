@@ -21,7 +21,7 @@ type PreviewSource = {
   readonly columns: readonly string[];
   readonly cells: (row: number) => readonly (string | number)[];
   readonly by?: string;
-  readonly chance?: (row: number) => number;
+  readonly probability?: (row: number) => number;
 };
 
 function previewClasses(predictions: ClassPredictions, label: string): PreviewSource {
@@ -37,7 +37,7 @@ function previewClasses(predictions: ClassPredictions, label: string): PreviewSo
     rows: best.length,
     columns: [label, by === undefined ? 'probability' : `probability of ${by}`],
     cells: (row) => [predicted(row), formatShare(probability(row))],
-    ...(by !== undefined && { by, chance: probability }),
+    ...(by !== undefined && { by, probability }),
   };
 }
 
@@ -84,7 +84,7 @@ export function createPreviewCollector(maxRows: number, { facts }: Pick<TrainedM
         columns,
         cells,
         by,
-        chance: probability = () => 0,
+        probability = () => 0,
       } = createPreviewSource(predictions, maxRows, label);
       header = { columns: [...(names?.columns ?? ['row']), ...columns], ...(by && { by }) };
       for (let row = 0; row < rows; row++) {

@@ -29,14 +29,14 @@ test('signs besides letters and digits may be gone or underscores, and nothing e
 });
 
 test('each name fits one column only', () => {
-  assert.equal(findRewritten(['a_b', 'c'], ['c', 'a b'], [-1, 0]), { places: [1, 0] });
-  assert.equal(findRewritten(['a_b', 'd'], ['c', 'a b'], [-1, -1]), { places: [1, -1] });
+  assert.equal(findRewritten(['a_b', 'c'], ['c', 'a b'], [-1, 0]), { positions: [1, 0] });
+  assert.equal(findRewritten(['a_b', 'd'], ['c', 'a b'], [-1, -1]), { positions: [1, -1] });
   const findWarning = (columns: string[], names: string[]) =>
     findRewritten(
       columns,
       names,
       columns.map(() => -1),
-    ).doubt ?? '';
+    ).warning ?? '';
   assert.match(findWarning(['a_b'], ['a b', 'a-b']), /"a_b", which may be "a b" or "a-b"/);
   assert.match(findWarning(['a_b', 'ab'], ['a b']), /needs "a_b" or "ab", which may be "a b"/);
 });

@@ -13,7 +13,7 @@ import type { FeatureStats } from '../../src/models/explain/fields.ts';
 
 /** Loads on the host's own workers, in chunks of that size. */
 export function createLoaderPool(host: Host, chunkBytes: number): LoaderPool {
-  return { ...createWorkerLoaderPool(host.errands(), host.arena), chunkBytes };
+  return { ...createWorkerLoaderPool(host.getTaskPool(), host.arena), chunkBytes };
 }
 
 export type Fitted = {

@@ -62,7 +62,7 @@ for (const [kind, model, line, loads] of [
     let calls = 0;
     Object.assign(model, {
       countPartitions: ({ entries }: DataSize) => (entries > 0 ? 32 : 4),
-      cutBy: () => undefined,
+      choosePartitions: () => undefined,
       // Every load asks this once.
       takesManyCategories: () => ++calls < 0,
     });

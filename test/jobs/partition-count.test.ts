@@ -67,7 +67,7 @@ test('one partition: with millions of features, only for losses that are not smo
     nonzeros: 2e7,
   } as never;
   const countPartitions = (model: typeof svm | typeof svr, options: object) =>
-    model.cutBy!(data, { kernel: 'linear', ...options }, 4);
+    model.choosePartitions!(data, { kernel: 'linear', ...options }, 4);
   assert.equal([countPartitions(svm, {}), countPartitions(svr, {})], [undefined, undefined]);
   assert.equal(
     [countPartitions(svm, { loss: 'hinge' }), countPartitions(svr, { epsilon: 1 })],

@@ -87,7 +87,7 @@ for (const [name, model, data, options, expected] of [
 ] as const) {
   test(`single host: ${model.name} on ${name} ${expected ? 'trains alone' : 'is distributed'}`, () => {
     for (const hosts of [2, 4, 8])
-      assert.is(model.cutBy!(data as never, options, hosts), expected, `${hosts} hosts`);
+      assert.is(model.choosePartitions!(data as never, options, hosts), expected, `${hosts} hosts`);
   });
 }
 

@@ -50,7 +50,7 @@ function borrowHost(host: Host): JobHost {
     variant,
     wake: () => host.wake(),
     run: (program, request, hooks) => host.run(program, request, hooks),
-    errands: () => host.errands(),
+    getTaskPool: () => host.getTaskPool(),
     linkStatistics: () => host.linkStatistics(),
     report: (...args) => host.report(...args),
     close: () => Promise.resolve(),

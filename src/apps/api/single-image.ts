@@ -79,7 +79,7 @@ export async function withImageOnHost<T>(
   new Uint8Array(shared).set(bytes);
   return withModelOnHost(call, async (session, trained) => {
     const { host, signal } = session;
-    const tasks = host.errands();
+    const tasks = host.getTaskPool();
     assert(tasks !== undefined, 'the workers of a host in this process are threads');
     const like = extractPreprocessing('samples', trained);
     const loadOptions = { given: new Map([[name, shared]]), labels, like, signal };

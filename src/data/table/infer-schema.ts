@@ -63,7 +63,7 @@ export function completeMapping(
 
 /** `form`: the number format of the label in the training data. */
 type LabelHints = {
-  habits: TableLocale;
+  locale: TableLocale;
   path: string;
   everyText: boolean;
   form?: CellFormat | undefined;
@@ -72,7 +72,7 @@ type LabelHints = {
 
 /** How the label's cells are read. @throws ERR_DATA if numbers are predicted and the column has other cells */
 function planLabel(column: ColumnStats, kind: Labelling, hints: LabelHints): LabelPlan | undefined {
-  const { habits: locale, everyText, form } = hints;
+  const { locale, everyText, form } = hints;
   const { at } = column;
   const timeZone = hints.table?.timeZone;
   if (kind === 'none') return undefined;
@@ -170,8 +170,7 @@ export async function inferSchema(
   );
   const schema = await inferTargets(session, probes, inferred, featuresOnly, options);
   const everyText = column !== undefined && uses.forcedKind(column.at) === 'categorical';
-  const label =
-    column && planLabel(column, labels, { habits: locale, everyText, path: first.path, table });
+  const label = column && planLabel(column, labels, { locale, everyText, path: first.path, table });
   const { group } = uses;
   const id = options.ids === true ? (findIdColumn(schema.leftOut, schema)?.at ?? -1) : -1;
   const features = listSchemaColumns(schema).map((feature, i) => {
@@ -240,8 +239,7 @@ export async function applySchema(
     labelColumn && (compared || countPresent(labelColumn) > 0) ? labelColumn : undefined;
   const everyText = options.like?.classes.some(isMissingLabel) === true;
   const form = schema.label?.name === target?.name ? schema.label?.form : undefined;
-  const label =
-    target && planLabel(target, labels, { habits: locale, path: first.path, form, everyText });
+  const label = target && planLabel(target, labels, { locale, path: first.path, form, everyText });
   const group = findGroupColumn(columns, options, label?.at);
   const used = new Set([...matched.fields, labelAt]);
   const others = columns.filter((column) => !used.has(column.at));

@@ -63,11 +63,11 @@ function matchDuplicates(duplicates: readonly SavedColumn[], fileFields: readonl
   const had = `the training data had ${formatHeadingCount(heading, duplicates.length)}`;
   if (fileFields.length === needed.length) {
     const warning = `${had}, this file has ${fileFields.length}: assuming they are the ones that the model was trained on`;
-    return { fields: inOrder(needed), doubt: warning };
+    return { fields: inOrder(needed), warning };
   }
   if (fileFields.length < duplicates.length || heading === '') return undefined;
   const warning = `${had}, this file has ${fileFields.length}: the first ${duplicates.length === 1 ? 'is' : 'are'} used`;
-  return { fields: inOrder(duplicates), doubt: warning };
+  return { fields: inOrder(duplicates), warning };
 }
 
 function missingColumnError(
@@ -107,7 +107,7 @@ function matchByName(probe: Probe, shape: CsvShape, known: readonly SavedColumn[
         throw missingColumnError(probe, shape, `${rule}: give them unique names in both files`);
       }
       for (const [{ at }, field] of paired.fields) fields.set(at, field);
-      if (paired.doubt !== undefined) warnings.push(`${probe.path}: ${paired.doubt}`);
+      if (paired.warning !== undefined) warnings.push(`${probe.path}: ${paired.warning}`);
       continue;
     }
     for (const { name, at } of columns) {
@@ -146,11 +146,11 @@ function addRewritten(
 ): void {
   const columns = known.map(({ name }) => name);
   const matched = known.map(({ at }) => fields.get(at) ?? -1);
-  const { places, doubt: warning } = findRewritten(columns, shape.names, matched);
+  const { positions, warning } = findRewritten(columns, shape.names, matched);
   if (warning !== undefined) {
     throw missingColumnError(probe, shape, `${warning}; rename it to match the model`);
   }
-  for (const [i, { at }] of known.entries()) fields.set(at, places[i]!);
+  for (const [i, { at }] of known.entries()) fields.set(at, positions[i]!);
 }
 
 function matchNames(probe: Probe, shape: CsvShape, schema: Schema) {

@@ -20,25 +20,25 @@ export function isRewritten(written: string, name: string): boolean {
 
 export type NameMatches = {
   /** For each column of the model, its index in `names`, or −1. */
-  readonly places: readonly number[];
+  readonly positions: readonly number[];
   /** Set if the match is ambiguous: two names match one column, or two columns match one name. */
-  readonly doubt?: string;
+  readonly warning?: string;
 };
 
 /**
- * Matches the model's remaining columns to the unused `names`, allowing for rewriting. `places`: the matches found so
+ * Matches the model's remaining columns to the unused `names`, allowing for rewriting. `positions`: the matches found so
  * far, with −1 for an unmatched column.
  */
 export function findRewritten(
   columns: readonly string[],
   names: readonly string[],
-  places: readonly number[],
+  positions: readonly number[],
 ): NameMatches {
-  const indices = [...places];
+  const indices = [...positions];
   for (const [column, modelName] of columns.entries()) {
-    if (places[column] !== -1) continue;
+    if (positions[column] !== -1) continue;
     const matches = names.flatMap((name, i) =>
-      !places.includes(i) && isRewritten(modelName, name) ? [i] : [],
+      !positions.includes(i) && isRewritten(modelName, name) ? [i] : [],
     );
     const [index = -1] = matches;
     const other = index < 0 ? -1 : indices.indexOf(index);
@@ -47,9 +47,9 @@ export function findRewritten(
     if (matches.length > 1 || other >= 0) {
       const fitting = matches.map((i) => names[i]);
       const needed = quoted(other < 0 ? [modelName] : [columns[other], modelName]);
-      return { places, doubt: `the model needs ${needed}, which may be ${quoted(fitting)}` };
+      return { positions, warning: `the model needs ${needed}, which may be ${quoted(fitting)}` };
     }
     indices[column] = index;
   }
-  return { places: indices };
+  return { positions: indices };
 }

@@ -151,7 +151,7 @@ export function createJobHosts(options: HostsOptions): readonly JobHost[] {
       loaders: 1,
       kernels: instantiateKernels(module, memory),
       wake: () => undefined,
-      errands: () => taskPool,
+      getTaskPool: () => taskPool,
       async run(program, requested, hooks = {}) {
         const isCustom = 'url' in requested.program;
         const request =

@@ -92,7 +92,7 @@ export type JobHost = Pick<
 > & {
   readonly meters?: Meters | undefined;
   /** Undefined if the host has no workers for tasks. */
-  errands(): TaskPool | undefined;
+  getTaskPool(): TaskPool | undefined;
 } & Partial<
     Pick<
       Host,
@@ -160,11 +160,11 @@ export class Host {
 
   /** Spawns the workers early, so that their start overlaps with slow work such as reading. */
   wake(): void {
-    this.errands();
+    this.getTaskPool();
   }
 
   /** Tasks that the workers carry out while there is no run, such as reading. */
-  errands(): TaskPool {
+  getTaskPool(): TaskPool {
     const { threads: length } = this;
     if (this.#workers.length === 0) {
       this.#workers = Array.from({ length }, (_, index) => this.#spawn('worker', index));
@@ -311,7 +311,7 @@ export class Host {
 
   /** The actors that carry out a plan; spawns them if needed. */
   #selectActors(plan: RunPlan, membership: Membership | undefined): readonly Handle[] {
-    this.errands();
+    this.getTaskPool();
     const handles: Handle[] = this.#workers.slice(0, plan.workers);
     // With several hosts, rank 0 schedules.
     const schedules = plan.scheduled && (membership === undefined || this.#world.rank === 0);

@@ -32,7 +32,7 @@ export function createThreadlessHost(
     world: singleHostWorld(threads),
     kernels: instantiateKernels(module, memory),
     wake: () => undefined,
-    errands: () => taskPool,
+    getTaskPool: () => taskPool,
     async run(program, request, { onEvent, onKept, signal } = {}) {
       const nowMs = () => performance.now();
       const callbacks = {

@@ -110,7 +110,7 @@ export async function copyStoppedModel(
   if (training['stoppedEarly'] === undefined || saved !== model) return false;
   const [modelStat, stateStat] = await Promise.all([stat(path), stat(state)]);
   if (modelStat.mtimeMs < stateStat.mtimeMs - marginMs) return false;
-  if ((await findModel(model))?.startsAnew?.(options) !== undefined) return false;
+  if ((await findModel(model))?.refuseWarmStart?.(options) !== undefined) return false;
   await cp(out, join(directory, modelCopyName), { recursive: true });
   return true;
 }

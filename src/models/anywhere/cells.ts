@@ -51,10 +51,10 @@ export function matchColumnNames(row: Row, { features, rewritten }: Schema): rea
   if (!rewritten || modelNames.every((name) => name in row)) return modelNames;
   const names = Object.keys(row);
   const exactMatches = modelNames.map((name) => names.indexOf(name));
-  const { places, doubt } = findRewritten(modelNames, names, exactMatches);
-  if (doubt !== undefined)
-    throw configError(`${doubt}; rename it to match the model`, names.join());
-  return modelNames.map((name, i) => names[places[i]!] ?? name);
+  const { positions, warning } = findRewritten(modelNames, names, exactMatches);
+  if (warning !== undefined)
+    throw configError(`${warning}; rename it to match the model`, names.join());
+  return modelNames.map((name, i) => names[positions[i]!] ?? name);
 }
 
 /** True if a cell has a category that the training data did not have. False for missing cells. */

@@ -323,6 +323,7 @@ export const auto: Chooser = {
   options: toOptionSpecs(table),
   weightRules: {},
   defaultPasses: 'depends on the model',
-  startsAnew: () => "auto does not support warm start: name the saved model's type instead of auto",
+  refuseWarmStart: () =>
+    "auto does not support warm start: name the saved model's type instead of auto",
   choose,
 };

@@ -23,7 +23,7 @@ export type LloydOptions = {
   /** Share of the data's values that are not 0. */
   readonly density: number;
   /** Addresses of the column scales, the column means and the initial centres (0 if they are to be drawn). */
-  readonly places: readonly [scales: number, means: number, centres: number];
+  readonly addresses: Readonly<Record<'scales' | 'means' | 'centres', number>>;
 };
 
 /** `groups`: number of lower bounds for each row, one for each group of centres. */
@@ -81,14 +81,14 @@ const countGroups = ({ groups }: AssignmentShape, { first }: AssignArgs) =>
 export const seedingRounds = 5;
 
 function computeShape({ data, options }: Setup<LloydOptions> & { readonly data: Samples }) {
-  const { clusters, init, places } = options;
+  const { clusters, init, addresses } = options;
   const plan = planAssignment(data, options);
   const draws = init === 'k-means++' ? 2 * clusters : seedingRounds * Math.ceil(clusters / 2);
   return {
     ...plan,
     clusters,
     /** Number of rows that are drawn as candidates for the centres. */
-    drawn: places[2] > 0 ? 0 : draws,
+    drawn: addresses.centres > 0 ? 0 : draws,
     /** Length of the sums of a pass: the inertia, then each centre's sum and row count. */
     cells: 1 + clusters * (data.columns + 1),
     workBytes: unpackBytes(data, assignmentWorkBytes(plan, clusters)),
@@ -127,7 +127,7 @@ export type Driver = typeof solver.Driver;
 
 function packCentres(ctx: Driver, centres: Float32Array, args: AssignArgs): void {
   const { centres: K, moved = Infinity } = args;
-  const [s, m] = ctx.options.places;
+  const { scales: s, means: m } = ctx.options.addresses;
   const { columns: d, isDense } = ctx.shape;
   const { packed, packing: work } = ctx.buffers;
   const sizes = { K, d, groups: countGroups(ctx.shape, args), hasPrevious: moved < Infinity };
@@ -137,7 +137,7 @@ function packCentres(ctx: Driver, centres: Float32Array, args: AssignArgs): void
 
 /** The address of the column scales, or 0 if all are 1. */
 const getScales = defineState(({ arena, options, shape }: typeof solver.Worker) => {
-  const [at] = options.places;
+  const at = options.addresses.scales;
   const scales = arena.f32.subarray(at / 4, at / 4 + shape.columns);
   return { at: scales.every((scale) => scale === 1) ? 0 : at };
 });

@@ -83,18 +83,18 @@ type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 async function findNearestCentres(session: Session, trained: TrainedModel, data: Samples) {
   const [, means, density] = await computeScales(session, data, false);
   const clusters = trained.facts['clusters'] as number;
-  const addresses = [
-    tensorAddress(trained, 'scales'),
+  const addresses = {
+    scales: tensorAddress(trained, 'scales'),
     means,
-    tensorAddress(trained, 'centres'),
-  ] as const;
+    centres: tensorAddress(trained, 'centres'),
+  };
   const singlePass = { restarts: 1, passes: 1, tolerance: 0 };
-  const lloydOptions = {
+  const lloydOptions: LloydOptions = {
     ...resolveOptions(options, {}),
     ...singlePass,
     clusters,
     density,
-    places: addresses,
+    addresses,
   };
   const partitions = defaultPartitionCount(session.world);
   const runResult = await run(session, kmeansProgram, { data, partitions, options: lloydOptions });
@@ -188,9 +188,9 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
     values.standardize,
     request.from,
   );
-  const addresses = [scales, means, centres] as const;
+  const addresses = { scales, means, centres };
   const restarts = typeof values.nInit === 'number' ? values.nInit : defaultRestarts(data);
-  const lloydOptions = { ...values, clusters, restarts, ...limits, density, places: addresses };
+  const lloydOptions = { ...values, clusters, restarts, ...limits, density, addresses };
   const stepNs = (countEntries(data) * clusters) / 8;
   const runRequest = { data, seed, partitions, options: lloydOptions, stepNs };
   const runResult = await run(session, kmeansProgram, runRequest);
@@ -232,7 +232,7 @@ export const kmeans = defineModel({
     const reason = centers !== undefined && 'with --centers';
     return { ...lockStepUnusedOptions, nClusters: reason, init: reason, nInit: reason };
   },
-  startsAnew({ nClusters: clusters, centers }) {
+  refuseWarmStart({ nClusters: clusters, centers }) {
     if (centers !== undefined) return '--centers sets the initial centers';
     return clusters === 'auto' ? 'the number of clusters depends on the data' : undefined;
   },
@@ -241,7 +241,7 @@ export const kmeans = defineModel({
     return batchSize > 0 ? '--batch-size keeps rows' : undefined;
   },
   countPartitions: countRowPartitions,
-  cutBy: chooseRowPartitions,
+  choosePartitions: chooseRowPartitions,
   needs(estimate, values) {
     const clusters = values.nClusters === 'auto' ? maxAutoClusters : values.nClusters;
     const options = {
@@ -250,7 +250,7 @@ export const kmeans = defineModel({
       restarts: 1,
       ...defaultLimits,
       density: 1,
-      places: [0, 0, 0],
+      addresses: { scales: 0, means: 0, centres: 0 },
     };
     const partitions = estimateRowPartitions(estimate);
     return (

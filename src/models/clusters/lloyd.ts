@@ -22,7 +22,7 @@ const computeNorms = solver.task(
   'norms',
   { sums: 'sums', length: () => 1, sparse: true },
   (ctx, { first, last, scan, term }, shuffles: boolean) => {
-    const [s, point] = ctx.options.places;
+    const { scales: s, means: point } = ctx.options.addresses;
     const weights = weightsAddress(ctx.data, first);
     if (shuffles) ctx.reader.shuffle({ first, last }, weights);
     if (ctx.shape.isDense && ctx.shape.clusters > maxDirectCentres)
@@ -45,7 +45,7 @@ function* resetRows(ctx: Driver, shuffles: boolean): Steps<RowMasses> {
 
 function* beginRun(ctx: Driver, weights: RowMasses, random: PrngState): Steps<RunState> {
   const { centres, counted } = ctx.buffers;
-  const [, , initialCentres] = ctx.options.places;
+  const initialCentres = ctx.options.addresses.centres;
   const prng = resumePrng(random);
   if (initialCentres > 0) ctx.arena.copy(centres.byteOffset, initialCentres, centres.byteLength);
   else yield* drawSeeds(ctx, weights, prng);
@@ -56,7 +56,7 @@ function* beginRun(ctx: Driver, weights: RowMasses, random: PrngState): Steps<Ru
 /** Writes the means from `sums` to `next`; returns the inertia of the current centres. */
 function computeMeans({ kernels, shape, options, buffers }: Driver, sums: Float64Array): number {
   const [centres, next] = [buffers.centres.byteOffset, buffers.next.byteOffset];
-  const [scales] = options.places;
+  const { scales } = options.addresses;
   return kernels.kmeans_step(shape.clusters, shape.columns, scales, centres, sums.byteOffset, next);
 }
 
@@ -88,7 +88,7 @@ function saveBest(ctx: Driver): readonly number[] {
 
 /** Runs all restarts, each until it converges. */
 export const kmeansProgram = solver.program(['best', 'results'], function* (ctx) {
-  const { passes, tolerance, restarts, batchSize, places } = ctx.options;
+  const { passes, tolerance, restarts, batchSize, addresses } = ctx.options;
   const { centres, next, best, counted, results } = ctx.buffers;
   const parts = Math.ceil(ctx.data.rows / (batchSize || ctx.data.rows));
   const random = ctx.prng.state();
@@ -116,7 +116,7 @@ export const kmeansProgram = solver.program(['best', 'results'], function* (ctx)
       if (parts > 1) inertia = yield* runPass(ctx, 1, Infinity);
       if (inertia < state.found[0]!) state.found = [inertia, pass, state.fall, ...saveBest(ctx)];
       state.restart += 1;
-      if (state.restart >= restarts || places[2] > 0 || ctx.ending) return true;
+      if (state.restart >= restarts || addresses.centres > 0 || ctx.ending) return true;
       moved = Infinity;
       Object.assign(state, yield* beginRun(ctx, yield* resetRows(ctx, false), state.random));
       return false;

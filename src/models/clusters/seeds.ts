@@ -72,7 +72,7 @@ function createMeasure(ctx: Driver, storage: 'f32' | 'csr') {
     directory,
     d,
     scale: 1,
-    s: ctx.options.places[0],
+    s: ctx.options.addresses.scales,
     out,
     work,
   };

@@ -20,20 +20,20 @@ export async function loadSnapshotFiles(snapshot: Snapshot, files: StateFiles): 
  * programs a solve has used.
  */
 export function shareCheckpoint(session: Session): Session {
-  const { keeping } = session;
-  if (keeping === undefined) return session;
+  const { checkpointer } = session;
+  if (checkpointer === undefined) return session;
   let runs = 0;
-  const begin = (program: string) => keeping.begin(program, runs++ > 0);
-  return { ...session, keeping: { ...keeping, begin } };
+  const begin = (program: string) => checkpointer.begin(program, runs++ > 0);
+  return { ...session, checkpointer: { ...checkpointer, begin } };
 }
 
 /** The request fields and hooks for a checkpointed run. Both are empty if the session keeps no state. */
 export async function createCheckpointHooks(
-  { keeping, world, host }: Session,
+  { checkpointer, world, host }: Session,
   program: AnyProgram,
 ) {
-  if (keeping === undefined) return { request: {}, hooks: {} };
-  const { resume, keep, files } = keeping.begin(program.name);
+  if (checkpointer === undefined) return { request: {}, hooks: {} };
+  const { resume, keep, files } = checkpointer.begin(program.name);
   const canUseFiles = host.files === true && files !== undefined;
   const mustLoadFiles = resume?.filed !== undefined && !canUseFiles && files !== undefined;
   const resumed = mustLoadFiles ? await loadSnapshotFiles(resume, files) : resume;
@@ -48,7 +48,7 @@ export async function createCheckpointHooks(
   return {
     request: {
       resume: resumed && selectRankParts(resumed, world.rank),
-      keepEveryMs: keeping.everyMs,
+      keepEveryMs: checkpointer.everyMs,
       ...(canUseFiles && { filedFrom: limits.shardedCheckpointBytes }),
     },
     hooks: { onKept: keep, ...(canUseFiles && { onFiling }) },

@@ -55,12 +55,12 @@ type ModelDefinition<
   | 'everyday'
   | 'train'
   | 'evaluate'
-  | 'cutBy'
+  | 'choosePartitions'
   | 'countPartitions'
   | 'mustNotSpill'
   | 'needs'
   | 'writes'
-  | 'startsAnew'
+  | 'refuseWarmStart'
   | 'unused'
   | 'takesPairs'
   | 'rules'
@@ -88,11 +88,11 @@ type ModelDefinition<
   /** Replaces `evaluate` for the test data after training. `false`: `train` evaluates the test data itself. */
   readonly test?: Model<Data>['evaluate'] | false;
   countPartitions?(size: DataSize, options: OptionValues<O>): number | undefined;
-  readonly cutBy?: PartitionCountRule<Data, OptionValues<O>>;
+  readonly choosePartitions?: PartitionCountRule<Data, OptionValues<O>>;
   mustNotSpill?(options: OptionValues<O>): string | undefined;
   needs?(sizes: SizeEstimate<Data>, options: OptionValues<O>): number;
   writes?(data: Data, options: OptionValues<O>): number;
-  startsAnew?(options: OptionValues<O>): string | undefined;
+  refuseWarmStart?(options: OptionValues<O>): string | undefined;
   unused?(options: OptionValues<O>, data: Data): Unused<keyof O>;
   takesPairs?(options: OptionValues<O>): boolean | undefined;
   /** Required of models of samples, for warm starts: declares how the tensors of a saved model are indexed. @throws ERR_CONFIG */
@@ -153,18 +153,18 @@ function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
     mustNotSpill,
     needs: baseNeeds,
     writes,
-    cutBy,
+    choosePartitions,
     countPartitions,
     perColumn,
   }: {
     readonly mustNotSpill: ((options: OptionValues<O>) => string | undefined) | undefined;
     readonly needs: ((sizes: SizeEstimate<Data>, options: OptionValues<O>) => number) | undefined;
     readonly writes: ((data: Data, options: OptionValues<O>) => number) | undefined;
-    readonly cutBy: PartitionCountRule<Data, OptionValues<O>> | undefined;
+    readonly choosePartitions: PartitionCountRule<Data, OptionValues<O>> | undefined;
     readonly countPartitions: ModelDefinition<'samples', O, Samples>['countPartitions'];
     readonly perColumn: unknown;
   },
-): Pick<Model<Data>, 'mustNotSpill' | 'needs' | 'writes' | 'cutBy' | 'countPartitions'> {
+): Pick<Model<Data>, 'mustNotSpill' | 'needs' | 'writes' | 'choosePartitions' | 'countPartitions'> {
   const needs =
     baseNeeds && perColumn
       ? (withNonEmptyEstimate(baseNeeds as never) as typeof baseNeeds)
@@ -174,8 +174,9 @@ function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
       mustNotSpill: (options) => mustNotSpill(resolveOptions(table, options)),
     }),
     ...(needs && { needs: (sizes, options) => needs(sizes, resolveOptions(table, options)) }),
-    ...(cutBy && {
-      cutBy: (data, options, hosts) => cutBy(data, resolveOptions(table, options), hosts),
+    ...(choosePartitions && {
+      choosePartitions: (data, options, hosts) =>
+        choosePartitions(data, resolveOptions(table, options), hosts),
     }),
     countPartitions: (size, options) => countPartitions?.(size, resolveOptions(table, options)),
     ...(writes && { writes: (data, options) => writes(data, resolveOptions(table, options)) }),
@@ -275,12 +276,12 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
   options: table,
   train,
   state,
-  cutBy,
+  choosePartitions,
   countPartitions,
   mustNotSpill,
   needs,
   writes,
-  startsAnew,
+  refuseWarmStart,
   unused,
   takesPairs,
   test,
@@ -294,8 +295,8 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
 }: ModelDefinition<Kind, O, DataOf<Kind>>): Defined<DataOf<Kind>, O> {
   const fit = wrapTrain(train, { state, perColumn, sampleWeights });
   const findRestartReason =
-    startsAnew && ((options: ModelOptions) => startsAnew(resolveOptions(table, options)));
-  const warmStartRule = findRestartReason && { startsAnew: findRestartReason };
+    refuseWarmStart && ((options: ModelOptions) => refuseWarmStart(resolveOptions(table, options)));
+  const warmStartRule = findRestartReason && { refuseWarmStart: findRestartReason };
   const defined: Defined<DataOf<Kind>, O> = {
     evaluate: noMetrics,
     ...model,
@@ -331,7 +332,14 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
       const context = { model: { ...named, state }, request, warm, score };
       return finishTraining<DataOf<Kind>>(session, fitResult, context);
     },
-    ...wrapMemoryRules(table, { mustNotSpill, needs, writes, cutBy, countPartitions, perColumn }),
+    ...wrapMemoryRules(table, {
+      mustNotSpill,
+      needs,
+      writes,
+      choosePartitions,
+      countPartitions,
+      perColumn,
+    }),
     ...warmStartRule,
     ...(unused && {
       unused: (options, data) => toCommandLineKeys(unused(resolveOptions(table, options), data)),

@@ -10,17 +10,17 @@ import type { Tensor, TrainedModel } from './model.ts';
 /** Kernels read whole vectors, so tensors are followed by zeros. */
 const paddingBytes = 64;
 
-/** `places`: the new index of each old one; by default the same. */
+/** `mapping`: the new index of each old one; by default the same. */
 type Growth = {
   readonly axis: number;
   readonly length: number;
-  readonly places?: Int32Array;
+  readonly mapping?: Int32Array;
   readonly initial?: number;
 };
 
 /** A copy of an f32 tensor that is longer along one axis. */
 export function growTensor(arena: Arena, tensor: Tensor, growth: Growth): Tensor {
-  const { axis, length, places, initial = 0 } = growth;
+  const { axis, length, mapping, initial = 0 } = growth;
   const { outer, length: before, inner } = splitShape(tensor.shape, axis);
   if (before === length) return tensor;
   const bytes = outer * length * inner * 4 + paddingBytes;
@@ -31,7 +31,7 @@ export function growTensor(arena: Arena, tensor: Tensor, growth: Growth): Tensor
     for (let i = 0; i < before; i++) {
       const [source, target] = [
         (o * before + i) * inner,
-        (o * length + (places?.[i] ?? i)) * inner,
+        (o * length + (mapping?.[i] ?? i)) * inner,
       ];
       for (let k = 0; k < inner; k++) to[target + k] = from[source + k]!;
     }
@@ -93,11 +93,11 @@ export function extendModel(
 ): TrainedModel {
   checkGrowth(from, data, axes);
   const { columns, classes, columnNames, schema } = data;
-  const places = findColumnMapping(from, data);
-  const remapped = places && axes.remap?.(arena, from, { data, columns: places });
+  const mapping = findColumnMapping(from, data);
+  const remapped = mapping && axes.remap?.(arena, from, { data, columns: mapping });
   const tensors = (remapped ?? from.tensors).map((tensor) => {
     const { column, class: byClass, initial = 0 } = axes.tensors?.[tensor.name] ?? {};
-    const growth = { length: columns, initial, ...(places && { places }) };
+    const growth = { length: columns, initial, ...(mapping && { mapping }) };
     const wide =
       column === undefined ? tensor : growTensor(arena, tensor, { axis: column, ...growth });
     if (byClass === undefined) return wide;
@@ -110,7 +110,7 @@ export function extendModel(
     classes,
     columnNames,
     ...(schema && { schema }),
-    ...(typeof exposure === 'number' && { exposure: places?.[exposure] ?? exposure }),
+    ...(typeof exposure === 'number' && { exposure: mapping?.[exposure] ?? exposure }),
   };
   return { ...from, facts, tensors };
 }

@@ -62,7 +62,7 @@ export function withFittingThreads<Args extends unknown[], T>(
     const { host, world } = session;
     const [mark, rewind, startMs] = [
       host.arena.mark(),
-      session.keeping?.mark?.(),
+      session.checkpointer?.mark?.(),
       performance.now(),
     ];
     let threads = chooseFirstThreads(session, (count) => estimate?.(count, ...args) ?? 0);

@@ -11,7 +11,7 @@ import type { Split } from '../splits/attributes.ts';
 export const muteSession = (session: Session): Session => ({
   ...session,
   arrived: undefined,
-  keeping: undefined,
+  checkpointer: undefined,
   onProgress: () => undefined,
   warn: () => undefined,
   say: () => undefined,

@@ -58,7 +58,7 @@ function applyScalings(arena: Arena, data: Samples, { label, targets }: Scalings
 }
 
 /** The offset of a training that cannot choose one, and the option that causes it. */
-function findFixedOffset({ keeping }: Session, { options, from }: TrainRequest<Samples>) {
+function findFixedOffset({ checkpointer }: Session, { options, from }: TrainRequest<Samples>) {
   const { loss, task } = options;
   // These models depend on where 0 is.
   if (hasLogLink(loss)) return { offset: 0, cause: `--loss ${String(loss)}` };
@@ -67,7 +67,9 @@ function findFixedOffset({ keeping }: Session, { options, from }: TrainRequest<S
     return { offset: 0, cause: '--intercept-scaling' };
   if (task === 'ranking') return { offset: 0, cause: '--task ranking' };
   if (from !== undefined) return { offset: getLabelOffset(from.facts), cause: '--warm-start' };
-  return keeping?.hasRawLabels === true ? { offset: 0, cause: 'this --checkpoint' } : undefined;
+  return checkpointer?.hasRawLabels === true
+    ? { offset: 0, cause: 'this --checkpoint' }
+    : undefined;
 }
 
 /** Fits the scaling of one numeric label. `whole`: every host has all rows. */

@@ -140,7 +140,7 @@ export type Session = {
    */
   readonly byWork?: boolean | undefined;
   /** Present if the job's state is saved during the training. */
-  readonly keeping?: Checkpointer | undefined;
+  readonly checkpointer?: Checkpointer | undefined;
   /** Replaces `host.run` in a training whose partitions may change hosts. */
   readonly runProgram?: JobHost['run'] | undefined;
   /**
@@ -330,7 +330,7 @@ export type Model<Data extends Dataset> = {
    * Overrides `countPartitions` on several hosts, unless undefined. With 1, rank 0 trains alone if it has the memory
    * (src/jobs/partition-count.ts).
    */
-  cutBy?(data: Data, options: ModelOptions, hosts: number): number | undefined;
+  choosePartitions?(data: Data, options: ModelOptions, hosts: number): number | undefined;
   /** True if hosts should load one partition per worker, unless the run is bulk-synchronous or checkpointed. */
   readonly prefersPartitionPerWorker?: boolean;
   /**
@@ -355,7 +355,7 @@ export type Model<Data extends Dataset> = {
   /** Options that have no effect with these options and this data. Maps command-line names to reasons. */
   unused?(options: ModelOptions, data: Data): Unused<string>;
   /** The reason why training with these options cannot continue from a trained model. */
-  startsAnew?(options: ModelOptions): string | undefined;
+  refuseWarmStart?(options: ModelOptions): string | undefined;
   /** The reason why a classifier has no probabilities; a function of a model's facts or training options. */
   readonly noProbabilities?: string | ((facts: TrainedModel['facts']) => string | undefined);
   /** The reason why a saved model with these facts cannot predict, and advice; undefined: it can. */

@@ -190,7 +190,8 @@ export function withNonEmptyColumns<Values>(
   return async (session, request) => {
     const { data, from } = request;
     // States written by earlier versions have all columns.
-    const keepsAllColumns = session.keeping?.hasAllColumns === true || keepsAll(request.options);
+    const keepsAllColumns =
+      session.checkpointer?.hasAllColumns === true || keepsAll(request.options);
     const numbering =
       isWide(data) && !keepsAllColumns ? await renumberColumns(session, request, state) : undefined;
     if (numbering === undefined) return train(session, request);

@@ -106,7 +106,7 @@ async function start(
   const { onEvent = session.onEvent.bind(session), objective } = request;
   const { stepNs = entryNs * countEntries(data) } = request;
   const checkpoint = await createCheckpointHooks(
-    local ? { ...session, keeping: undefined } : session,
+    local ? { ...session, checkpointer: undefined } : session,
     program,
   );
   return runWithCheckpoints(

@@ -14,7 +14,7 @@ export function throwWarmStartError(
 
 /** The checks that can run before the data is read. @throws ERR_CONFIG */
 export function checkWarmStart(
-  { name, startsAnew }: Pick<Model<never>, 'name' | 'startsAnew'>,
+  { name, refuseWarmStart }: Pick<Model<never>, 'name' | 'refuseWarmStart'>,
   options: ModelOptions,
   from: Pick<TrainedModel, 'model' | 'facts'>,
 ): void {
@@ -26,7 +26,7 @@ export function checkWarmStart(
     const rule = `${name} can only continue from a ${name} model, got ${from.model}`;
     throwWarmStartError(rule, `train ${from.model}, or pass a ${name} model`);
   }
-  const why = startsAnew?.(options);
+  const why = refuseWarmStart?.(options);
   if (why !== undefined) throwWarmStartError(why, 'use the same setting, or remove --warm-start');
 }
 

@@ -8,7 +8,7 @@ import { estimateRowPartitions } from '../core/parallel/partition-count.ts';
 
 const countPartitions = (data: Samples) => countSumPartitions(data, 8);
 
-/** For `cutBy`. With the partitions of a single host, results are bit-identical. */
+/** For `choosePartitions`. With the partitions of a single host, results are bit-identical. */
 export const chooseFactorPartitions = (
   data: Samples,
   options: Readonly<Record<string, unknown>>,

@@ -82,7 +82,7 @@ export const cnn = defineModel({
     const options = { ...modelOptions, task: likelyTask(data, modelOptions) };
     return estimateNetMemory(sizeEstimate, options, createDesign(data, modelOptions));
   },
-  cutBy(data, modelOptions, hosts) {
+  choosePartitions(data, modelOptions, hosts) {
     const options = { ...modelOptions, task: likelyTask(data, modelOptions) };
     return chooseNetPartitions({ data, hosts }, options, createDesign(data, modelOptions));
   },

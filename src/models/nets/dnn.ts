@@ -63,7 +63,7 @@ export const dnn = defineModel({
     const options = { ...modelOptions, task: likelyTask(sizeEstimate.data, modelOptions) };
     return estimateNetMemory(sizeEstimate, options, createDesign(options));
   },
-  cutBy(data, modelOptions, hosts) {
+  choosePartitions(data, modelOptions, hosts) {
     const options = { ...modelOptions, task: likelyTask(data, modelOptions) };
     return chooseNetPartitions({ data, hosts }, options, createDesign(options));
   },

@@ -14,11 +14,11 @@ const cleanSnapshot = (snapshot: Snapshot): Snapshot => ({
 
 /** A session whose runs resume without the obsolete parts. */
 export function dropObsoleteParts(session: Session): Session {
-  const { keeping } = session;
-  if (keeping === undefined) return session;
-  const begin: typeof keeping.begin = (program) => {
-    const begun = keeping.begin(program);
+  const { checkpointer } = session;
+  if (checkpointer === undefined) return session;
+  const begin: typeof checkpointer.begin = (program) => {
+    const begun = checkpointer.begin(program);
     return { ...begun, resume: begun.resume && cleanSnapshot(begun.resume) };
   };
-  return { ...session, keeping: { ...keeping, begin } };
+  return { ...session, checkpointer: { ...checkpointer, begin } };
 }

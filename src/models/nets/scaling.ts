@@ -78,7 +78,7 @@ export async function computeScaling(
 
 /** Mean and standard deviation of the numbers to predict; for Huber's loss, robust estimates of them. */
 export async function computeTargetStats(session: Session, data: Samples, loss: string) {
-  if (loss === 'huber' && session.keeping?.hasRawLabels !== true) {
+  if (loss === 'huber' && session.checkpointer?.hasRawLabels !== true) {
     return { mean: data.labelMedian ?? 0, deviation: estimateDeviation(data) };
   }
   const { blocks, rows, weights } = data;

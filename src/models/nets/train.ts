@@ -300,7 +300,7 @@ function addLocalSteps(
   };
 }
 
-/** For `cutBy`. A step is an epoch. */
+/** For `choosePartitions`. A step is an epoch. */
 export function chooseNetPartitions(
   { data, hosts }: { readonly data: Samples; readonly hosts: number },
   options: NetOptionValues,

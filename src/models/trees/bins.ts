@@ -201,7 +201,7 @@ export async function binRows(session: Session, data: Samples, binOptions: BinOp
   const request = { data, options, partitions: defaultPartitionCount(world) };
   // Checkpoints are looked up by run number, and this run has none.
   const start = world.size === 1 ? runLocal : run;
-  const result = await start({ ...session, keeping: undefined }, treesBins, request);
+  const result = await start({ ...session, checkpointer: undefined }, treesBins, request);
   const at = (name: string) => bufferAddress(result, name);
   return {
     bins: at('bins'),

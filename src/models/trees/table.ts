@@ -114,7 +114,7 @@ export async function buildBinnedTable(
     width,
     levels,
     sparse: choices.every(Boolean),
-    ...(session.keeping?.hasLegacyTrees === true
+    ...(session.checkpointer?.hasLegacyTrees === true
       ? { ignoresGaps: true }
       : { timeColumns: features.filter(isTime).map(({ to }) => to) }),
     trainingRows: heldFrom ?? data.rows,

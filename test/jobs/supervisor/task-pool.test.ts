@@ -40,9 +40,9 @@ const done = (value: unknown): Outcome<unknown> => ({ ok: true, value });
 
 test('tasks: a task waits for a worker that is up, and each has one at a time', async () => {
   const [a, b] = [createFakeWorker(), createFakeWorker()];
-  const errands = createTaskPool([a.handle, b.handle]);
-  assert.is(errands.threads, 2);
-  const outcomes = [1, 2, 3].map((task) => errands.run(task));
+  const pool = createTaskPool([a.handle, b.handle]);
+  assert.is(pool.threads, 2);
+  const outcomes = [1, 2, 3].map((task) => pool.run(task));
   await settled();
   assert.equal([a.tasks, b.tasks], [[], []], 'nobody is up');
   b.up();
@@ -79,7 +79,7 @@ test('tasks: workers read files as loader threads do', async () => {
     const samples = await read([path]);
     assert.is(samples.rows, 32_561);
     const missing = { kind: 'probe', path: 'no-such-file', purpose: 'samples' } as const;
-    const failed = await createWorkerLoaderPool(host.errands(), host.arena).run(missing);
+    const failed = await createWorkerLoaderPool(host.getTaskPool(), host.arena).run(missing);
     assert.is(failed.kind === 'failure' && failed.code, 'ERR_DATA');
     const own = await read();
     const again = await read([path]);
@@ -93,7 +93,7 @@ test('tasks: workers read files as loader threads do', async () => {
   } finally {
     await host.close();
   }
-  const after = await host.errands().run({ kind: 'probe', path, purpose: 'samples' });
+  const after = await host.getTaskPool().run({ kind: 'probe', path, purpose: 'samples' });
   assert.is(!after.ok && after.fault.code, 'ERR_ABORTED', 'a closed host answers, too');
 });
 

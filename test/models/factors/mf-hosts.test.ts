@@ -26,7 +26,7 @@ const held = writeRatings(join(folder, 'held.csv'), 'names');
 
 test('rank 0 trains sgd alone if many items have few ratings each', () => {
   const choose = (count: number, items: number, options = {}, hosts = 2) =>
-    mf.cutBy!({ kind: 'ratings', count, users: 1000, items } as never, options, hosts);
+    mf.choosePartitions!({ kind: 'ratings', count, users: 1000, items } as never, options, hosts);
   assert.is(choose(1e6, 200_000), 1);
   assert.is(choose(1e6, 200_000, {}, 1), undefined);
   assert.is(choose(1e6, 200_000, { solver: 'als' }), undefined);

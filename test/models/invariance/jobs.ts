@@ -179,7 +179,7 @@ const parseOptions = (variant: Variant) =>
   parseTrainJob(`${variant.model.name} rows.csv ${variant.options}`).options;
 
 export const takesWarmStart = (variant: Variant): boolean =>
-  variant.model.startsAnew?.(parseOptions(variant)) === undefined;
+  variant.model.refuseWarmStart?.(parseOptions(variant)) === undefined;
 
 export const canSpill = (variant: Variant): boolean =>
   variant.model.mustNotSpill !== undefined &&

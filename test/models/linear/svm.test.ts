@@ -37,7 +37,7 @@ async function solve(
   samples: PlainSamples,
   ask: SolveOptions,
   request: { tolerance?: number; partitions?: number } = {},
-  keeping?: Checkpointer,
+  checkpointer?: Checkpointer,
 ) {
   const mark = host.arena.mark();
   const data = placeSamples(host.arena, samples);
@@ -45,7 +45,7 @@ async function solve(
     tolerance: 1e-6,
     ...request,
   });
-  const outcome = await svm.train({ ...createTestSession(host), keeping }, asked);
+  const outcome = await svm.train({ ...createTestSession(host), checkpointer }, asked);
   const weights = readTensor(host, outcome, 'weights');
   const intercept = readTensor(host, outcome, 'intercept');
   const hash = hashTensors(host, outcome);

@@ -23,7 +23,7 @@ export async function readOnHost<T>(
   host: JobHost,
   read: (reader: LoadHost) => Promise<T>,
 ): Promise<T> {
-  const tasks = host.errands();
+  const tasks = host.getTaskPool();
   assert(tasks !== undefined, 'the workers of a host in this process are threads');
   const pool = createWorkerLoaderPool(tasks, host.arena);
   try {

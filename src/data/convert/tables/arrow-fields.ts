@@ -108,18 +108,18 @@ function splitVectors(
   { first, last }: Range,
   positions: readonly number[],
 ): SimpleColumn[] {
-  const places = new Int32Array(last - first);
-  const lengths = places.map((_, i) => countItems(array, first + i));
-  const starts = places.map((_, i) => array.items!.first(first + i));
+  const itemIndices = new Int32Array(last - first);
+  const lengths = itemIndices.map((_, i) => countItems(array, first + i));
+  const starts = itemIndices.map((_, i) => array.items!.first(first + i));
   const from = starts.reduce((a, b) => Math.min(a, b));
   const to = starts.reduce((end, start, i) => Math.max(end, start + lengths[i]!), from);
   let items = readScalars(array.children[0]!, { first: from, last: to });
   // `takeRows` would widen them for each position.
   if (items.type === 'numbers') items = { ...items, values: new Float64Array(items.values) };
   return positions.map((position) => {
-    for (let i = 0; i < places.length; i++)
-      places[i] = position < lengths[i]! ? starts[i]! - from + position : -1;
-    return takeRows(items, places);
+    for (let i = 0; i < itemIndices.length; i++)
+      itemIndices[i] = position < lengths[i]! ? starts[i]! - from + position : -1;
+    return takeRows(items, itemIndices);
   });
 }
 

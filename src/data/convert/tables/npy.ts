@@ -176,7 +176,7 @@ function flattenDtype(type: Dtype, name = ''): (Field | undefined)[] {
 /** Offsets of the first row's cells, and the stride between rows, both in elements. */
 function computeLayout([rows = 0, ...rest]: readonly number[], byColumn: boolean) {
   const width = countElements(rest);
-  if (!byColumn) return { step: width, places: upTo(width) };
+  if (!byColumn) return { step: width, offsets: upTo(width) };
   const offsets = Array.from({ length: width }, (_, cell) => {
     let [left, offset] = [cell, 0];
     let strides = rows * width;
@@ -187,7 +187,7 @@ function computeLayout([rows = 0, ...rest]: readonly number[], byColumn: boolean
     }
     return offset;
   });
-  return { step: 1, places: offsets };
+  return { step: 1, offsets };
 }
 
 const toDataView = (bytes: Buffer) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -262,7 +262,7 @@ export function readNumpyArray(path: string, bytes: ArrayBytes): NumpyArray {
     throw unsupportedFormatError(path, { description, remedy });
   }
   const size = fields.reduce((sum, field) => sum + field.size, 0);
-  const { step, places: offsets } = computeLayout(shape, fortran_order);
+  const { step, offsets } = computeLayout(shape, fortran_order);
   const rows = shape[0] ?? 0;
   if (bytes.size < start + rows * offsets.length * size) throw new RangeError('it is truncated');
   const isRaw = descr === '|u1' || descr === '<f4';

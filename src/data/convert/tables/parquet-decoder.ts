@@ -122,9 +122,9 @@ export class PageDecoder {
 
   /** From definition levels: the number of values, and for each entry the index of its value, or −1 for a null. */
   locateValues(levels: Uint8Array, entries: number, levelMax: number) {
-    const places = this.decodeLevels(levels, entries, levelMax);
-    const count = this.#call(this.#decoders.numberValues, places, entries, levelMax, places);
-    return { count, places: count === entries ? undefined : places };
+    const positions = this.decodeLevels(levels, entries, levelMax);
+    const count = this.#call(this.#decoders.numberValues, positions, entries, levelMax, positions);
+    return { count, positions: count === entries ? undefined : positions };
   }
 
   /** The values at `indices`; −1 gives NaN. Undefined if they are in other memory, and not worth copying. */

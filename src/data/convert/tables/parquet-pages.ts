@@ -187,13 +187,13 @@ function openDataPage(chunk: ChunkState, page: StoredPage, { first, last }: Rang
   const decodeValues = () => {
     const { definitions, values } = parts();
     const mayHaveNulls = definition > 0 && !startsWithRleRun(definition, definitions, wanted);
-    const { count: present, places } = mayHaveNulls
+    const { count: present, positions } = mayHaveNulls
       ? decoder.locateValues(definitions, wanted, definition)
       : { count: wanted };
     const column = isCoded
       ? lookUpCodes(chunk, values(), present)
       : chunk.decodePlain(convertToPlain(values(), { element, encoding, count: present }), present);
-    return places === undefined ? column : gatherRows(decoder, column, places);
+    return positions === undefined ? column : gatherRows(decoder, column, positions);
   };
   const entries = {
     values: once(decodeValues),

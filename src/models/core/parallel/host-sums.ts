@@ -48,6 +48,6 @@ export async function sumOverHosts(
   if (cells.byteLength < minReducedBytes) return gatherAndSum(session, cells);
   const options: Vector = { at: cells.byteOffset, length: cells.length };
   const partitions = session.world.threads.reduce((sum, threads) => sum + threads, 0);
-  const unsaved = { ...session, keeping: undefined, onEvent: () => undefined };
+  const unsaved = { ...session, checkpointer: undefined, onEvent: () => undefined };
   await run(unsaved, hostSumsProgram, { data, options, partitions });
 }

@@ -1,4 +1,4 @@
-// The rule for `cutBy` that decides whether rank 0 trains alone. A model supplies only the cost of a step.
+// The rule for `choosePartitions` that decides whether rank 0 trains alone. A model supplies only the cost of a step.
 //
 //   alone if   steps × (communication − computation saved by the other hosts) > reading the data again
 //

@@ -174,7 +174,7 @@ export const sparseCoding = defineModel({
   // A mini-batch is a contiguous slice of each partition.
   shuffles: (flags) => Number(flags['batch-size'] ?? 0) > 0,
   countPartitions: countRowPartitions,
-  cutBy: chooseRowPartitions,
+  choosePartitions: chooseRowPartitions,
   needs(sizeEstimate, { nComponents: rank }) {
     const partitions = estimateRowPartitions(sizeEstimate);
     const options = { rank, atoms: true, coder: 'lasso', first: 0 };

@@ -133,7 +133,7 @@ async function prepareStart(
   };
   const scaled = deviations.map((deviation, j) => deviation * arena.f32[scales / 4 + j]!);
   const factors =
-    standardize || session.keeping?.hasRawColumns === true
+    standardize || session.checkpointer?.hasRawColumns === true
       ? undefined
       : findPreconditioner(data, scaled);
   if (factors === undefined) return start;

@@ -65,7 +65,7 @@ export async function countFeatures(
   const { arena } = session.host;
   const mark = arena.mark();
   const partitions = sumBy(session.world.threads, Number);
-  const unsaved = { ...session, keeping: undefined, onEvent: () => undefined };
+  const unsaved = { ...session, checkpointer: undefined, onEvent: () => undefined };
   const result = await run(unsaved, fmCounts, { data, options: { counts }, partitions });
   // Rounding removes the bits that depend on the number of workers.
   const squaredNorm = Math.fround(viewBufferF64(session, result, 'squares')[0]! / data.rows);

@@ -76,7 +76,7 @@ export const fm = defineModel({
     options['shuffle'] === undefined &&
     data.targets === undefined &&
     (await hasRandomOrder(session, data)),
-  cutBy: (data, options) => (trainsSerially(data, options) ? 1 : undefined),
+  choosePartitions: (data, options) => (trainsSerially(data, options) ? 1 : undefined),
   spreads: ({ storage }) => storage === 'csr',
   mustNotSpill({ sampleWeight, validation }) {
     if (sampleWeight !== undefined) return weightsInMemory;

@@ -15,14 +15,14 @@ import { fmProgram, type FmSettings } from './program.ts';
 
 /** Bulk-synchronous results depend on the partitions, so their number is fixed. Otherwise one per worker is fastest. */
 export async function chooseParallelism(
-  { host, world, byWork, keeping }: Session,
+  { host, world, byWork, checkpointer }: Session,
   { data, options, policy, partitions: given }: FmRequest,
 ) {
   const [fixed, isBsp] = [defaultPartitionCount(world), policy.consistency === 'bsp'];
   if (world.size > 1) {
     const workers = sumBy(world.shares ?? world.threads, Number);
     // A checkpoint can resume on other hosts only with the fixed number.
-    const [best, other] = isBsp || keeping ? [fixed, workers] : [workers, fixed];
+    const [best, other] = isBsp || checkpointer ? [fixed, workers] : [workers, fixed];
     // The hosts have loaded the rows of one of the two.
     const { first } = partitionRows(
       data.rows,
@@ -37,7 +37,7 @@ export async function chooseParallelism(
   const threads = byWork === true ? countUsefulWorkers(data, options, host.threads) : host.threads;
   const preferred = trainsSerially(data, options) ? 1 : isBsp ? fixed : threads;
   const saved =
-    keeping?.next?.program === fmProgram.name ? keeping.next.kept.partitions : undefined;
+    checkpointer?.next?.program === fmProgram.name ? checkpointer.next.kept.partitions : undefined;
   const partitions = given ?? saved ?? preferred;
   return { partitions, workers: Math.min(partitions, threads) };
 }
@@ -54,14 +54,14 @@ export async function planClocks(
   request: FmRequest,
   { batchSize, cacheRows }: FmSettings,
 ) {
-  const { world, keeping } = session;
+  const { world, checkpointer } = session;
   const { data, options, policy } = request;
   const parallelism = await chooseParallelism(session, request);
   const { partitions } = parallelism;
   const isFixed = request.partitions !== undefined || policy.staleness === 0;
   if (world.size === 1 || isFixed) return { ...parallelism, batchSize };
   // A checkpoint or a paused run fixes the number of partitions.
-  const isPinned = keeping !== undefined || (world.shares && world.partitions) !== undefined;
+  const isPinned = checkpointer !== undefined || (world.shares && world.partitions) !== undefined;
   const perWorker = partitions / sumBy(world.threads, Number);
   const room = isPinned ? perWorker : limits.partitionsMax / partitions;
   const inFlight = countRowsInFlight(data, options, { hosts: world.size, ...policy });

@@ -267,7 +267,7 @@ export const mf = defineModel({
   options,
   unused: listUnusedOptions,
   mustNotSpill: () => undefined,
-  cutBy: chooseMfPartitions,
+  choosePartitions: chooseMfPartitions,
   needs: estimateMfMemory,
   consumesData: true,
   spreads: () => true,

@@ -321,10 +321,13 @@ function* steps(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
 }
 
 /** The grid size of the checkpoint that training resumes from; 0 without one. */
-export async function findSavedGrid({ keeping, world }: Session, ratings: number): Promise<number> {
-  if (keeping?.next?.program !== mfSgd.name) return 0;
+export async function findSavedGrid(
+  { checkpointer, world }: Session,
+  ratings: number,
+): Promise<number> {
+  if (checkpointer?.next?.program !== mfSgd.name) return 0;
   // Only rank 0 has the state.
-  const grid = (keeping.next.kept.state as State | null)?.grid ?? countCacheBlocks(ratings);
+  const grid = (checkpointer.next.kept.state as State | null)?.grid ?? countCacheBlocks(ratings);
   return (await collective(world, 'grid', (comm) => comm.allGather(grid)))[0]!;
 }
 

@@ -78,7 +78,7 @@ export function estimateMfMemory(
   );
 }
 
-/** For `cutBy`. An epoch of sgd rotates all item rows. */
+/** For `choosePartitions`. An epoch of sgd rotates all item rows. */
 export function chooseMfPartitions(data: Ratings, modelOptions: Options, hosts: number) {
   if (hosts === 1) return undefined;
   const { solver, options } = resolveConfig(data, modelOptions);

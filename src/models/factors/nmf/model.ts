@@ -236,7 +236,7 @@ export const nmf = defineModel({
   }),
   mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
   countPartitions: countRowPartitions,
-  cutBy: chooseFactorPartitions,
+  choosePartitions: chooseFactorPartitions,
   needs(sizeEstimate, { nComponents: rank, betaLoss: loss, solver, init }) {
     const partitions = estimatePartitions(sizeEstimate);
     const options = { ...nmfOptions, rank, loss, solver, first: 1 };

@@ -111,7 +111,7 @@ export async function findDirections(session: Session, data: Samples, request: D
   const { tolerance, passes } = search;
   const isShare = components < 1;
   // The releases without label scaling had only Lanczos. Their checkpoints resume with it, whichever stage wrote them.
-  const resumesLanczos = session.keeping?.hasRawLabels === true;
+  const resumesLanczos = session.checkpointer?.hasRawLabels === true;
   if (
     !resumesLanczos &&
     suitsCovariance(data, { components: isShare ? assumedComponents : components, tolerance })

@@ -249,10 +249,10 @@ export const pca = defineModel({
   }),
   unused: () => lockStepUnusedOptions,
   mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
-  startsAnew: ({ nComponents = 1 }) =>
+  refuseWarmStart: ({ nComponents = 1 }) =>
     nComponents < 1 ? 'the number of components depends on the data' : undefined,
   countPartitions: countRowPartitions,
-  cutBy: chooseFactorPartitions,
+  choosePartitions: chooseFactorPartitions,
   needs(sizeEstimate, { nComponents: requested = defaultComponents }) {
     const components =
       requested < 1 ? Math.min(assumedComponents, sizeEstimate.data.columns) : requested;

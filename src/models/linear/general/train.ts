@@ -50,7 +50,9 @@ async function solve(session: Session, request: Request, loss: RegressionLoss): 
   const { l1Ratio, alphaRatio = defaultLambdaRatio, fitIntercept: intercept } = options;
   // With a log link, the coefficients do not grow with the labels.
   const isBalanced =
-    loss.kind === 'huber' && options.alpha === undefined && session.keeping?.hasRawLabels !== true;
+    loss.kind === 'huber' &&
+    options.alpha === undefined &&
+    session.checkpointer?.hasRawLabels !== true;
   const alpha = isBalanced ? balancePenalties(l1Ratio, estimateDeviation(data)) : l1Ratio;
   const gapScale = loss.kind === 'huber' ? await computeInlierFraction(session, data) : 1;
   const solved = await solveLinear(session, request, {

@@ -183,10 +183,10 @@ async function solveJointly(
   options: LassoOptions,
 ): Promise<LassoSolution> {
   const { data, seed, audit } = request;
-  const { keeping, world } = session;
+  const { checkpointer, world } = session;
   const resumesNewton =
-    keeping?.next !== undefined && keeping.next.program !== workingSetProgram.name;
-  if (resumesNewton || usesNewton(data, options, keeping?.hosts ?? world.size))
+    checkpointer?.next !== undefined && checkpointer.next.program !== workingSetProgram.name;
+  if (resumesNewton || usesNewton(data, options, checkpointer?.hosts ?? world.size))
     return (await import('./newton.ts')).solveByNewton(session, request, options);
   if (audit) session.warn(nothingToAudit);
   const partitions = choosePartitionCount(session.world, request);
@@ -368,7 +368,7 @@ function mustNotSpill(values: LassoValues & { readonly loss?: string }): string 
   return loss === 'squared_error' ? undefined : `--loss ${loss} keeps rows`;
 }
 
-/** For `cutBy`. A step sums the gradient of all columns, then takes many short iterations on the working set. */
+/** For `choosePartitions`. A step sums the gradient of all columns, then takes many short iterations on the working set. */
 function choosePartitions(
   data: Samples,
   values: LassoValues & { readonly loss?: string },
@@ -389,7 +389,7 @@ const commonDefinition = {
   needs: estimateBytes,
   mustNotSpill,
   countPartitions: countRowPartitions,
-  cutBy: choosePartitions,
+  choosePartitions,
   rebalancing: 'rounded' as const,
   writes: estimateColumnFileBytes,
   formula: [

@@ -203,7 +203,7 @@ export const logistic = defineModel({
     estimateLinearBytes(estimate, { loss, alpha: options.l1Ratio }, options),
   spreads: canShardVectors,
   countPartitions: countRowPartitions,
-  cutBy: (data, { l1Ratio, updates }, hosts) =>
+  choosePartitions: (data, { l1Ratio, updates }, hosts) =>
     updates === 'joint' ? chooseLinearPartitions(data, { loss, alpha: l1Ratio }, hosts) : undefined,
   state: checkLogisticState,
   axes: linearAxes,

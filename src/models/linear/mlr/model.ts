@@ -261,7 +261,7 @@ export const mlr = defineModel({
     return { learningRate: reason, batchSize: reason, consistency: reason, staleness: reason };
   },
   countPartitions: (size, { solver }) => (solver === 'sgd' ? undefined : countRowPartitions(size)),
-  cutBy: (data, { solver, method, l1Ratio }, hosts) =>
+  choosePartitions: (data, { solver, method, l1Ratio }, hosts) =>
     solver === 'batch' && method === 'auto'
       ? chooseLinearPartitions(data, describeObjective(data, { method, l1Ratio }), hosts)
       : undefined,

@@ -38,7 +38,7 @@ export type Columns = {
    * Byte offsets in memory; for columns in a file, x and `entries` are offsets in the file. Dense columns have x,
    * sparse columns the other three. The array `order` is stored right after `place`.
    */
-  readonly places: {
+  readonly addresses: {
     readonly place: number;
     readonly starts: number;
     readonly entries: number;
@@ -56,12 +56,12 @@ export type DiskColumns = Columns & Required<Pick<Columns, 'file'>>;
 /** Count and address of the entries of column j of sparse data. */
 export function locateColumn(
   { arena }: { readonly arena: Pick<Arena, 'i32'> },
-  { places }: Columns,
+  { addresses }: Columns,
   j: number,
 ): { readonly count: number; readonly at: number } {
-  const start = places.starts + 4 * readInteger(arena, places.place + 4 * j);
+  const start = addresses.starts + 4 * readInteger(arena, addresses.place + 4 * j);
   const from = readInteger(arena, start);
-  return { count: readInteger(arena, start + 4) - from, at: places.entries + from * 8 };
+  return { count: readInteger(arena, start + 4) - from, at: addresses.entries + from * 8 };
 }
 
 type ArenaContext = Pick<Context<unknown>, 'arena'>;
@@ -151,14 +151,14 @@ export function readListedColumns(
   }: { readonly list: ColumnList; readonly first: number; readonly maxBytes: number },
 ): number {
   const { arena } = ctx;
-  const { dense, length, places } = columns;
+  const { dense, length, addresses } = columns;
   const { room, spill } = columns.file;
   let [count, used] = [0, 0];
   withSpill(arena, { ...spill, mode: 'read' }, ({ read }) => {
     for (; count < room.columns && first + count < list.count; count++) {
       const j = readInteger(arena, list.at + 4 * (first + count));
       const { at: fileOffset, ...column } = dense
-        ? { at: places.x + 4 * j * length, count: length }
+        ? { at: addresses.x + 4 * j * length, count: length }
         : locateColumn(ctx, columns, j);
       const bytes = column.count * (dense ? 4 : 8);
       if (count > 0 && used + bytes > maxBytes) break;
@@ -175,11 +175,11 @@ export function readListedColumns(
 /** Reads `bytes` bytes of a partition's columns, from byte `from` on. */
 export function readColumnRange(
   { arena }: ArenaContext,
-  { dense, places, file: { spill, room } }: DiskColumns,
+  { dense, addresses, file: { spill, room } }: DiskColumns,
   { from, bytes }: { readonly from: number; readonly bytes: number },
 ): void {
   assert(bytes <= room.bytes, 'the columns have room');
-  const fileOffset = (dense ? places.x : places.entries) + from;
+  const fileOffset = (dense ? addresses.x : addresses.entries) + from;
   withSpill(arena, { ...spill, mode: 'read' }, ({ read }) =>
     read({ fileOffset, address: room.entries, bytes }),
   );

@@ -143,7 +143,7 @@ export function buildColumns(ctx: ColumnContext, data: Samples, source: RowSourc
     });
   }
   const addresses = { place: 0, starts: 0, entries: 0, x };
-  return { rows, columns, nonzeros: rows * columns, dense: true, length, places: addresses };
+  return { rows, columns, nonzeros: rows * columns, dense: true, length, addresses };
 }
 
 function sortEntries(
@@ -166,11 +166,11 @@ function sortEntries(
   }
   kernels.columns_place(columns, order, place);
   const addresses = { place, starts, entries, x: 0 };
-  return { rows, columns, nonzeros, dense: false, length: rows, places: addresses };
+  return { rows, columns, nonzeros, dense: false, length: rows, addresses };
 }
 
 /** Arguments of one kernel call: `count` columns, from position `first` of a list on. */
-type ColumnChunk = Columns['places'] & {
+type ColumnChunk = Columns['addresses'] & {
   readonly first: number;
   readonly count: number;
   /**
@@ -186,7 +186,7 @@ function* iterateChunks(
   columns: Columns,
   list: ColumnList | 'all',
 ): Generator<ColumnChunk> {
-  const { dense, nonzeros, places: addresses, file } = columns;
+  const { dense, nonzeros, addresses, file } = columns;
   const count = list === 'all' ? columns.columns : list.count;
   const mean = Math.max(1, nonzeros / Math.max(1, columns.columns));
   const sorted = !dense && list === 'all';
@@ -210,7 +210,7 @@ function* iterateChunks(
 }
 
 /** Addresses of the columns from position `first` on. */
-function offsetAddresses({ dense, length, columns, places: addresses }: Columns, first: number) {
+function offsetAddresses({ dense, length, columns, addresses }: Columns, first: number) {
   if (dense) return { ...addresses, x: addresses.x + first * length * 4 };
   const { place, starts } = addresses;
   return { ...addresses, place: place + (columns + first) * 4, starts: starts + first * 4 };
@@ -222,7 +222,7 @@ function readChunk(
   list: ColumnList | 'all',
   first: number,
 ): ColumnChunk {
-  const { dense, length, places: addresses, file } = columns;
+  const { dense, length, addresses, file } = columns;
   const { numbers, starts, entries } = file.room;
   if (list !== 'all') {
     const count = readListedColumns(ctx, columns, { list, first, maxBytes: maxReadBytes });

@@ -19,7 +19,7 @@ export function checkCanSplit({ world }: Session, { spill }: Samples, option: st
 
 const silenceSession = (session: Session): Session => ({
   ...session,
-  keeping: undefined,
+  checkpointer: undefined,
   onProgress: () => undefined,
   warn: () => undefined,
   say: () => undefined,

@@ -41,10 +41,10 @@ export const gramScratchBytes = scratchSums + gramDenseBytes(maxCallRows, maxNew
 
 /** Writes a partition's table entry: the addresses of its columns, and of the memory allocated here for `compactColumns`. */
 export function writeColumnAddresses(arena: Arena, columns: Columns, at: number): void {
-  const { rows, length, dense, nonzeros, places } = columns;
+  const { rows, length, dense, nonzeros, addresses } = columns;
   const rowStart = dense ? 0 : arena.allocate((rows + 1) * 8);
   const byRow = dense ? 0 : arena.allocate(Math.max(16, nonzeros * 8));
-  const { place, starts, entries, x } = places;
+  const { place, starts, entries, x } = addresses;
   arena.i32.set([rows, length, place, starts, entries, x, rowStart, byRow], at / 4);
 }
 
@@ -55,9 +55,9 @@ export function writeDiskColumnAddresses(
   unit: number,
   at: number,
 ): void {
-  const { rows, length, dense, places } = columns;
+  const { rows, length, dense, addresses } = columns;
   const offsets = dense ? [0, unit] : [unit, 0];
-  arena.i32.set([rows, length, places.place, places.starts, ...offsets, 0, 0], at / 4);
+  arena.i32.set([rows, length, addresses.place, addresses.starts, ...offsets, 0, 0], at / 4);
 }
 
 /** Bytes needed to rearrange columns from disk by row. */

@@ -93,7 +93,7 @@ async function fitScaling(
     options.fitIntercept &&
     options.interceptScaling === undefined &&
     isAffordable &&
-    session.keeping?.hasRawColumns !== true
+    session.checkpointer?.hasRawColumns !== true
       ? await findFarColumns(session, data, { distance, constants: from !== undefined })
       : new Map<number, number>();
   if (options.standardize) return { ...(await fitFactors(session, request, centres)), centres };

@@ -15,7 +15,7 @@ function isMemoryBound(data: Samples, { loss, alpha }: Objective): boolean {
   return isHuge && alpha === 0 && !isPiecewiseLinear(loss) && loss.kind !== 'softmax';
 }
 
-/** For `cutBy`. A step is a Hessian product or a pass of the dual ascent: both sum a vector of all weights. */
+/** For `choosePartitions`. A step is a Hessian product or a pass of the dual ascent: both sum a vector of all weights. */
 export function chooseLinearPartitions(
   data: Samples,
   objective: Objective,

@@ -67,9 +67,9 @@ async function migrateRun(
  * The states that may belong to the next solve, latest first. When the consensus solver stalled, another solver took over
  * as a run of its own. It may have stalled before its first checkpoint, but it ran only on large sparse data.
  */
-function listCandidates({ keeping }: Session, { storage, columns, nonzeros }: Samples) {
-  const [own, following] = [keeping?.peek?.(0), keeping?.peek?.(1)];
-  const isLarge = nonzeros >= 1 << 24 || (columns >= 1 << 14 && keeping?.hosts !== 1);
+function listCandidates({ checkpointer }: Session, { storage, columns, nonzeros }: Samples) {
+  const [own, following] = [checkpointer?.peek?.(0), checkpointer?.peek?.(1)];
+  const isLarge = nonzeros >= 1 << 24 || (columns >= 1 << 14 && checkpointer?.hosts !== 1);
   const wasConsensus = own ? own.program === 'consensus' : storage === 'csr' && isLarge;
   return wasConsensus && following?.program !== 'consensus' ? [following, own] : [own];
 }

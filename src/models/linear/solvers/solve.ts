@@ -37,7 +37,7 @@ async function applyMigration(
   request: SolverRequest,
   problem: PrimalProblem,
 ): Promise<PrimalProblem> {
-  if (session.keeping?.hosts === undefined) return problem;
+  if (session.checkpointer?.hosts === undefined) return problem;
   const { migrateCheckpoint } = await import('#node-lazy/models/linear/solvers/migrate');
   const { path, ...progress } = (await migrateCheckpoint(session, request, problem)) ?? {};
   return { ...problem, ...progress, ...(path && { finished: path }) };
@@ -57,13 +57,13 @@ export async function solveLinear(
   if (request.audit) session.warn(nothingToAudit);
   const { data } = request;
   const { loss, lambda = 0 } = problem;
-  const resumed = job.keeping?.next?.program;
+  const resumed = job.checkpointer?.next?.program;
   // Newton's method keeps migrated weights as they are; the ascent would rebuild them from duals.
   const isMigrated = problem.from !== given.from;
   const first = isMigrated
     ? 'primal'
     : (method ??
-      chooseMethod(data, problem, job.keeping?.hosts ?? job.world.size, request.partitions));
+      chooseMethod(data, problem, job.checkpointer?.hosts ?? job.world.size, request.partitions));
   if (resumed !== 'dual-ascent' && (first !== 'dual' || resumed === 'newton-cg'))
     return solvePrimal(session, request, problem);
   const budget = method === 'dual' ? Infinity : estimateNewtonPasses(data, loss);

@@ -169,7 +169,7 @@ export const svm = defineModel({
     return { ...lockStepOnly, landmarks: reason, gamma: reason };
   },
   countPartitions: countRowPartitions,
-  cutBy: (data, options, hosts) =>
+  choosePartitions: (data, options, hosts) =>
     options.kernel === 'linear'
       ? chooseLinearPartitions(data, describeObjective(options), hosts)
       : undefined,
@@ -186,7 +186,7 @@ export const svm = defineModel({
       : 0) +
     (options.multiClass === 'coupled' ? estimateCouplingBytes(estimate.data) : 0),
   state: checkSvmState,
-  startsAnew: ({ kernel }) =>
+  refuseWarmStart: ({ kernel }) =>
     kernel === 'linear' ? undefined : '--kernel rbf always trains from scratch',
   axes(from, { multiClass }) {
     const { kernel = 'linear', together, classes } = from.facts;

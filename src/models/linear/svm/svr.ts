@@ -58,7 +58,7 @@ async function resolveLambdaEpsilon(session: Session, { data, options }: Request
   }
   if (lambda !== undefined && epsilon !== undefined) return { lambda, epsilon };
   const stdDev =
-    session.keeping?.hasRawLabels === true
+    session.checkpointer?.hasRawLabels === true
       ? (await computeLabelStdDev(session, data, { intercept: true })) || 1
       : estimateDeviation(data);
   return {
@@ -115,7 +115,7 @@ export const svr = defineModel({
   options: svrOptions,
   unused: () => lockStepOnly,
   countPartitions: countRowPartitions,
-  cutBy: (data, options, hosts) =>
+  choosePartitions: (data, options, hosts) =>
     chooseLinearPartitions(data, { loss: describeLoss(options), alpha: 0 }, hosts),
   mustNotSpill({ sampleWeight, interval, ...options }) {
     if (hasInterceptColumn(options)) return interceptColumnInMemory;

@@ -128,7 +128,7 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
   checkHasTokens(request);
   const { data, seed, audit } = request;
   const { from, partitions = defaultPartitionCount(session.world) } = request;
-  const baseOptions = resolveLdaOptions(request, partitions, session.keeping);
+  const baseOptions = resolveLdaOptions(request, partitions, session.checkpointer);
   const warmStart =
     from && (await loadWarmStartTopics(session, from, { data, topics: baseOptions.topics }));
   const ldaOptions = { ...baseOptions, ...(warmStart && { from: warmStart }) };
@@ -287,13 +287,13 @@ export const lda = defineModel({
   everyday: ['nComponents', 'maxIter', 'page'],
   input: 'corpus',
   rebalancing: 'exact',
-  cutBy: chooseCorpusPartitions,
+  choosePartitions: chooseCorpusPartitions,
   countPartitions: countGridPartitions,
   spreads: () => true,
   mustNotSpill: ({ nComponents }) =>
     nComponents === 'auto' ? '--n-components auto keeps documents' : undefined,
   defaultPasses,
-  startsAnew: ({ nComponents }) =>
+  refuseWarmStart: ({ nComponents }) =>
     nComponents === 'auto' ? 'the number of topics depends on the data' : undefined,
   options,
   unused: ({ page }) => ({

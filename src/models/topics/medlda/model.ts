@@ -322,7 +322,7 @@ export const medlda = defineModel({
   topics: listSavedTopics,
   state: medldaState,
   several: true,
-  cutBy: chooseCorpusPartitions,
+  choosePartitions: chooseCorpusPartitions,
   countPartitions: countGridPartitions,
   test: scoreLabels,
 });

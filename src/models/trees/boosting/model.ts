@@ -85,7 +85,7 @@ export const boosting = defineModel({
       delta: loss !== 'huber' && 'without --loss huber',
     };
   },
-  startsAnew: ({ interval }) =>
+  refuseWarmStart: ({ interval }) =>
     interval === undefined ? undefined : '--interval does not support warm start',
   mustNotSpill({ sampleWeight, exposure, interval, validation, task }) {
     if (sampleWeight !== undefined || exposure !== undefined) return weightsInMemory;
@@ -94,7 +94,7 @@ export const boosting = defineModel({
     return task === 'ranking' ? '--task ranking keeps rows' : undefined;
   },
   countPartitions: countRowPartitions,
-  cutBy: (data, given, hosts) =>
+  choosePartitions: (data, given, hosts) =>
     preferSingleHost(
       data,
       hosts,

@@ -37,7 +37,7 @@ async function resolveLoss(
   // A loss that the user named for the earlier model is not inherited: it must be named again.
   const before = from?.loss ? 'sum' : from?.link;
   const baseLoss = await chooseLoss(session, data, { ...given, link: before }, weights);
-  const loss = session.keeping?.hasRawLabels === true ? baseLoss : addLossUnit(baseLoss, data);
+  const loss = session.checkpointer?.hasRawLabels === true ? baseLoss : addLossUnit(baseLoss, data);
   const link = inferLink(loss);
   if (from === undefined || (link === 'quantile' && from.link === 'quantile')) return loss;
   const lossName = (facts: Pick<TreesMetadata, 'loss' | 'link'>) =>
@@ -95,7 +95,7 @@ export async function prepareBoosting(
   });
   const patience = choosePatience(given, holdout.held);
   const width = chooseGroupWidth(data.columns);
-  const isLegacy = session.keeping?.hasLegacyTrees === true;
+  const isLegacy = session.checkpointer?.hasLegacyTrees === true;
   const shape = chooseShape(request.data, given, selectRamp(isLegacy));
   const stopBy = stopMetric(given.evalMetric, task);
   const tunes =

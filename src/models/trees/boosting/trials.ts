@@ -154,13 +154,13 @@ export async function tuneTrees(
   for (const change of triesCoarse ? [...alternatives, coarse] : alternatives) {
     const trial = await runTrial(
       { ...best.options, ...change },
-      { ...session, keeping: undefined },
+      { ...session, checkpointer: undefined },
     );
     const tolerance = change === coarse ? coarseTolerance : 0;
     if (trial.objective < (1 + tolerance) * best.objective) best = trial;
   }
   // Checkpoints are looked up by run number. Skip one number, so that a checkpoint with trees of the usual shape is
   // never resumed with a different shape.
-  if (best !== first) session.keeping?.begin('');
+  if (best !== first) session.checkpointer?.begin('');
   return best;
 }

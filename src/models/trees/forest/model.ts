@@ -172,7 +172,7 @@ async function tuneShape(
   const { arena } = session.host;
   // Checkpoints are looked up by run number. Trials on a large table save no checkpoints, so the final
   // training is run 0.
-  const grow = trainerFor(rows > maxTrialRows ? { ...session, keeping: undefined } : session);
+  const grow = trainerFor(rows > maxTrialRows ? { ...session, checkpointer: undefined } : session);
   const sampled = (): BootstrapPlan => {
     const all = options.bootstrap ?? planBootstrap(arena, new Float32Array(rows).fill(1));
     return { ...all, count: Math.min(all.count, maxTrialRows) };
@@ -292,7 +292,7 @@ export const randomForest = defineModel({
       classWeight: notClasses,
     };
   },
-  startsAnew: ({ interval }) =>
+  refuseWarmStart: ({ interval }) =>
     interval === undefined ? undefined : '--interval does not support warm start',
   mustNotSpill({ sampleWeight, interval }) {
     if (sampleWeight !== undefined) return weightsInMemory;
@@ -339,7 +339,7 @@ export const randomForest = defineModel({
       ...draws,
       first,
       hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
-      ...(session.keeping?.hasLegacyTrees === true && { ranksByTopClass: true }),
+      ...(session.checkpointer?.hasLegacyTrees === true && { ranksByTopClass: true }),
       minLeaf: chooseMinLeaf(data, userOptions.minSamplesLeaf, isNumber),
       several,
       trees: treeCount,

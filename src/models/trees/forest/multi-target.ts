@@ -41,11 +41,11 @@ async function computeMeans({ host, world }: Session, data: Samples, targets: re
 export async function writeTargets(session: Session, data: Samples, targets: readonly Target[]) {
   const {
     host: { arena },
-    keeping,
+    checkpointer,
   } = session;
   const rows = countLocalRows(data);
   const scales = targets.map(({ scaling }) =>
-    keeping?.hasRawLabels ? 1 : (scaling?.labelScale ?? 1),
+    checkpointer?.hasRawLabels ? 1 : (scaling?.labelScale ?? 1),
   );
   const areNumbers = inferCommonTask(targets) === 'regression';
   const T = targets.length;

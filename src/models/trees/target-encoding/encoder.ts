@@ -158,7 +158,7 @@ export async function createTargetEncoder(
   } = session;
   const columns = await readColumns(session, data);
   if (columns.length === 0) return undefined;
-  const isLegacy = session.keeping?.hasLegacyTrees === true;
+  const isLegacy = session.checkpointer?.hasLegacyTrees === true;
   const categories = Math.max(...columns.map(({ count }) => count));
   const responses = readResponses(arena, data, { ...options, categories, isLegacy });
   const style = isLegacy ? 'legacy' : options.hasBlocks === true ? 'blocks' : 'alone';

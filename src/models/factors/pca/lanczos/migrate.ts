@@ -8,10 +8,10 @@ type LegacyState = { readonly pass: number; readonly m: number; readonly project
 
 /** Undefined if there is nothing to migrate. Only rank 0 has the state, and only it reads the initial vectors. */
 export async function migrateCheckpoint(
-  { keeping, world, host }: Session,
+  { checkpointer, world, host }: Session,
   { columns: d, components }: Readonly<Record<'columns' | 'components', number>>,
 ) {
-  const saved = keeping?.peek?.(0);
+  const saved = checkpointer?.peek?.(0);
   if (saved?.program !== 'subspace' || world.rank > 0) return undefined;
   const { arena, kernels } = host;
   const { state, parts } = await loadSnapshotFiles(saved.kept, saved.files);

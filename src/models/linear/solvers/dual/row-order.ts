@@ -50,11 +50,13 @@ export async function chooseRowOrder(
   data: Samples,
   { solverBytes, mayMix }: { readonly solverBytes: number; readonly mayMix: boolean },
 ): Promise<RowOrder> {
-  const { world, keeping, countFreeBytes } = session;
+  const { world, checkpointer, countFreeBytes } = session;
   const canMix = world.size === 1 && data.spill === undefined;
-  if (keeping?.next !== undefined) {
+  if (checkpointer?.next !== undefined) {
     // The duals of a checkpoint are in the order in which it was trained. Only rank 0 has its state.
-    const { order = 'kept' } = (keeping.next.kept.state ?? {}) as { readonly order?: RowOrder };
+    const { order = 'kept' } = (checkpointer.next.kept.state ?? {}) as {
+      readonly order?: RowOrder;
+    };
     return broadcast(world, () => Promise.resolve(order === 'mixed' && !canMix ? 'kept' : order));
   }
   if (canMix && mayMix) return 'mixed';

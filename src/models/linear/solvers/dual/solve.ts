@@ -57,9 +57,9 @@ export function countReplicas(data: Samples, loss: Loss): number {
 
 /** Several hosts must use the partitions that their rows were split by. A resumed run keeps those of its checkpoint. */
 async function choosePartitions(session: Session, data: Samples, loss: Loss): Promise<number> {
-  const { world, keeping } = session;
+  const { world, checkpointer } = session;
   if (world.size > 1) return defaultPartitionCount(world);
-  const [saved, replicas] = [keeping?.next?.kept.partitions, countReplicas(data, loss)];
+  const [saved, replicas] = [checkpointer?.next?.kept.partitions, countReplicas(data, loss)];
   if (saved !== undefined || replicas === 1 || data.spill === undefined) return saved ?? replicas;
   // Out of core, each replica reads only its own range of the file.
   const { isSortedByLabel } = await import('./row-order.ts');

@@ -80,9 +80,9 @@ export function estimatePrimalBytes(
 }
 
 /** A resumed run keeps the partitions and the layout of its checkpoint. */
-function chooseLayout({ world, keeping }: Session, request: SolverRequest, alpha: number) {
+function chooseLayout({ world, checkpointer }: Session, request: SolverRequest, alpha: number) {
   const { data } = request;
-  const saved = keeping?.next?.program === primalProgram.name ? keeping.next : undefined;
+  const saved = checkpointer?.next?.program === primalProgram.name ? checkpointer.next : undefined;
   const preferred = saved?.kept.partitions ?? countPrimalPartitions(data);
   const partitions =
     request.partitions ??
@@ -90,7 +90,7 @@ function chooseLayout({ world, keeping }: Session, request: SolverRequest, alpha
     defaultPartitionCount(world);
   const isSharded = saved
     ? saved.parts.some((part) => part.split(' ')[0] === 'shards')
-    : shouldShard(data, { partitions, hosts: keeping?.hosts ?? world.size, alpha });
+    : shouldShard(data, { partitions, hosts: checkpointer?.hosts ?? world.size, alpha });
   if (isSharded && data.spill !== undefined) {
     const rule =
       '--checkpoint: the checkpoint is from an in-memory run, but this run is out of core';

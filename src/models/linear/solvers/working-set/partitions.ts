@@ -34,15 +34,15 @@ export function readPartitionColumns(ctx: Worker, partition: number): Columns {
   const entry = locateAddresses(ctx, partition);
   const [rows, length] = [readInteger(arena, entry), readInteger(arena, entry + 4)];
   const unit = spill === undefined ? 1 : fileUnitBytes;
-  const places = {
+  const addresses = {
     place: readAddress(arena, entry + 8),
     starts: readAddress(arena, entry + 12),
     entries: readAddress(arena, entry + 16) * unit,
     x: readAddress(arena, entry + 20) * unit,
   };
   const dense = storage !== 'csr';
-  const nonzeros = dense ? rows * columns : readInteger(arena, places.starts + 4 * columns);
-  const inMemory = { rows, columns, nonzeros, dense, length, places };
+  const nonzeros = dense ? rows * columns : readInteger(arena, addresses.starts + 4 * columns);
+  const inMemory = { rows, columns, nonzeros, dense, length, addresses };
   return spill ? { ...inMemory, file: { spill, room: getDiskColumnState(ctx).buffer } } : inMemory;
 }
 

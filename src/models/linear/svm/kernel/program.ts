@@ -35,7 +35,7 @@ export const whitenPoints = defineProgram<Points, PartitionWork, null>({
     return [
       { name: 'norms', bytes: rowBytes },
       { name: 'panels', bytes: panelBytes(d, count) },
-      { name: 'likeness', bytes: count * rowBytes },
+      { name: 'kernelValues', bytes: count * rowBytes },
       { name: 'square', bytes: count * count * 8 },
       { name: 'turned', bytes: count * rowBytes },
       { name: 'turnedPanels', bytes: panelBytes(count, count) },
@@ -62,7 +62,7 @@ export const whitenPoints = defineProgram<Points, PartitionWork, null>({
       A: points,
       panels: at('panels'),
       cBytes: rowBytes,
-      C: at('likeness'),
+      C: at('kernelValues'),
       work: at('work'),
     });
     call(ctx, 'rows_likeness', {
@@ -74,11 +74,11 @@ export const whitenPoints = defineProgram<Points, PartitionWork, null>({
       landmarks: points,
       norms: at('norms'),
       rowBytes,
-      z: at('likeness'),
+      z: at('kernelValues'),
     });
     for (let i = 0; i < count; i++) {
       const row = at('square') + i * count * 8;
-      kernels.f32_widen(count, at('likeness') + i * rowBytes, row);
+      kernels.f32_widen(count, at('kernelValues') + i * rowBytes, row);
       arena.f64[row / 8 + i]! += jitter;
     }
     ctx.poll();
