@@ -89,7 +89,7 @@ async function findNearestCentres(session: Session, trained: TrainedModel, data:
     centres: tensorAddress(trained, 'centres'),
   };
   const singlePass = { restarts: 1, passes: 1, tolerance: 0 };
-  const lloydOptions: LloydOptions = {
+  const lloydOptions = {
     ...resolveOptions(options, {}),
     ...singlePass,
     clusters,
