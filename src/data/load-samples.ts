@@ -143,7 +143,7 @@ function warnOfUnusedOptions(
   { path, format }: Probe,
   options: SamplesOptions,
 ): void {
-  const { table: { joinCase: _, ...table } = {}, label, imageSize } = options;
+  const { table: { ignoreCase: _, ...table } = {}, label, imageSize } = options;
   const columns = { ...table, label: label === 'last' ? undefined : label };
   if (format !== 'csv')
     warnOfNoEffect(session, path, columns, `only tables have named columns, and this is ${format}`);

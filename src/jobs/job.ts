@@ -66,7 +66,7 @@ export type TrainJob = {
   /** Directory to save the model in; undefined saves nothing. */
   readonly out: string | undefined;
   /** Directory for the model if it cannot be written to `out`. */
-  readonly outElse?: string | undefined;
+  readonly fallbackOut?: string | undefined;
   readonly threads: number;
   /** How a run chooses its number of workers: see `Session.byWork`. */
   readonly byWork?: boolean | undefined;

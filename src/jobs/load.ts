@@ -101,16 +101,16 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
 
 /** Creates all output folders first, so that a bad path fails before hours of work. */
 async function reserveFolders(job: TrainJob, { rank }: World): Promise<readonly ModelFolder[]> {
-  const { out, outElse, record } = job;
+  const { out, fallbackOut, record } = job;
   const reserve = (path: string) => reserveFolder(path, { isOwn: createOwnFileTest(job, path) });
   if (record !== undefined) {
     await (await import('./recording-files.ts')).prepareRecordingFolder(record);
   }
   if (out === undefined || rank > 0) return [];
   const folder = await reserve(out);
-  if (outElse === undefined) return [folder];
+  if (fallbackOut === undefined) return [folder];
   try {
-    return [folder, await reserve(outElse)];
+    return [folder, await reserve(fallbackOut)];
   } catch (thrown) {
     folder.release();
     throw thrown;

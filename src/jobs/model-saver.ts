@@ -78,7 +78,7 @@ function createWriter(
   { host: { arena }, world }: SaveContext,
   warn: (text: string) => void,
 ) {
-  const { options, outElse } = job;
+  const { options, fallbackOut } = job;
   const write = (directory: string, trained: TrainedModel, training: object) =>
     saveModel(directory, arena, trained, {
       version: PERPETUUM_VERSION,
@@ -86,18 +86,18 @@ function createWriter(
       training: { ...training },
       world,
     });
-  /** Writes to `path`, or to the fallback `outElse` if that fails. */
+  /** Writes to `path`, or to the fallback `fallbackOut` if that fails. */
   const writeWithFallback = async (path: string, scored: ScoredOutcome): Promise<SaveResult> => {
     const training = createTrainingMetadata(job, scored);
     try {
       return { modelHash: await write(path, scored.trained, training), out: path };
     } catch (thrown) {
-      if (outElse === undefined || isPeerLost(thrown)) throw thrown;
-      const modelHash = await write(outElse, scored.trained, training).catch(() => {
+      if (fallbackOut === undefined || isPeerLost(thrown)) throw thrown;
+      const modelHash = await write(fallbackOut, scored.trained, training).catch(() => {
         throw thrown;
       });
-      warn(`${(thrown as Error).message.split('\n')[0]}; the model is in ${outElse}`);
-      return { modelHash, out: outElse };
+      warn(`${(thrown as Error).message.split('\n')[0]}; the model is in ${fallbackOut}`);
+      return { modelHash, out: fallbackOut };
     }
   };
   return { write, writeSomewhere: writeWithFallback };

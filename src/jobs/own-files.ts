@@ -12,10 +12,10 @@ const namesByOption = {
 
 /** Returns a test of whether an entry of `folder` belongs to an output of the job. */
 export function createOwnFileTest(job: TrainJob, folder: string): (name: string) => boolean {
-  const { out, outElse, record, spill } = job;
+  const { out, fallbackOut, record, spill } = job;
   const outputs: readonly (readonly [path: string | undefined, names?: RegExp])[] = [
     [out],
-    [outElse],
+    [fallbackOut],
     [job.checkpoint?.directory, namesByOption.checkpoint],
     [record, namesByOption.record],
     [spill, namesByOption.spill],

@@ -9,7 +9,7 @@ import type { CorpusOptions } from '../../src/data/corpus/options.ts';
 
 test.after(closeHosts);
 
-const all: CorpusOptions = { stopWords: 'none', minDocuments: 1 };
+const all: CorpusOptions = { stopWords: 'none', minDf: 1 };
 const load = (text: string, options: CorpusOptions = all) =>
   loadPlainCorpus(host(), [put(host(), text)], options);
 

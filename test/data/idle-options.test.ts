@@ -30,7 +30,7 @@ const cases: readonly (readonly [name: string, text: string, SamplesOptions, idl
     '--drop and --missing-values have',
   ],
   ['the label of libsvm', libsvm, { label: '2' }, '--label has'],
-  ['alike labels of libsvm', libsvm, { table: { joinCase: true } }, ''],
+  ['alike labels of libsvm', libsvm, { table: { ignoreCase: true } }, ''],
   ['the delimiter of libsvm', libsvm, { format: 'libsvm', delimiter: ',' }, '--delimiter has'],
   ['the form of JSON', json, { delimiter: ';', header: false }, '--delimiter and --header have'],
   ['the form of a table', table, { delimiter: ',', header: true }, ''],

@@ -266,7 +266,7 @@ test('images: classes that differ by capitals alone are joined if asked', async 
   const path = join(folder, 'list.csv');
   const plain = await loadPlainSamples(getTestHost(), [path]);
   assert.match(plain.warnings.join(), /differ only in capitals \("Cat", "cat"\)/);
-  const joined = await loadPlainSamples(getTestHost(), [path], { table: { joinCase: true } });
+  const joined = await loadPlainSamples(getTestHost(), [path], { table: { ignoreCase: true } });
   assert.equal([joined.classes, joined.warnings], [['cat', 'dog'], []]);
 });
 

@@ -35,12 +35,12 @@ test('labels that differ by capitals alone: a warning names them and the option'
   assert.is(got.classes.length, 5);
   const said = got.warnings.join('\n');
   assert.match(said, '"No", "no" and "YES", "Yes", "yes"');
-  assert.match(said, '--join-case makes them 2');
+  assert.match(said, '--ignore-case makes them 2');
   assert.is((await read('a,y\n1,no\n2,yes\n')).warnings.join(), '');
 });
 
 test('labels that differ by capitals alone are joined, in later files, too', async () => {
-  const train = await read(churn, { table: { joinCase: true } });
+  const train = await read(churn, { table: { ignoreCase: true } });
   assert.equal(train.classes, ['no', 'yes']);
   assert.equal(train.warnings, []);
   assert.equal(
@@ -58,7 +58,7 @@ test('labels that differ by capitals alone are joined, in later files, too', asy
 test('labels of a first letter are those of the whole word, in later files, too', async () => {
   const short = 'calls,churn\n1,No\n2,N\n3,Y\n4,yes\n5,no\n6,yes\n';
   assert.match((await read(short)).warnings.join(), /case and abbreviation .*makes them 2/);
-  const train = await read(short, { table: { joinCase: true } });
+  const train = await read(short, { table: { ignoreCase: true } });
   assert.equal(train.classes, ['no', 'yes']);
   const later = await read('calls,churn\n1,Y\n2,n\n', { like: train });
   assert.equal(
@@ -66,7 +66,7 @@ test('labels of a first letter are those of the whole word, in later files, too'
     ['yes', 'no'],
   );
   const capitals = 'calls,churn\n1,NO\n2,n\n3,YES\n4,y\n';
-  const joined = await read(capitals, { table: { joinCase: true } });
+  const joined = await read(capitals, { table: { ignoreCase: true } });
   assert.equal((await read(capitals, { like: joined })).data, joined.data);
   assert.equal((await read('calls,churn\n1,No\n', { like: joined })).data[0]?.label, 'n');
   const letters = await read('a,y\n1,n\n2,north\n3,no\n4,nein\n');

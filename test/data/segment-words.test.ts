@@ -10,7 +10,7 @@ import type { CorpusOptions } from '../../src/data/corpus/options.ts';
 
 test.after(closeHosts);
 
-const all: CorpusOptions = { stopWords: 'none', minDocuments: 1, minLength: 2 };
+const all: CorpusOptions = { stopWords: 'none', minDf: 1, minLength: 2 };
 const texts = [
   '昨天的足球比赛，非常精彩',
   '我用Python写足球比赛',

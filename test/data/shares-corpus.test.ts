@@ -92,13 +92,13 @@ for (const form of ['plain', 'gzip'] as const) {
     const word = (d: number) => (prng.below(3) === 0 ? `only${d >> 3}` : `word${prng.below(20)}`);
     const line = (d: number) => Array.from({ length: prng.below(6) }, () => word(d)).join(' ');
     const text = Array.from({ length: 61 }, (_, d) => `${line(d)}\n`).join('');
-    const whole = await everyCast([pack(text)], { format: 'text', maxShare: 0.2 });
+    const whole = await everyCast([pack(text)], { format: 'text', maxDf: 0.2 });
     assert.ok(whole.words > 20 && whole.vocabulary.includes('only3'), whole.vocabulary.join());
   });
 
   test(`shares of csv texts, ${form}`, async () => {
     const lines = Array.from({ length: 40 }, (_, d) => `${1790 + d},name ${d},w${d % 5} w${d % 3}`);
-    await everyCast([pack(`year,name,text\n${lines.join('\n')}\n`)], { minDocuments: 1 });
+    await everyCast([pack(`year,name,text\n${lines.join('\n')}\n`)], { minDf: 1 });
   });
 }
 

@@ -49,7 +49,7 @@ const of = (rows: readonly (string | number)[]) => `${rows.join('\n')}\n`;
 const forms: readonly (readonly [name: string, text: string, options?: CorpusOptions])[] = [
   ['counts with labels', of(lines)],
   ['entries', of([documents.length + 9, 30, entries.length, ...entries])],
-  ['texts', of(texts), { format: 'text', maxShare: 0.2 }],
+  ['texts', of(texts), { format: 'text', maxDf: 0.2 }],
   ['csv texts', of(['year,name,label,text', ...fields])],
 ];
 

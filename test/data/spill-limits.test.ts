@@ -50,7 +50,7 @@ longTest('spill: corpora several times larger than the arena', async () => {
     const documents = 80_000; // 32 MB of entries
     for (const [format, text] of Object.entries(forms(documents))) {
       const path = put(small, text);
-      const options = { format: format as keyof ReturnType<typeof forms>, minDocuments: 1 };
+      const options = { format: format as keyof ReturnType<typeof forms>, minDf: 1 };
       const known = format === 'text' ? { vocabulary: put(small, 'w1\nw2\nw3\n') } : {};
       const mark = arena.mark();
       if (format !== 'text') {

@@ -165,7 +165,7 @@ test('spill: lines of texts, with words that are too rare and too frequent', asy
   const prng = createPrng(5);
   const line = () => Array.from({ length: prng.below(9) }, () => word(prng)).join(' ');
   const text = Array.from({ length: 80 }, () => `${line()} always\n`).join('');
-  const got = await sameEveryWay(text, { format: 'text', minDocuments: 3, maxShare: 0.5 });
+  const got = await sameEveryWay(text, { format: 'text', minDf: 3, maxDf: 0.5 });
   assert.not(got.vocabulary.includes('always'));
   assert.ok(got.words > 10);
 });

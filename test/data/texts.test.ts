@@ -12,7 +12,7 @@ import type { CorpusOptions } from '../../src/data/corpus/options.ts';
 
 test.after(closeHosts);
 
-const all: CorpusOptions = { format: 'text', stopWords: 'none', minDocuments: 1, minLength: 1 };
+const all: CorpusOptions = { format: 'text', stopWords: 'none', minDf: 1, minLength: 1 };
 
 /** Words of a text by regular expressions. */
 function tokenize(text: string, shortest = 1): string[] {
@@ -116,7 +116,7 @@ test('texts: words of any script, as a regular expression finds them', async () 
 
 test('texts: the same corpus whatever chunks, threads and compression', async () => {
   const text = randomText(4, 60);
-  await everyWay(text, (at, path) => loadPlainCorpus(at, [path], { ...all, minDocuments: 2 }));
+  await everyWay(text, (at, path) => loadPlainCorpus(at, [path], { ...all, minDf: 2 }));
 });
 
 test('texts: apostrophes and hyphens inside words, numbers that are none, signs, pictographs and what PDF files have', async () => {
@@ -160,12 +160,12 @@ test('texts: stop words, shortest words, rare and frequent ones', async () => {
     return got.vocabulary.join(' ');
   };
   assert.is(await load({}), 'cards house');
-  assert.is(await load({ minDocuments: 1 }), 'cards garden house');
-  assert.is(await load({ minDocuments: 1, minLength: 1 }), 'cards garden house x');
-  assert.is(await load({ maxShare: 0.7 }), 'cards');
-  assert.is(await load({ minDocuments: 1, minLength: 6 }), 'garden');
+  assert.is(await load({ minDf: 1 }), 'cards garden house');
+  assert.is(await load({ minDf: 1, minLength: 1 }), 'cards garden house x');
+  assert.is(await load({ maxDf: 0.7 }), 'cards');
+  assert.is(await load({ minDf: 1, minLength: 6 }), 'garden');
   const own = put(host(), 'house\nof\n');
-  assert.is(await load({ stopWords: own, minDocuments: 1 }), 'and are cards garden my the');
+  assert.is(await load({ stopWords: own, minDf: 1 }), 'and are cards garden my the');
 });
 
 test('texts: an empty line is an empty document, and the last line needs no end', async () => {
@@ -251,18 +251,18 @@ test('texts: each file of a folder, or of several files, is a document', async (
   for (const chunkBytes of [7, 1 << 20]) {
     const said: string[] = [];
     const onNote = ({ text }: { readonly text: string }) => void said.push(text);
-    const options = { minDocuments: 1, onNote };
+    const options = { minDf: 1, onNote };
     const got = await loadPlainCorpus(withChunks(host(), chunkBytes), [root], options);
     assert.equal(said, ['skipped files that are not text: b/photo.JPG']);
     assert.equal(got.names, ['a.txt', 'b/1.txt.gz', 'b/2.txt', 'b/empty']);
     assert.equal(readable(got), ['apples red', 'green pears', 'pears red', '']);
   }
   const files = ['b/2.txt', 'a.txt'].map((name) => join(root, name));
-  const two = await loadPlainCorpus(host(), files, { format: 'text', minDocuments: 1 });
+  const two = await loadPlainCorpus(host(), files, { format: 'text', minDf: 1 });
   assert.equal(readable(two), ['pears red', 'apples red']);
   const lines = await loadPlainCorpus(host(), files, {
     documents: 'lines',
-    minDocuments: 1,
+    minDf: 1,
     format: 'text',
   });
   assert.equal(readable(lines), ['red', 'pears', 'apples red']);
@@ -273,7 +273,7 @@ const csv =
   '1801-07,,citizens and senate,y\n,third,,x\n1801-07-16,Jefferson,"senate",y\n';
 
 test('texts: a column of a csv file, with dates, names and labels', async () => {
-  const options = { minDocuments: 1 };
+  const options = { minDf: 1 };
   await everyWay(csv, (at, path) => loadPlainCorpus(at, [path], options));
   const got = await loadPlainCorpus(host(), [put(host(), csv)], options);
   assert.is(got.format, 'csv');
@@ -288,7 +288,7 @@ test('texts: a column of a csv file, with dates, names and labels', async () => 
 
 test('texts: columns of a csv file by name and number, other delimiters', async () => {
   const text = 'when\tspeech\tby\n1790\tthe senate\tW\n1791\ta senate\tJ\n';
-  const options = { textColumn: 'speech', dateColumn: '0', nameColumn: 'by', minDocuments: 1 };
+  const options = { textColumn: 'speech', dateColumn: '0', nameColumn: 'by', minDf: 1 };
   const got = await loadPlainCorpus(host(), [put(host(), text)], options);
   assert.equal(
     [readable(got), got.names, got.dates],

@@ -166,7 +166,7 @@ test('addresses: a killed training resumes from its state in a bucket', () =>
   withServer(async ({ server, folder }) => {
     const data = join(packageFolder, 'examples/data/digits.csv.gz');
     const line = ['train', 'kmeans', data, '--clusters', '30', '--restarts', '40', '--json'];
-    const saved = ['--checkpoint', 's3://bucket/state', '--every', '0.05s'];
+    const saved = ['--checkpoint', 's3://bucket/state', '--checkpoint-interval', '0.05s'];
     const states = () =>
       [...server.files.keys()].filter((path) => path.startsWith('/bucket/state/'));
     const { child, ended } = start([...line, ...saved], folder);

@@ -10,7 +10,7 @@ import { longTest } from '../helpers/long.ts';
 
 const data = join(packageFolder, 'examples/data/digits.csv.gz');
 const line = ['train', 'kmeans', data, '--clusters', '30', '--restarts', '40', '--json'];
-const often = ['--checkpoint', 'state', '--every', '0.05s'];
+const often = ['--checkpoint', 'state', '--checkpoint-interval', '0.05s'];
 
 /** Oldest first. */
 const listStates = (folder: string) => {
@@ -127,7 +127,7 @@ test('checkpoint: states of another version are replaced by the model that the t
 test('checkpoint: SIGUSR1 writes one, and the run continues', () =>
   withFolder(async (folder) => {
     if (process.platform === 'win32') return;
-    const rarely = ['--checkpoint', 'state', '--every', '1h', '--threads', '1'];
+    const rarely = ['--checkpoint', 'state', '--checkpoint-interval', '1h', '--threads', '1'];
     const run = start([...line, ...rarely], folder);
     await run.waitForText('"clock"');
     assert.equal(listStates(folder), []);
@@ -148,7 +148,8 @@ longTest('checkpoint: states that are written leave no garbage behind (100 state
     const measurePeak = async (more: readonly string[]) =>
       lastEvent(await perpetuum([...job, '--json', ...more], folder))['memoryBytesMax'] as number;
     const more =
-      (await measurePeak(['--checkpoint', 'state', '--every', '0.001s'])) - (await measurePeak([]));
+      (await measurePeak(['--checkpoint', 'state', '--checkpoint-interval', '0.001s'])) -
+      (await measurePeak([]));
     // V8 collects after 64 MiB on each of the two threads that hold a state; two more states are in use.
     assert.ok(more < 2e8, `${Math.round(more / 1e6)} MB more`);
   }),

@@ -170,7 +170,7 @@ async function meetFault(
   whole: ReferenceRun,
 ): Promise<ProcessResult> {
   const { folder, within } = place;
-  const saving = ['--out', 'model', '--checkpoint', 'state', '--every', '0.1s'];
+  const saving = ['--out', 'model', '--checkpoint', 'state', '--checkpoint-interval', '0.1s'];
   const words = [...buildCommand(own.line, own.begins), ...saving];
   const { child, ended } = startScript(built('cli.js'), words, folder, within);
   let [out, over, isRepeated] = ['', false, false];

@@ -89,10 +89,10 @@ test('a path that cannot be written: the model is kept, and saved when it can be
     assert.is(readCard(out).modelHash, done.modelHash);
   }));
 
-test('--out-else: takes the model when --out cannot', () =>
+test('--fallback-out: takes the model when --out cannot', () =>
   withFolder(async (folder) => {
     const [out, other] = [join(folder, 'model'), join(folder, 'other')];
-    const words = ['mlr', digits, '--passes', '2', '--out', out, '--out-else', other];
+    const words = ['mlr', digits, '--passes', '2', '--out', out, '--fallback-out', other];
     const done = await trained(words, (event) => {
       if (event.kind !== 'progress' || !existsSync(out)) return;
       rmSync(out, { recursive: true });
@@ -101,7 +101,7 @@ test('--out-else: takes the model when --out cannot', () =>
     assert.is(done.out, other);
     assert.is(readCard(other).modelHash, done.modelHash);
     const parseWithoutOut = () =>
-      parseCommandLine(['train', 'mlr', digits, '--out-else', other], trainable);
+      parseCommandLine(['train', 'mlr', digits, '--fallback-out', other], trainable);
     assert.throws(parseWithoutOut, ({ code }: SystemError) => code === 'ERR_CONFIG');
   }));
 

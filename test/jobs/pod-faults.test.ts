@@ -172,7 +172,7 @@ const start = (
   { prefix, server }: Storage,
 ) => {
   writeData(folder);
-  const saving = `--out ${prefix}model --checkpoint ${prefix}state --every 0.001s`;
+  const saving = `--out ${prefix}model --checkpoint ${prefix}state --checkpoint-interval 0.001s`;
   const words = `train ${line} --consistency bsp --partitions 6 ${saving}`.split(' ');
   const variables = server ? createBucketVariables(server.url) : {};
   return startJob({ line: [...words, ...extra], hosts, folder, variables });

@@ -17,14 +17,14 @@ import { all } from '../helpers/long.ts';
 const training =
   'train mf ratings.csv --rank 8 --passes 40 --consistency bsp --partitions 2 --json';
 const launch = 'launch --local 2 --';
-const checkpoint = '--every 0.01s --checkpoint';
+const checkpoint = '--checkpoint-interval 0.01s --checkpoint';
 
 const options = [
   `${checkpoint} state`,
   `${checkpoint} state --fresh`,
   '--log log',
   '--out model',
-  '--out model --out-else other',
+  '--out model --fallback-out other',
   '--memory 2G',
   '--spill spill',
   '--record record',

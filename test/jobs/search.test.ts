@@ -27,7 +27,7 @@ const boosting = `boosting ${data} --trees 10 --early-stopping no`;
 test('search: a grid finds the depth, reads the file once, and gives the model of its winner', async () => {
   const notes: string[] = [];
   const { search, modelHash } = await run(
-    `${boosting} --search depth=1,3 --search learning-rate=0.001,0.5 --search-folds 3 --search-by log-loss`,
+    `${boosting} --search depth=1,3 --search learning-rate=0.001,0.5 --search-folds 3 --scoring log-loss`,
     (event) => event.kind === 'facts' && notes.push(event.text),
   );
   assert.equal(search!.bestParams, { 'max-depth': 3, 'learning-rate': 0.5 });
@@ -148,7 +148,7 @@ test('search: wrong spaces and combinations are refused', async () => {
     '--search weights=x,z': /cannot vary "weights"/,
     '--search depth=1..4 --search-method grid': /needs a list of values for max-depth/,
     '--search-trials 3': /--search-trials needs --search/,
-    '--search depth=1,2 --search-by rmse': /--search-by must be one of accuracy/,
+    '--search depth=1,2 --scoring rmse': /--scoring must be one of accuracy/,
     '--search loss=squared,huber': /read it differently/,
     [`--search depth=1,2 --record ${join(folder, 'record')}`]: /cannot be combined with --record/,
   };

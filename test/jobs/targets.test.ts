@@ -100,8 +100,8 @@ test('targets: unsupported models, options and files are refused', async () => {
     /ERR_CONFIG .*all categorical or all numeric: categorical: "grade"; numeric: "price"/,
   );
   assert.match(
-    await failure(`train boosting @known.csv ${both} --join-case`),
-    /ERR_CONFIG --join-case/,
+    await failure(`train boosting @known.csv ${both} --ignore-case`),
+    /ERR_CONFIG --ignore-case/,
   );
   assert.match(
     await failure('explain @boosting'),

@@ -37,7 +37,7 @@ test('labels in capitals and not: the message names the option that joins them',
   const { message } = await refusal(
     writeCsv('days,left', (i) => `${i % 7},${['No', 'no', 'YES', 'yes'][i % 4]}`),
   );
-  assert.match(message, '--join-case makes them 2');
+  assert.match(message, '--ignore-case makes them 2');
 });
 
 /** Output of a model for classes and numbers about a table. */

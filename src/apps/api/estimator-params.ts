@@ -1,4 +1,5 @@
 // The options of an estimator class: how they are checked, translated for the model, merged and restored.
+import { renamedInputOptions, renamedTextOptions, upgradeKeys } from '../../base/compat/flags.ts';
 import {
   downgradeParams,
   listRenamedOptions,
@@ -93,7 +94,13 @@ function listOtherNames(model: ModelSpec, { status, counterparts }: ClassSpec) {
   // `balanced: false` leaves `classWeight` as it is.
   const { balanced: _, ...released } = status ? listRenamedOptions(model.name) : {};
   return new Map(
-    Object.entries({ epochs: 'maxIter', nJobs: 'threads', ...counterparts, ...released }),
+    Object.entries({
+      epochs: 'maxIter',
+      nJobs: 'threads',
+      ...counterparts,
+      ...renamedTextOptions,
+      ...released,
+    }),
   );
 }
 
@@ -136,8 +143,11 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
     resolve(params: object): Params {
       if (isStrict && (typeof params !== 'object' || params === null || Array.isArray(params)))
         throw configError(`${spec.name} takes its options by name, in one object`, params);
-      const upgraded = isStrict ? params : upgradeParams(model.name, params);
-      if (isStrict) rejectUnknownOptions(spec.name, params, keys, advise);
+      const upgraded = upgradeKeys(
+        isStrict ? params : upgradeParams(model.name, params),
+        renamedInputOptions,
+      );
+      if (isStrict) rejectUnknownOptions(spec.name, upgraded, keys, advise);
       else checkKeys(model.name, upgraded, keys, advise);
       checkConflicts(spec, params as Params, otherNames);
       // JavaScript cannot tell the count 1 from the fraction 1.0.

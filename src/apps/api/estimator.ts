@@ -65,7 +65,7 @@ export type CommonOptions = {
 /** `CommonOptions`, with their names from before version 1.0. */
 export type FitOptions = CommonOptions & ReleasedRunOptions;
 
-export const tableOptionKeys: OptionKeys<TableOptions> = {
+export const tableOptionKeys: OptionKeys<TableOptions, 'joinCase'> = {
   columns: true,
   drop: true,
   categorical: true,
@@ -78,7 +78,7 @@ export const tableOptionKeys: OptionKeys<TableOptions> = {
   decimal: true,
   dayFirst: true,
   timeZone: true,
-  joinCase: true,
+  ignoreCase: true,
 };
 
 export const fitOptionKeys: OptionKeys<CommonOptions> = {

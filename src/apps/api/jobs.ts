@@ -11,7 +11,7 @@ import { runOnSharedHost } from './estimator.ts';
 import { sharedHostPool } from '#node/apps/api/shared-hosts';
 import { toLibraryWording } from './option-names.ts';
 import { createTrainJob } from './train-job.ts';
-import type { TrainFilesOptions } from './train-options.ts';
+import type { TrainCallOptions } from './train-options.ts';
 import { checkExtraArguments } from './resolve-options.ts';
 import { resolveTrainOptions } from './train-option-keys.ts';
 import { toPublicResult, type TrainResult } from './results.ts';
@@ -39,7 +39,7 @@ async function openLog(
   return watchRun({ runInfo, listeners: [log], nowMs: () => performance.now() });
 }
 
-async function trainOnThreads(request: TrainFilesOptions, { job, hooks }: Run): Promise<TrainDone> {
+async function trainOnThreads(request: TrainCallOptions, { job, hooks }: Run): Promise<TrainDone> {
   // These options need threads of their own: the shared ones do not check, record or have another timeout.
   if (job.check === true || (request.record ?? request.pushTimeout) !== undefined) {
     await findPackageFiles();
@@ -56,7 +56,7 @@ async function trainOnThreads(request: TrainFilesOptions, { job, hooks }: Run): 
   );
 }
 
-async function trainHere(request: TrainFilesOptions, run: Run): Promise<TrainDone> {
+async function trainHere(request: TrainCallOptions, run: Run): Promise<TrainDone> {
   if (request.log === undefined) return trainOnThreads(request, run);
   const { job, hooks } = run;
   const watcher = await openLog(request.log, run, [{ rank: 0, host: hostname() }]);
@@ -76,7 +76,7 @@ async function trainHere(request: TrainFilesOptions, run: Run): Promise<TrainDon
   }
 }
 
-async function launchTraining(request: TrainFilesOptions, run: Run): Promise<TrainDone> {
+async function launchTraining(request: TrainCallOptions, run: Run): Promise<TrainDone> {
   const { planLaunch, trainOnHosts } = await import('./train-hosts.ts');
   const plan = planLaunch(request);
   const hosts = plan.ranks.map(({ rank, host }) => ({ rank, host }));
@@ -91,7 +91,7 @@ async function launchTraining(request: TrainFilesOptions, run: Run): Promise<Tra
  * @example const done = await train({ model: 'boosting', data: 'churn.csv', label: 'churned', out: 'model' });
  * @throws SystemError; match its `code`.
  */
-export function train(options: TrainFilesOptions): Promise<TrainResult> {
+export async function train(options: TrainCallOptions): Promise<TrainResult> {
   const request = resolveTrainOptions(options);
   return withCallbacks(request.signal, async (signal, call) => {
     const onEvent = (event: JobEvent) =>

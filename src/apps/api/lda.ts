@@ -169,9 +169,9 @@ async function fitLda(
   fit: LatentDirichletAllocationOptions,
   texts: readonly string[],
 ): Promise<TopicModel> {
-  const { stopWords, minDocuments, maxShare, minLength, phrases } = fit;
+  const { stopWords, minDf, maxDf, minLength, phrases } = fit;
   const options = resolveModelOptions(lda, fit);
-  const words = { stopWords, minDocuments, maxShare, minLength, phrases };
+  const words = { stopWords, minDf, maxDf, minLength, phrases };
   return runOnSharedHost('fit', fit, texts, async (host, session, snapshot) => {
     const saved = findWarmStart(fit, lda.name);
     const batch = saved && { like: extractPreprocessing('corpus', saved), extend: true };

@@ -10,10 +10,8 @@ import { catalogue } from '../../models/catalogue.ts';
 const libraryNames: Readonly<Record<string, string>> = {
   class: 'label',
   cost: 'costs',
-  'search-by': 'search.by',
-  'search-trials': 'search.trials',
-  'min-df': 'minDocuments',
-  'max-df': 'maxShare',
+  'search-trials': 'search.nIter',
+  'ignore-case': 'table.ignoreCase',
   ...Object.fromEntries(
     ['columns', 'drop', 'categorical', 'numeric', 'text', 'missing', 'decimal'].map((name) => {
       return [name, `table.${name}`] as const;

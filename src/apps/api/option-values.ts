@@ -116,11 +116,9 @@ export function toThreadCount(nJobs: number | null | undefined): number | undefi
 }
 
 /** Replaces `epochs` by `maxIter`, and `nJobs` by `threads`. The default of `threads` is up to one per core already. */
-export function resolveSynonyms<Options extends CommonOptions>({
-  epochs,
-  nJobs,
-  ...others
-}: Options) {
+export function resolveSynonyms<
+  Options extends Pick<CommonOptions, 'epochs' | 'maxIter' | 'nJobs' | 'threads'>,
+>({ epochs, nJobs, ...others }: Options) {
   const { maxIter = epochs, threads = nJobs === -1 ? undefined : toThreadCount(nJobs) } = others;
   return {
     ...others,

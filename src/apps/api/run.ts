@@ -5,6 +5,7 @@
 //     model.tables.w[0];  model.sums.loss;  await model.predict(others);
 import { upgradeProgram } from '../../base/compat/programs.ts';
 import { fileURLToPath } from 'node:url';
+import { renamedInputOptions, upgradeKeys } from '../../base/compat/flags.ts';
 import { SystemError } from '../../base/errors.ts';
 import { evaluateModel, predictRows } from '../../models/core/evaluate.ts';
 import { loadModel } from '../../models/store/saved.ts';
@@ -238,7 +239,7 @@ export async function run(program: ProgramOrModule, runOptions: RunOptions): Pro
     target,
     options = {},
     ...others
-  } = resolveCallOptions('run', runOptions, {
+  } = resolveCallOptions('run', upgradeKeys(runOptions, renamedInputOptions), {
     ...fitOptionKeys,
     data: true,
     target: true,

@@ -12,10 +12,10 @@ import type { OptionKeys } from './resolve-options.ts';
 /** Texts in a list, or in an iterable or async iterable, which is read once. */
 export type Texts = readonly string[] | (object & (Iterable<string> | AsyncIterable<string>));
 
-export const textOptionKeys: OptionKeys<TextOptions> = {
+export const textOptionKeys: OptionKeys<TextOptions, 'minDocuments' | 'maxShare'> = {
   stopWords: true,
-  minDocuments: true,
-  maxShare: true,
+  minDf: true,
+  maxDf: true,
   minLength: true,
   phrases: true,
 };

@@ -14,10 +14,10 @@ import { planHosts, planLocal, type LaunchPlan } from '../../jobs/launcher/plan.
 import { splitShellWords } from '../../jobs/launcher/remote/ssh.ts';
 import { readSecret } from '../../jobs/launcher/secret.ts';
 import type { Watcher } from '../../jobs/launcher/watcher.ts';
-import type { TrainFilesOptions } from './train-options.ts';
+import type { TrainCallOptions } from './train-options.ts';
 
 /** @throws ERR_CONFIG for invalid hosts */
-export function planLaunch({ hosts, threads, port, spares }: TrainFilesOptions): LaunchPlan {
+export function planLaunch({ hosts, threads, port, spares }: TrainCallOptions): LaunchPlan {
   if (Array.isArray(hosts) && hosts.length > 0) {
     return planHosts(parseHostList(hosts.join()), hostname(), { threads, port, spares });
   }
@@ -58,7 +58,7 @@ type Launch = {
 
 /** Resolves when all host processes have ended. @throws the fault that ended the run */
 export async function trainOnHosts(
-  { ssh = 'ssh', secret, insecure = false, maxRestarts, joinTimeout }: TrainFilesOptions,
+  { ssh = 'ssh', secret, insecure = false, maxRestarts, joinTimeout }: TrainCallOptions,
   { plan, job, hooks: { signal, onEvent }, watcher }: Launch,
 ): Promise<TrainDone> {
   const aborted = new SystemError('ERR_ABORTED', 'the run was stopped before it finished');

@@ -1,5 +1,5 @@
 // Checks the options of `train`, and converts them to the job that the command line would make.
-import { listImpliedOptions, upgradeRunParams, upgradeOptions } from '../../base/compat/options.ts';
+import { listImpliedOptions, upgradeOptions } from '../../base/compat/options.ts';
 import { configError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { parseBudget } from '../../base/seconds.ts';
@@ -10,7 +10,7 @@ import { formats } from '../../data/probe/shapes.ts';
 import { shouldStandardize } from '../../jobs/data-defaults.ts';
 import { parseDelimiter, parseEncoding } from '../../jobs/file-options.ts';
 import type { InputOptions, TrainJob } from '../../jobs/job.ts';
-import { createSearchSpec, listSearchedValues } from '../../jobs/search/spec.ts';
+import { createSearchSpec, listSearchedValues, type SearchSpec } from '../../jobs/search/spec.ts';
 import { catalogue } from '../../models/catalogue.ts';
 import { checkOptions } from '../../models/core/check-option.ts';
 import {
@@ -20,13 +20,17 @@ import {
   integer,
   kebabCase,
   number,
+  text,
+  type ModelOptions,
   type OptionSpec,
 } from '../../models/core/options.ts';
-import { runOptions } from '../../models/core/run-options.ts';
+import { toMetricKey } from '../../models/core/metrics.ts';
+import { runTable } from '../../models/core/run-options.ts';
 import { searchMethods } from '../../models/search/space.ts';
 import { listGivenOptions } from './estimator.ts';
+import { toOptionValues } from './option-values.ts';
 import { toThresholdSpec } from './threshold.ts';
-import type { TrainFilesOptions } from './train-options.ts';
+import type { TrainCallOptions, TrainSearchOptions } from './train-options.ts';
 import { resolveOptions, toKeyTree } from './resolve-options.ts';
 
 const folds = integer('', { min: 2, max: 100 });
@@ -34,6 +38,7 @@ const seconds = number('', { above: 0, max: 2_000_000 });
 
 /** The ranges of numbers and choices, by their names in the library. */
 const rules: readonly OptionSpec[] = Object.entries({
+  ...runTable,
   format: choice('', formats),
   crossValidate: folds,
   timeGap: integer('', { min: 0 }),
@@ -50,7 +55,8 @@ const rules: readonly OptionSpec[] = Object.entries({
 
 const searchRules: readonly OptionSpec[] = [
   { name: 'method', ...choice('', searchMethods) },
-  { name: 'folds', ...folds },
+  { name: 'scoring', ...text('', { placeholder: 'METRIC' }) },
+  { name: 'cv', ...folds },
 ];
 
 const toList = (paths: string | readonly string[] = []): readonly string[] =>
@@ -63,10 +69,10 @@ const omitUndefined = <T extends object>(fields: T) =>
   };
 
 /** Converts the options of a request to their names on the command line. */
-function normalizeOptions({ model: name, options: given = {}, search }: TrainFilesOptions) {
+function normalizeOptions({ model: name, options: given = {}, search }: TrainCallOptions) {
   const model = catalogue.find((candidate) => candidate.name === name);
   // Users' programs check their options themselves.
-  if (model === undefined) return { specs: [], options: given };
+  if (model === undefined) return { specs: [], options: given as ModelOptions };
   const specs = model.options;
   const options: typeof given = {
     ...upgradeOptions(name, given, camelCase),
@@ -80,10 +86,10 @@ function normalizeOptions({ model: name, options: given = {}, search }: TrainFil
   });
   const validNames = specs.flatMap((spec) => [camelCase(spec.name), spec.name]);
   resolveOptions(model.name, options, toKeyTree(validNames));
-  return { specs, options: Object.fromEntries(named) };
+  return { specs, options: toOptionValues(specs, Object.fromEntries(named)) as ModelOptions };
 }
 
-function createInput(request: TrainFilesOptions): InputOptions {
+function createInput(request: TrainCallOptions): InputOptions {
   const { label = 'last', format, delimiter, header, encoding, sheet, table, imageSize } = request;
   const opening = omitUndefined({
     encoding: encoding && parseEncoding(encoding),
@@ -106,7 +112,7 @@ function createInput(request: TrainFilesOptions): InputOptions {
 
 /** Unlike the command line, the library holds out no rows unless an option asks for it. */
 function createEvaluation(
-  request: TrainFilesOptions,
+  request: TrainCallOptions,
 ): Pick<TrainJob, 'test' | 'apart' | 'heldBack' | 'wish'> {
   const { testSize: share, crossValidate, group, time, timeGap: gap } = request;
   const test = toList(request.test);
@@ -131,42 +137,57 @@ function createEvaluation(
   };
 }
 
-function createCheckpoint({ checkpoint }: TrainFilesOptions): Pick<TrainJob, 'checkpoint'> {
+function createCheckpoint({ checkpoint }: TrainCallOptions): Pick<TrainJob, 'checkpoint'> {
   if (checkpoint === undefined) return {};
   const options = typeof checkpoint === 'string' ? { directory: checkpoint } : checkpoint;
-  const { directory, everySeconds = 300, fresh = false } = options;
-  if (everySeconds >= 0) return { checkpoint: { directory, everyMs: everySeconds * 1000, fresh } };
-  throw configError('everySeconds must be a number >= 0', everySeconds);
+  const { directory, intervalSeconds = 300, fresh = false } = options;
+  if (intervalSeconds >= 0)
+    return { checkpoint: { directory, everyMs: intervalSeconds * 1000, fresh } };
+  throw configError('intervalSeconds must be a number >= 0', intervalSeconds);
+}
+
+/** Converts the names and the listed values of a search space to those of the command line. */
+function normalizeSpace(specs: readonly OptionSpec[], space: TrainSearchOptions<unknown>['space']) {
+  const entries = Object.entries(space).map(([key, values]) => {
+    const name = kebabCase(key);
+    const fallback = specs.find((spec) => spec.name === name)?.default;
+    const convert = (value: unknown) =>
+      toOptionValues(specs, { [name]: value })[name] ?? fallback ?? value;
+    return [name, Array.isArray(values) ? values.map(convert) : values];
+  });
+  return Object.fromEntries(entries) as SearchSpec['space'];
 }
 
 async function createSearch({
   model: name,
   search,
-}: TrainFilesOptions): Promise<TrainJob['search']> {
+}: TrainCallOptions): Promise<TrainJob['search']> {
   if (search === undefined) return undefined;
   checkOptions(searchRules, search);
-  const { space, method, trials, folds, by, budget } = search;
+  const { space, method, nIter: trials, cv: folds, scoring, budget } = search;
   if (typeof space !== 'object' || space === null) {
     throw configError('search.space must have the values to try', space);
   }
-  const model =
-    catalogue.find((candidate) => candidate.name === name) ??
-    (await (await import('../../jobs/user-program.ts')).loadUserModel(name));
+  const builtIn = catalogue.find((candidate) => candidate.name === name);
+  const model = builtIn ?? (await (await import('../../jobs/user-program.ts')).loadUserModel(name));
   return createSearchSpec(model, {
-    space: Object.fromEntries(
-      Object.entries(upgradeOptions(name, space)).map(([key, values]) => [kebabCase(key), values]),
-    ),
+    space: normalizeSpace(builtIn?.options ?? [], upgradeOptions(name, space)),
     method,
     trials,
     folds,
-    by: by && camelCase(by),
+    by: scoring && toMetricKey(scoring),
     budgetSeconds: parseBudget('search.budget', budget),
   });
 }
 
 /** @throws ERR_CONFIG for an invalid option */
-export async function createTrainJob(request: TrainFilesOptions): Promise<TrainJob> {
-  checkOptions([...runOptions, ...rules], upgradeRunParams(request));
+export async function createTrainJob(request: TrainCallOptions): Promise<TrainJob> {
+  // As in the estimator classes, null selects the default.
+  const [maxIter, tol, randomState] = [request.maxIter, request.tol, request.randomState].map(
+    (value) => value ?? undefined,
+  );
+  checkOptions(rules, { ...request, maxIter, tol, randomState });
+  const { threads } = request;
   const { specs, options } = normalizeOptions(request);
   const search = await createSearch(request);
   const searched = listSearchedValues(search);
@@ -175,7 +196,7 @@ export async function createTrainJob(request: TrainFilesOptions): Promise<TrainJ
     throw configError('an option must be either set or searched', camelCase(twice));
   const given = { ...options, ...searched };
   checkOptions(specs, given);
-  const { outElse, warmStart, memory, spill, record, check, pushTimeout, linkRate } = request;
+  const { fallbackOut, warmStart, memory, spill, record, check, pushTimeout, linkRate } = request;
   const sending = omitUndefined({
     bytesPerSecond: linkRate && (linkRate * 1e6) / 8,
     early: request.sendEarly,
@@ -187,15 +208,15 @@ export async function createTrainJob(request: TrainFilesOptions): Promise<TrainJ
     model: request.model,
     data: toList(request.data),
     out: request.out,
-    threads: request.threads ?? defaultThreads(),
+    threads: threads ?? defaultThreads(),
     // A replay needs the same number of threads.
-    ...(record === undefined && { byWork: request.threads === undefined }),
+    ...(record === undefined && { byWork: threads === undefined }),
     byHosts: specs.length > 0 && request.staleness === undefined,
     ...createPolicy(request.consistency, request.staleness),
     partitions: request.partitions,
-    passes: request.passes,
-    tolerance: request.tolerance,
-    seed: request.seed ?? 1,
+    passes: maxIter,
+    tolerance: tol,
+    seed: randomState ?? 1,
     audit: request.audit ?? false,
     pushTimeoutMs: pushTimeout === undefined ? limits.pushTimeoutMs : pushTimeout * 1000,
     input: createInput(request),
@@ -204,7 +225,7 @@ export async function createTrainJob(request: TrainFilesOptions): Promise<TrainJ
     ...(shouldStandardize({ options: specs }, given) && { alike: true }),
     sending: { ...defaultSendOptions, ...sending },
     ...omitUndefined({
-      outElse,
+      fallbackOut,
       warmStart,
       memory,
       spill,

@@ -1,17 +1,29 @@
-// The keys of the options of `train`, and their aliases from scikit-learn.
-import { toMetricKey } from '../../models/core/metrics.ts';
+// The keys of the options of `train`, with their synonyms and released names.
+import { renamedTrainOptions, upgradeKeys } from '../../base/compat/flags.ts';
+import { renamedRunOptions } from '../../base/compat/options.ts';
 import { catalogue } from '../../models/catalogue.ts';
 import type { SearchRange } from '../../models/search/space.ts';
 import { tableOptionKeys } from './estimator.ts';
-import { resolveOptions, warnOnce, type NestedKeys, type OptionKeys } from './resolve-options.ts';
+import {
+  checkKeys,
+  copyOptions,
+  resolveOptions,
+  warnOnce,
+  type NestedKeys,
+  type OptionKeys,
+} from './resolve-options.ts';
+import { resolveSynonyms } from './option-values.ts';
 import { textOptionKeys } from './texts.ts';
 import { thresholdOptionKeys } from './threshold.ts';
 import type {
+  CheckpointOptions,
   ClusterOptions,
   ReadOptions,
-  TrainFilesOptions,
+  TrainCallOptions,
   TrainSearchOptions,
 } from './train-options.ts';
+
+type Released = typeof renamedTrainOptions;
 
 const readKeys: OptionKeys<ReadOptions> = {
   format: true,
@@ -30,7 +42,7 @@ const readKeys: OptionKeys<ReadOptions> = {
     textColumn: true,
     dateColumn: true,
     nameColumn: true,
-  } satisfies NestedKeys<ReadOptions, 'texts'>,
+  } satisfies OptionKeys<NonNullable<ReadOptions['texts']>, keyof Released['texts']>,
 };
 
 const clusterKeys: OptionKeys<ClusterOptions> = {
@@ -49,10 +61,10 @@ const clusterKeys: OptionKeys<ClusterOptions> = {
   deltaEncoding: true,
 };
 
-const trainKeys: OptionKeys<
-  TrainFilesOptions,
-  'target' | 'groups' | 'cv' | 'posLabel' | 'randomState'
-> = {
+type Synonym = 'target' | 'groups' | 'cv' | 'posLabel';
+type ReleasedKey = 'outElse' | keyof typeof renamedRunOptions;
+
+const trainKeys: OptionKeys<TrainCallOptions, Synonym | ReleasedKey> = {
   model: true,
   data: true,
   options: true,
@@ -65,17 +77,19 @@ const trainKeys: OptionKeys<
   time: true,
   timeGap: true,
   out: true,
-  outElse: true,
+  fallbackOut: true,
   warmStart: true,
   threads: true,
+  nJobs: true,
   partitions: true,
   memory: true,
   spill: true,
   consistency: true,
   staleness: true,
-  passes: true,
-  tolerance: true,
-  seed: true,
+  maxIter: true,
+  epochs: true,
+  tol: true,
+  randomState: true,
   audit: true,
   log: true,
   record: true,
@@ -83,9 +97,9 @@ const trainKeys: OptionKeys<
   pushTimeout: true,
   signal: true,
   onEvent: true,
-  checkpoint: { directory: true, everySeconds: true, fresh: true } satisfies NestedKeys<
-    TrainFilesOptions,
-    'checkpoint'
+  checkpoint: { directory: true, intervalSeconds: true, fresh: true } satisfies OptionKeys<
+    CheckpointOptions,
+    keyof Released['checkpoint']
   >,
   ...readKeys,
   ...thresholdOptionKeys,
@@ -95,58 +109,66 @@ const trainKeys: OptionKeys<
 const rangeKeys: OptionKeys<SearchRange> = { min: true, max: true, log: true, integer: true };
 
 const isString = (value: unknown) => typeof value === 'string';
-const isIntegerFrom = (min: number) => (value: unknown) =>
-  Number.isInteger(value) && (value as number) >= min;
+const isFoldCount = (value: unknown) => Number.isInteger(value) && (value as number) >= 2;
 
-/** The metrics that `scoring` can name. Releases ignored the option, so any other value is only a warning. */
-const scoringMetrics: readonly unknown[] =
-  'accuracy auc averagePrecision balancedAccuracy brier logLoss macroF1 meanAbsoluteError medianAbsoluteError r2 rmse'.split(
-    ' ',
-  );
-
-function resolveSearch(search: TrainSearchOptions): TrainSearchOptions {
+function checkSearchKeys(search: TrainSearchOptions<unknown>): void {
   const space = Object.fromEntries(
     Object.keys(search.space ?? {}).map((name) => [name, rangeKeys]),
   );
-  return resolveOptions(
-    "train's search",
-    isString(search.scoring) ? { ...search, scoring: toMetricKey(search.scoring) } : search,
-    { space, method: true, trials: true, folds: true, by: true, budget: true },
-    {
-      scoring: ['by', (key) => scoringMetrics.includes(key)],
-      cv: ['folds', isIntegerFrom(2)],
-      nIter: ['trials', isIntegerFrom(1)],
-    },
-  );
+  const keys: OptionKeys<TrainSearchOptions, keyof Released['search']> = {
+    space,
+    method: true,
+    nIter: true,
+    cv: true,
+    scoring: true,
+    budget: true,
+  };
+  checkKeys("train's search", search, keys);
 }
 
-/** The hyperparameters, with `sampleWeight` as their `weights`. */
-function addWeights({ model, options = {}, sampleWeight }: TrainFilesOptions) {
+/** Estimators take these among their hyperparameters, so `options` may have them, too. */
+const runKeys = new Set(['maxIter', 'epochs', 'tol', 'randomState', 'nJobs']);
+
+/** Moves `runKeys` out of the hyperparameters of a built-in model, unless `train` got them itself. */
+function hoistRunOptions(request: TrainCallOptions): TrainCallOptions {
+  if (!catalogue.some(({ name }) => name === request.model)) return request;
+  const entries = Object.entries(request.options ?? {});
+  const hoisted = entries.filter(
+    ([name]) => runKeys.has(name) && Reflect.get(request, name) === undefined,
+  );
+  if (hoisted.length === 0) return request;
+  const options = Object.fromEntries(entries.filter((entry) => !hoisted.includes(entry)));
+  return copyOptions(request, { ...request, ...Object.fromEntries(hoisted), options });
+}
+
+/** The hyperparameters, including `sampleWeight`. */
+function addWeights({ model, options = {}, sampleWeight }: TrainCallOptions) {
   if (sampleWeight === undefined) return options;
   const specs = catalogue.find(({ name }) => name === model)?.options ?? [];
   if (isString(sampleWeight) && specs.some(({ name }) => name === 'sample-weight'))
-    return { weights: sampleWeight, ...options };
+    return { sampleWeight, ...options };
   warnOnce(
     'train ignores sampleWeight: it must name a column, and the model must support sample weights',
   );
   return options;
 }
 
-/** Warns about unknown options, and resolves the aliases. `onEvent` must be called on the original. */
-export function resolveTrainOptions(given: TrainFilesOptions): TrainFilesOptions {
+/** Warns about unknown options, and gives all others their standard names. `onEvent` must be called on the original. */
+export function resolveTrainOptions(given: TrainCallOptions): TrainCallOptions {
   const hasTestSet = (given.test ?? given.testSize) !== undefined;
-  const request = resolveOptions('train', given, trainKeys, {
-    target: 'label',
-    groups: ['group', isString],
-    cv: ['crossValidate', (folds) => !hasTestSet && isIntegerFrom(2)(folds)],
-    posLabel: 'positive',
-    randomState: ['seed', isIntegerFrom(0)],
-  });
-  const { search, sampleWeight } = request;
-  if ((search ?? sampleWeight) === undefined) return request;
-  return {
-    ...request,
-    options: addWeights(request),
-    ...(search && { search: resolveSearch(search) }),
-  };
+  const upgraded = upgradeKeys(given, { ...renamedRunOptions, ...renamedTrainOptions });
+  const request = resolveOptions<Omit<TrainCallOptions, ReleasedKey>, Synonym>(
+    'train',
+    hoistRunOptions(upgraded),
+    trainKeys,
+    {
+      target: 'label',
+      groups: ['group', isString],
+      cv: ['crossValidate', (folds) => !hasTestSet && isFoldCount(folds)],
+      posLabel: 'positive',
+    },
+  );
+  if (request.search) checkSearchKeys(request.search);
+  if ((request.sampleWeight ?? request.epochs ?? request.nJobs) === undefined) return request;
+  return copyOptions(request, { ...resolveSynonyms(request), options: addWeights(request) });
 }

@@ -12,9 +12,11 @@ export type CheckpointOptions = {
   /** Directory for the checkpoints. */
   readonly directory: string;
   /** Seconds between checkpoints. Default: 300. */
-  readonly everySeconds?: number;
+  readonly intervalSeconds?: number;
   /** Starts from scratch, even if the directory has a checkpoint. */
   readonly fresh?: boolean;
+  /** @deprecated Use `intervalSeconds`. */
+  readonly everySeconds?: number;
 };
 
 /** How files are read. Each setting is detected by default. */
@@ -42,25 +44,25 @@ export type ReadOptions = {
 };
 
 /** A hyperparameter search before the training. The data is loaded once on each host. */
-export type TrainSearchOptions = {
-  /** A list of values or a range for each option to tune, such as `{ depth: [4, 6], lambda: { min: 0.1, max: 10 } }`. */
-  readonly space: Readonly<Record<string, readonly ModelOptions[string][] | SearchRange>>;
-  /** The search method. Default: `'grid'` for lists, `'random'` with a range or `trials`. */
+export type TrainSearchOptions<Value = ModelOptions[string]> = {
+  /** A list of values or a range for each option to tune, such as `{ maxDepth: [4, 6], subsample: { min: 0.5, max: 1 } }`. */
+  readonly space: Readonly<Record<string, readonly Value[] | SearchRange>>;
+  /** The search method. Default: `'grid'` for lists, `'random'` with a range or `nIter`. */
   readonly method?: SearchMethod;
   /** Number of candidates to draw. Default: 20; a random search with a `budget` draws up to 1000. */
-  readonly trials?: number;
+  readonly nIter?: number;
   /** Number of cross-validation folds. Default: 5. */
-  readonly folds?: number;
-  /** The metric that compares the candidates, such as `'auc'`. Default: accuracy, or R² for regression. */
-  readonly by?: string;
+  readonly cv?: number;
+  /** The metric that compares the candidates, such as `'roc_auc'`. Default: accuracy, or R² for regression. */
+  readonly scoring?: string;
   /** Time after which no further trial starts: seconds, or a string such as `'10m'`. */
   readonly budget?: number | string;
-  /** In place of `by`: scikit-learn's name of a reported metric, such as `'roc_auc'`. */
-  readonly scoring?: string;
-  /** Alias of `folds`. */
-  readonly cv?: number;
-  /** Alias of `trials`. */
-  readonly nIter?: number;
+  /** @deprecated Use `scoring`. */
+  readonly by?: string;
+  /** @deprecated Use `cv`. */
+  readonly folds?: number;
+  /** @deprecated Use `nIter`. */
+  readonly trials?: number;
 };
 
 /** Options of distributed training. All others need `hosts`. */
@@ -96,16 +98,16 @@ export type ClusterOptions = {
   readonly deltaEncoding?: 'full' | 'f16' | 'bf16';
 };
 
-/** Options of `train`. */
-export type TrainFilesOptions = ReadOptions &
+/** Options of `train`. `Value` is the type of hyperparameters; `train` also takes arrays, objects and `null`. */
+export type TrainFilesOptions<Value = ModelOptions[string]> = ReadOptions &
   ThresholdOptions &
   ClusterOptions & {
     /** A model name such as `'boosting'`, or the path of a module that exports `program`. */
     readonly model: string;
     /** Paths or URLs of the training data. */
     readonly data: string | readonly string[];
-    /** The model's hyperparameters, as `learningRate` or as `'learning-rate'`. */
-    readonly options?: ModelOptions;
+    /** The model's hyperparameters, such as `{ hiddenLayerSizes: [64, 32] }`. Names may also be in kebab case. */
+    readonly options?: Readonly<Record<string, Value>>;
     /** Alias of `label`. */
     readonly target?: ReadOptions['label'];
     /** Alias of `group`. */
@@ -114,12 +116,14 @@ export type TrainFilesOptions = ReadOptions &
     readonly cv?: number;
     /** Alias of `positive`. */
     readonly posLabel?: ThresholdOptions['positive'];
-    /** Alias of `seed`. */
-    readonly randomState?: number;
-    /** Column with the sample weights: an alias of `options.weights`. */
+    /** Alias of `maxIter`. */
+    readonly epochs?: number;
+    /** Like `threads`; -1 is all cores. */
+    readonly nJobs?: number;
+    /** Column with the sample weights. */
     readonly sampleWeight?: string;
     /** Tunes hyperparameters before the training. The result's `search` lists the candidates. */
-    readonly search?: TrainSearchOptions;
+    readonly search?: TrainSearchOptions<Value>;
     /** Paths or URLs of a test set. */
     readonly test?: string | readonly string[];
     /** Evaluates on this fraction of the rows, between 0 and 1. The saved model is trained on all rows. */
@@ -135,7 +139,7 @@ export type TrainFilesOptions = ReadOptions &
     /** Directory to save the model in. */
     readonly out?: string;
     /** Directory for the model if it cannot be written to `out`. */
-    readonly outElse?: string;
+    readonly fallbackOut?: string;
     /** Directory of a saved model from which training continues. */
     readonly warmStart?: string;
     /** Directory for checkpoints. After an interruption, the same call resumes from them. */
@@ -153,11 +157,11 @@ export type TrainFilesOptions = ReadOptions &
     /** Staleness bound: how many clocks a worker's reads may lag behind. */
     readonly staleness?: number;
     /** Maximum number of epochs or iterations. The default depends on the model. */
-    readonly passes?: number;
+    readonly maxIter?: number;
     /** Convergence tolerance. Its meaning and default depend on the model. */
-    readonly tolerance?: number;
+    readonly tol?: number;
     /** Random seed. Default: 1. */
-    readonly seed?: number;
+    readonly randomState?: number;
     /** Checks every read against the staleness bound, and schedules against their conflicts. */
     readonly audit?: boolean;
     /** New directory for a log of the run, which `perpetuum view`, `diff` and `rerun` read. */
@@ -172,4 +176,15 @@ export type TrainFilesOptions = ReadOptions &
     readonly signal?: AbortSignal;
     /** Called with progress reports, notes and warnings. */
     onEvent?(event: JobEvent): void;
+    /** @deprecated Use `maxIter`. */
+    readonly passes?: number;
+    /** @deprecated Use `tol`. */
+    readonly tolerance?: number;
+    /** @deprecated Use `randomState`. */
+    readonly seed?: number;
+    /** @deprecated Use `fallbackOut`. */
+    readonly outElse?: string;
   };
+
+/** The options of `train`, with hyperparameters in any form that the estimator classes take. */
+export type TrainCallOptions = TrainFilesOptions<ModelOptions[string] | object | null>;

@@ -1,24 +1,29 @@
 // The options of a user's program on the command line. Importing its module takes time. So it is imported only for
-// help, for an unknown option, or if its source seems to declare an option that `train` already has.
+// help, for a search, for a flag that it may declare, or if its source seems to declare a reserved one.
 import { readFile } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import { isProgramPath } from '../../base/program-path.ts';
-import { commandNames, listCommandOptions } from './arguments/commands.ts';
+import { releasedFlags } from './arguments/aliases.ts';
 import { commonOptions } from './arguments/option.ts';
 import type { ModelInfo } from './arguments/request.ts';
 import { generalTrainOptions, overridableOptions } from './arguments/train.ts';
 
-const builtInOptions = [...commonOptions, ...commandNames.flatMap(listCommandOptions)];
-const known = new Set(
-  builtInOptions
-    .filter(({ name }) => !overridableOptions.includes(name))
-    .flatMap(({ name }) => [name, `no-${name}`]),
-);
-const trainCommandOptions = [...commonOptions, ...generalTrainOptions];
+const trainFlags = [...commonOptions, ...generalTrainOptions].map(({ name }) => name);
 
-const isUnknown = (argument: string) => {
+/** The flags of `train` that a program cannot declare. */
+const reserved = [
+  ...trainFlags.filter((name) => !overridableOptions.includes(name)),
+  ...[...releasedFlags].flatMap(([released, standard]) =>
+    trainFlags.includes(standard) ? [released] : [],
+  ),
+];
+
+const needsDeclarations = (argument: string) => {
   const [, name] = /^--([^=]+)/.exec(argument) ?? [];
-  return name !== undefined && !known.has(name);
+  return (
+    name !== undefined &&
+    (name === 'search' || !reserved.some((flag) => [flag, `no-${flag}`].includes(name)))
+  );
 };
 
 const isHelpFlag = (argument: string) => ['--help', '-h', 'help'].includes(argument);
@@ -26,7 +31,7 @@ const isHelpFlag = (argument: string) => ['--help', '-h', 'help'].includes(argum
 /** True if the program at `path` may declare an option of `train`, as in `label: { default: … }`. */
 async function mayClash(path: string): Promise<boolean> {
   const text = await readFile(path, 'utf8').catch(() => '');
-  return trainCommandOptions.some(({ name }) => new RegExp(`\\b${name}['"]?:\\s*\\{`).test(text));
+  return reserved.some((name) => new RegExp(`\\b${name}['"]?:\\s*\\{`).test(text));
 }
 
 /** The models that a command line may name, including the user's program if its options are needed. */
@@ -38,14 +43,12 @@ export async function listAvailableModels(
   const trainsOther = models.some(({ name }) => argv.includes(name));
   const path = argv.includes('train') && !trainsOther ? argv.find(isProgramPath) : undefined;
   if (path === undefined) return models;
-  const needsOptions = argv.some((each) => isUnknown(each) || isHelpFlag(each));
+  const needsOptions =
+    argv.some(isHelpFlag) || argv.slice(argv.indexOf('train')).some(needsDeclarations);
   if (!needsOptions && !(await mayClash(path))) return models;
   const { loadUserModel } = await import('../../jobs/user-program.ts');
   const program = await loadUserModel(path);
-  const clash = program.options.find(
-    ({ name }) =>
-      !overridableOptions.includes(name) && trainCommandOptions.some((each) => each.name === name),
-  );
+  const clash = program.options.find(({ name }) => reserved.includes(name));
   if (clash !== undefined) {
     const rule = `${path}: --${clash.name} is an option of perpetuum train`;
     throw new SystemError('ERR_CONFIG', `${rule}\nrename the option in your program`);

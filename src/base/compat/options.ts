@@ -4,6 +4,13 @@
 //   upgradeOptions, downgradeOptions   keyed by command-line names: `min-leaf`, `min-samples-leaf`
 //   upgradeParams, downgradeParams     keyed by library names: `minLeaf`, `minSamplesLeaf`
 import { camelCase, kebabCase } from '../name-case.ts';
+import {
+  downgradeFlag,
+  downgradeKeys,
+  renamedFlags,
+  renamedJobFields,
+  upgradeKeys,
+} from './flags.ts';
 
 type Value = string | number | boolean;
 type Dictionary<T> = Readonly<Record<string, T>>;
@@ -206,17 +213,6 @@ export const upgradeParams = (model: string, params: object): Dictionary<unknown
   ...listImpliedOptions(model, { ...params, validation: true }),
 });
 
-/** Like `upgradeParams`, for only the options of every training. */
-export const upgradeRunParams = <Params extends object>(params: Params): Params => ({
-  ...params,
-  ...Object.fromEntries(
-    Object.entries(renamedRunOptions).flatMap(([released, standard]) => {
-      const value = (params as Dictionary<unknown>)[released];
-      return value === undefined ? [] : [[standard, value]];
-    }),
-  ),
-});
-
 export const downgradeParams = (model: string, params: object): Dictionary<unknown> =>
   downgradeOptions(model, params as Dictionary<unknown>, camelCase);
 
@@ -248,9 +244,9 @@ type Job = {
 export function downgradeJob<J extends Job>(job: J): J {
   const { model, options, typed, search } = job;
   return {
-    ...job,
+    ...downgradeKeys(job, renamedJobFields),
     options: toStoredOptions(model, options),
-    ...(typed && { typed: typed.map((name) => downgradeName(model, name)) }),
+    ...(typed && { typed: typed.map((name) => downgradeName(model, downgradeFlag(name))) }),
     ...(search && { search: { ...search, space: downgradeOptions(model, search.space) } }),
   };
 }
@@ -259,9 +255,11 @@ export function downgradeJob<J extends Job>(job: J): J {
 export function upgradeJob<J extends Job>(job: J): J {
   const { model, options, typed, search } = job;
   return {
-    ...job,
+    ...upgradeKeys(job, renamedJobFields),
     options: upgradeOptions(model, options),
-    ...(typed && { typed: typed.map((name) => upgradeName(model, name)) }),
+    ...(typed && {
+      typed: typed.map((name) => upgradeName(model, lookUp(renamedFlags['*'], name) ?? name)),
+    }),
     ...(search && { search: { ...search, space: upgradeOptions(model, search.space) } }),
   };
 }

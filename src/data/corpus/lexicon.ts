@@ -17,8 +17,8 @@ import { sumBy } from '../../base/lists.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 
 /** Default bounds of a word's document frequency: a minimum count, and a maximum share of all documents. */
-export const MIN_DOCUMENTS = 2;
-export const MAX_SHARE = 1;
+export const MIN_DF = 2;
+export const MAX_DF = 1;
 
 /** Size of the sample for language detection: total bytes, and the maximum number of files. */
 const [sampleBytes, sampleFiles] = [1 << 16, 16];
@@ -124,7 +124,7 @@ async function selectLocalWords(
 export async function assignWordIds(
   session: Session,
   lexicon: Lexicon,
-  counted: Pick<TextOptions, 'minDocuments' | 'maxShare'> & {
+  counted: Pick<TextOptions, 'minDf' | 'maxDf'> & {
     readonly path: string;
     readonly documents: number;
     readonly blocks: readonly RawBlock[];
@@ -142,9 +142,10 @@ export async function assignWordIds(
     throw new SystemError('ERR_LIMIT', `${counted.path}: ${rule}; ${remedy}`);
   }
   await countDocuments(session, counted.blocks, table);
-  const { minDocuments = MIN_DOCUMENTS, maxShare = MAX_SHARE, documents } = counted;
+  const { minDf = MIN_DF, maxDf = MAX_DF, documents } = counted;
   const { alone = session.world.size === 1 } = counted;
-  const maxDocuments = Math.floor(maxShare * documents);
+  const minDocuments = minDf < 1 ? Math.ceil(minDf * documents) : minDf;
+  const maxDocuments = Math.floor(maxDf > 1 ? Math.min(maxDf, documents) : maxDf * documents);
   const localWords = await selectLocalWords(
     session,
     lexicon,

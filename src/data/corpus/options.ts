@@ -7,14 +7,18 @@ import type { Preprocessing } from '../preprocessing.ts';
 export type TextOptions = {
   /** A language such as 'german', 'none', or a file with one word per line. Default: the detected language. */
   readonly stopWords?: string | undefined;
-  /** Minimum number of documents that a word must occur in; default 2. */
-  readonly minDocuments?: number | undefined;
-  /** Maximum document frequency of a word, as a fraction; default 1. */
-  readonly maxShare?: number | undefined;
+  /** Minimum document frequency of a word: a number of documents, or a fraction below 1. Default: 2. */
+  readonly minDf?: number | undefined;
+  /** Maximum document frequency of a word: a fraction up to 1, or a larger number of documents. Default: 1, all. */
+  readonly maxDf?: number | undefined;
   /** Minimum length of a word, in code points; default 2. */
   readonly minLength?: number | undefined;
   /** Merges collocations into one token, such as united-states. */
   readonly phrases?: boolean | undefined;
+  /** @deprecated Use `minDf`. */
+  readonly minDocuments?: number | undefined;
+  /** @deprecated Use `maxDf`. */
+  readonly maxShare?: number | undefined;
 };
 
 export type CorpusOptions = LoadOptions &

@@ -11,13 +11,7 @@ import { textColumnNames } from '../probe/documents.ts';
 import { ALL_DATE_FORMS, listDateWarnings, chooseDateForms } from './dates.ts';
 import { findDocumentColumns } from './columns.ts';
 import { labelBlocks, selectLocalDocuments, type RawCorpus } from './blocks.ts';
-import {
-  MAX_SHARE,
-  MIN_DOCUMENTS,
-  assignWordIds,
-  createLexicon,
-  resolveStopWords,
-} from './lexicon.ts';
+import { MAX_DF, MIN_DF, assignWordIds, createLexicon, resolveStopWords } from './lexicon.ts';
 import { findPhrases } from './phrases.ts';
 import { readVocabulary } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
@@ -135,14 +129,10 @@ async function readLines(
 }
 
 function formatRemedies(options: CorpusOptions, documents: number, known: boolean) {
-  const {
-    minDocuments = MIN_DOCUMENTS,
-    maxShare = MAX_SHARE,
-    minLength = MIN_WORD_LENGTH,
-  } = options;
+  const { minDf = MIN_DF, maxDf = MAX_DF, minLength = MIN_WORD_LENGTH } = options;
   const single =
     '; the input is a single document: use --documents to treat each line or each file as one';
-  const few = `--min-df (${minDocuments}) and --max-df (${maxShare}) limit the document frequency`;
+  const few = `--min-df (${minDf}) and --max-df (${maxDf}) limit the document frequency`;
   return {
     noWords: `--min-length (${minLength}) and --stop-words filter words, and numbers are ignored`,
     noneLeft: known

@@ -17,11 +17,11 @@ import { booleanWordPairs } from '../../base/booleans.ts';
 export function buildClassMap(
   texts: ReadonlySet<string>,
   known: readonly string[] | undefined,
-  joinCase = false,
+  ignoreCase = false,
 ) {
   const numeric = areNumbers([...(known ?? texts)]);
   const keys = known?.map((text) => toClassKey(text, numeric)) ?? sortClassKeys(texts, numeric);
-  const { classes, numbers } = indexClasses(keys, joinCase && known === undefined);
+  const { classes, numbers } = indexClasses(keys, ignoreCase && known === undefined);
   const unknown: string[] = [];
   const targetByLabel = new Map<string | undefined, number>();
   for (const text of texts) {
@@ -61,7 +61,7 @@ export const pickUnknownClasses = ({
 export function buildSampleClassMap(texts: ReadonlySet<string>, options: SamplesOptions) {
   const { like, table, extend } = options;
   const known = like && extend === true ? extendClasses(like.classes, texts) : like?.classes;
-  const classMap = buildClassMap(texts, known, table?.joinCase);
+  const classMap = buildClassMap(texts, known, table?.ignoreCase);
   const similarWarning = like === undefined ? describeSimilarLabels(classMap.classes) : undefined;
   return similarWarning === undefined ? classMap : { ...classMap, warnings: [similarWarning] };
 }
@@ -135,7 +135,7 @@ function groupSimilarLabels(labels: readonly string[]): readonly (readonly strin
 /** A warning about labels that differ only in spelling, with the option that merges them; undefined if none do. */
 export function describeSimilarLabels(
   labels: readonly string[],
-  remedy = '--join-case makes',
+  remedy = '--ignore-case makes',
 ): string | undefined {
   const groups = groupSimilarLabels(labels);
   const variants = groups.filter((group) => group.length > 1);
@@ -204,11 +204,11 @@ function findSimilarClass(text: string, classes: readonly string[]): number {
   return matches.length === 1 ? (matches[0] ?? -1) : -1;
 }
 
-/** Numbers the training labels. With `joinCase`, variants share a class, named by the last (lower-case) one. */
-function indexClasses(labels: readonly string[], joinCase: boolean) {
-  const groups = joinCase ? groupSimilarLabels(labels) : labels.map((text) => [text]);
+/** Numbers the training labels. With `ignoreCase`, variants share a class, named by the last (lower-case) one. */
+function indexClasses(labels: readonly string[], ignoreCase: boolean) {
+  const groups = ignoreCase ? groupSimilarLabels(labels) : labels.map((text) => [text]);
   const named = groups.map((group) => ({ text: group.at(-1) ?? '', group }));
-  if (joinCase) named.sort((a, b) => (a.text < b.text ? -1 : 1));
+  if (ignoreCase) named.sort((a, b) => (a.text < b.text ? -1 : 1));
   return {
     classes: named.map(({ text }) => text),
     numbers: new Map(named.flatMap(({ group }, i) => group.map((text) => [text, i] as const))),

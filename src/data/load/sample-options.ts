@@ -115,6 +115,8 @@ export type TableOptions = {
    */
   readonly timeZone?: string;
   /** Labels that differ only in case are one class. */
+  readonly ignoreCase?: boolean;
+  /** @deprecated Use `ignoreCase`. */
   readonly joinCase?: boolean;
 };
 

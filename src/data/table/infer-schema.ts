@@ -102,8 +102,8 @@ async function inferTargets(
 ): Promise<Schema> {
   if (targets.length === 0) return schema;
   const { labels = 'class', table = {}, inferTargetKind } = options;
-  if (table.joinCase === true) {
-    const rule = '--join-case supports only one target';
+  if (table.ignoreCase === true) {
+    const rule = '--ignore-case supports only one target';
     throw new SystemError('ERR_CONFIG', `${rule}, and --label names ${targets.length}`);
   }
   const profileOptions = { asTexts: targets, distinctMax: CATEGORIES_MAX, codes };

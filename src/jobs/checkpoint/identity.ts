@@ -64,7 +64,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'memory',
   'needsOrigin',
   'out',
-  'outElse',
+  'fallbackOut',
   'positionalLists',
   'profiled',
   'pushTimeoutMs',
@@ -102,8 +102,12 @@ async function describeJob(
   kernels: string,
   access: Access,
 ): Promise<Omit<Identity, 'data'>> {
-  const stored = downgradeJob(toPortableJob(job));
-  const fields = Object.entries(stored).filter(([name]) => !ignoredFields.has(name));
+  const portable = toPortableJob(job);
+  const fields = Object.entries(portable).filter(([name]) => !ignoredFields.has(name));
+  const { typed, ...stored } = downgradeJob({
+    ...(Object.fromEntries(fields) as TrainJob),
+    typed: job.typed,
+  });
   const validation = listValidationFiles(job.options);
   const named = [...listOptionPaths(job)].filter(([, path]) => !validation.includes(path));
   const hashes = await hashFiles(
@@ -111,8 +115,8 @@ async function describeJob(
     access,
   );
   return {
-    job: normalizeJson(Object.fromEntries(fields)) as Identity['job'],
-    ...(stored.typed && { given: stored.typed }),
+    job: normalizeJson(stored) as Identity['job'],
+    ...(typed && { given: typed }),
     ...(job.options['sample-weight'] !== undefined &&
       !job.legacyWeights && { weightsAtLoad: true }),
     ...(!job.legacySplits && { innerSplits: true }),

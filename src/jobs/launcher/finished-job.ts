@@ -6,8 +6,8 @@ import { discardStates } from '../checkpoint/storage.ts';
 import type { TrainJob } from '../job.ts';
 
 /** The folder with the finished model of this job's launch; undefined if there is none. */
-export async function findFinishedModel({ out, outElse, launch }: TrainJob) {
-  for (const path of [out, outElse]) {
+export async function findFinishedModel({ out, fallbackOut, launch }: TrainJob) {
+  for (const path of [out, fallbackOut]) {
     const found = path === undefined ? undefined : await readCardAt(path).catch(() => undefined);
     if (launch && found?.card.training['kubernetesJob'] === launch.id) return path;
   }

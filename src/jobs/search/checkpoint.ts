@@ -11,7 +11,7 @@ export type SearchCheckpoint = {
   end(isComplete: boolean): Promise<void>;
 };
 
-/** Each write contains all trials, so the interval between writes grows with their number, up to --every. */
+/** Each write contains all trials, so the interval between writes grows with their number, up to --checkpoint-interval. */
 const intervalMsPerTrial = 1;
 
 /** Undefined for a job without --checkpoint. @throws ERR_CONFIG if the folder belongs to another job */

@@ -149,7 +149,7 @@ async function searchLoaded(
     tune(candidates, {
       ...search,
       by,
-      byOption: '--search-by',
+      byOption: '--scoring',
       lanes: pool.count,
       resume: checkpoint?.resume,
       onState: checkpoint?.save,

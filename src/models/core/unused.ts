@@ -40,7 +40,7 @@ const textOptions = [
 
 /** Options for reading data of each kind. */
 export const readingOptions: Readonly<Record<Dataset['kind'], readonly string[]>> = {
-  samples: [...tableOptions, 'day-first', 'time-zone', 'join-case', 'image-size', 'phrases'],
+  samples: [...tableOptions, 'day-first', 'time-zone', 'ignore-case', 'image-size', 'phrases'],
   ratings: ['user', 'item', 'rating'],
   corpus: [...textOptions, 'max-df', 'min-length', 'phrases', 'vocabulary'],
 };
@@ -54,7 +54,7 @@ const fixedAtTraining = [
   'text',
   'tf-idf',
   'missing',
-  'join-case',
+  'ignore-case',
   'stop-words',
   'min-df',
   'max-df',

@@ -57,7 +57,7 @@ test('unknown options are named once, with the nearest known one; the program go
 
 test('known options raise no warning', async () => {
   const warnings = await captureWarnings(() => {
-    void new Lda({ topics: 3, stopWords: 'none', minDocuments: 1 });
+    void new Lda({ topics: 3, stopWords: 'none', minDf: 1 });
     void new Lasso({ lambda: 1, seed: 3, table: { drop: ['id'] }, signal: AbortSignal.abort() });
   });
   assert.equal(warnings, []);

@@ -80,7 +80,7 @@ const valid: readonly (readonly [string, object])[] = [
   ['train mlr a b', { ...train, data: ['a', 'b'] }],
   [
     'train mlr a --documents lines --stop-words none --min-df 3 --max-df .5 --min-length 1',
-    reads({ documents: 'lines', stopWords: 'none', minDocuments: 3, maxShare: 0.5, minLength: 1 }),
+    reads({ documents: 'lines', stopWords: 'none', minDf: 3, maxDf: 0.5, minLength: 1 }),
   ],
   [
     'train mlr a --vocabulary v --text-column t --date-column d --name-column 2',

@@ -177,10 +177,14 @@ const invalid: readonly (readonly [string, string, string])[] = [
     '--format must be one of libsvm, mtx, csv, ratings, idx, images, bow, lda-c, text, got "parquet"',
     trainHelp,
   ],
-  ['train mlr a --every 5m', '--every needs --checkpoint DIR', 'add --checkpoint DIR'],
   [
-    'train mlr a --checkpoint d --every soon',
-    '--every must be a duration such as 60s, 10m or 2h, got "soon"',
+    'train mlr a --checkpoint-interval 5m',
+    '--checkpoint-interval needs --checkpoint DIR',
+    'add --checkpoint DIR',
+  ],
+  [
+    'train mlr a --checkpoint d --checkpoint-interval soon',
+    '--checkpoint-interval must be a duration such as 60s, 10m or 2h, got "soon"',
     'for example 5m',
   ],
   [

@@ -86,7 +86,9 @@ for (const line of some(lines, 3)) {
 test('a move repeats no pass and no message, also with checkpoints', async () => {
   const folder = `${classes}.state`;
   const still = await train(`${boosting} --no-rebalance`);
-  const moved = await train(`${boosting} --rebalance --checkpoint ${folder} --every 0.01s`);
+  const moved = await train(
+    `${boosting} --rebalance --checkpoint ${folder} --checkpoint-interval 0.01s`,
+  );
   const summarize = ({ events }: typeof still) =>
     events.flatMap((event): unknown[] =>
       event.kind === 'progress'

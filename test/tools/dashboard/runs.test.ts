@@ -30,14 +30,14 @@ longTest('rerun: the same model, or why not; diff: what was asked for, and what 
     const data = join(folder, 'digits.csv.gz');
     writeFileSync(data, readFileSync(digits));
     const line = mlr.map((word) => (word === digits ? data : word));
-    const places = ['--out', join(folder, 'model'), '--out-else', join(folder, 'else')];
+    const places = ['--out', join(folder, 'model'), '--fallback-out', join(folder, 'else')];
     const first = await perpetuum([...line, '--consistency', 'bsp', '--log', a, ...places]);
     assert.is(first.code, 0, first.err);
 
     const again = await perpetuum(['rerun', a, '--log', b], folder);
     assert.is(again.code, 0, again.err);
     const { job } = JSON.parse(readFileSync(join(b, 'run.json'), 'utf8')) as { job: TrainJob };
-    assert.equal([job.out, job.outElse], [undefined, undefined], 'places of the first run');
+    assert.equal([job.out, job.fallbackOut], [undefined, undefined], 'places of the first run');
     assert.match(again.err, /the model is identical to .*a: [0-9a-f]{12}\n$/);
     const same = await runDiff(a, b);
     assert.equal(same('model')?.[0], same('model')?.[1]);

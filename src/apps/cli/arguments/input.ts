@@ -5,7 +5,14 @@ import { defaultThreads, estimateOverheadBytes } from '../../../base/threads.ts'
 import { formats } from '../../../data/probe/shapes.ts';
 import { parseDelimiter, parseEncoding } from '../../../jobs/file-options.ts';
 import type { InputOptions } from '../../../jobs/job.ts';
-import { dataDependent, choice, integer, number, text } from '../../../models/core/options.ts';
+import {
+  dataDependent,
+  choice,
+  integer,
+  number,
+  orShare,
+  text,
+} from '../../../models/core/options.ts';
 import { listNoEffectWarnings } from './command.ts';
 import {
   toggle,
@@ -71,7 +78,7 @@ const columnOptions = {
     placeholder: 'ZONE',
     defaultText: "that of the column's offsets, else UTC",
   }),
-  joinCase: toggle('merge labels that differ only in case, such as yes and Yes', 'no'),
+  ignoreCase: toggle('merge labels that differ only in case, such as yes and Yes', 'no'),
 };
 
 const imageSize = text('resize all images to this size', {
@@ -119,11 +126,10 @@ const corpusOptions = {
     defaultText: 'the list for the detected language; none for word counts',
   }),
   phrases,
-  minDf: integer('minimum document frequency of a word', { defaultText: '2', min: 1 }),
-  maxDf: number('maximum document frequency of a word, as a fraction', {
+  minDf: orShare(integer('minimum document frequency of a word', { defaultText: '2', min: 1 })),
+  maxDf: number('maximum document frequency of a word: a fraction up to 1, or a count', {
     defaultText: '1',
     above: 0,
-    max: 1,
   }),
   minLength: integer('minimum word length', { defaultText: '2', min: 1 }),
   vocabulary: text('vocabulary file, one word per line; for word counts, it names the columns', {
@@ -151,7 +157,6 @@ function parseImageSize(value: string): NonNullable<InputOptions['imageSize']> {
 export function parseInputOptions(flags: Flags): InputOptions {
   const options = resolveValues({ ...fileOptions, label, imageSize }, flags);
   const { format, delimiter, header, encoding, sheet } = options;
-  const { minDf: minDocuments, maxDf: maxShare, ...corpus } = pickExplicit(corpusOptions, flags);
   return {
     format,
     label: options.label ?? 'last',
@@ -160,7 +165,7 @@ export function parseInputOptions(flags: Flags): InputOptions {
     ...optionalGroup('table', pickExplicit({ ...columnOptions, phrases }, flags)),
     ...optionalGroup('opening', { encoding: encoding && parseEncoding(encoding), sheet }),
     ...(options.imageSize && { imageSize: parseImageSize(options.imageSize) }),
-    ...optionalGroup('corpus', { ...corpus, minDocuments, maxShare }),
+    ...optionalGroup('corpus', pickExplicit(corpusOptions, flags)),
     ...optionalGroup('columns', pickExplicit(ratingOptions, flags)),
   };
 }

@@ -80,6 +80,11 @@ export const toOptionList = (options: Options): readonly CommandOption[] =>
     ...(name === 'json' ? [jsonVersion] : []),
   ]);
 
+/** True if an argument is an option. A negative number is a value, `-` alone is a name. */
+export function isOption(argument: string): boolean {
+  return /^-(-|[A-Za-z])/.test(argument);
+}
+
 /** An option without a value and without a `--no-` form. */
 export const switchFlag = (help: string) => ({ ...flag(help, false), type: 'switch' as const });
 

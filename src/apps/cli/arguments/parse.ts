@@ -2,10 +2,10 @@
 import { didYouMean } from '../../../base/suggest.ts';
 import type { Command, Request } from './command.ts';
 import { commandNames, commands, listOptionGroups } from './commands.ts';
-import { commonOptions } from './option.ts';
+import { commonOptions, isOption } from './option.ts';
 import type { ModelInfo } from './request.ts';
 import { suggestForFile } from './train.ts';
-import { isOption, readArguments, usageError, type Grammar } from './values.ts';
+import { readArguments, usageError, type Grammar } from './values.ts';
 
 const overview = 'perpetuum --help lists the commands';
 

@@ -161,7 +161,7 @@ export const evaluate = defineCommand({
     page: text('write an HTML report with ROC, precision-recall and calibration curves', {
       placeholder: 'FILE',
     }),
-    weights: text('sample weight column for the metrics', { placeholder: 'COLUMN' }),
+    sampleWeight: text('sample weight column for the metrics', { placeholder: 'COLUMN' }),
     excludeKnown: repeatable(
       text('mf: the training ratings; adds ranking metrics on the other items', {
         placeholder: 'DATA',
@@ -175,7 +175,7 @@ export const evaluate = defineCommand({
   },
   groups: inputGroups,
   read(parsed) {
-    const { page: file, excludeKnown: seen, top: topK, weights } = parsed.options;
+    const { page: file, excludeKnown: seen, top: topK, sampleWeight: weights } = parsed.options;
     const rows = parseModelInput(parsed);
     if (parsed.given['top'] !== undefined && seen.length === 0) {
       const next = 'pass the ratings that the model was trained on';

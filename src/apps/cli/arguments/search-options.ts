@@ -1,9 +1,9 @@
 // Training options for a hyperparameter search, and the syntax of its values:
 //
-//   --search max-depth=4,6,8             a list
-//   --search 'hidden-layer-sizes=64|64,32'       a list of values that contain commas
-//   --search n-estimators=50..400           a range, of integers if the option takes integers
-//   --search alpha=1e-4..1:log      a logarithmic range
+//   --search max-depth=4,6,8                 a list
+//   --search 'hidden-layer-sizes=64|64,32'   a list of values that contain commas
+//   --search n-estimators=50..400            a range, of integers if the option takes integers
+//   --search alpha=1e-4..1:log               a logarithmic range
 import { limits } from '../../../base/limits.ts';
 import { parseSeconds } from '../../../base/seconds.ts';
 import {
@@ -13,7 +13,6 @@ import {
   type SearchSpec,
 } from '../../../jobs/search/spec.ts';
 import {
-  camelCase,
   choice,
   dataDependent,
   integer,
@@ -21,6 +20,7 @@ import {
   text,
   type OptionSpec,
 } from '../../../models/core/options.ts';
+import { toMetricKey } from '../../../models/core/metrics.ts';
 import { defaultTrials, searchMethods } from '../../../models/search/space.ts';
 import { pickExplicit, repeatable, type Flags } from './option.ts';
 import type { ModelInfo } from './request.ts';
@@ -47,10 +47,13 @@ export const searchOptions = {
     min: 2,
     max: 100,
   }),
-  searchBy: text('metric that compares the candidates, such as auc, log-loss or rmse', {
-    placeholder: 'METRIC',
-    defaultText: 'accuracy; for regression r2',
-  }),
+  scoring: text(
+    'with --search: metric that compares the candidates, such as roc_auc, log-loss or rmse',
+    {
+      placeholder: 'METRIC',
+      defaultText: 'accuracy; for regression r2',
+    },
+  ),
   searchBudget: text('start no trial after this time, such as 60s or 10m', {
     placeholder: 'TIME',
     defaultText: 'no limit',
@@ -103,7 +106,9 @@ export function parseSearch(model: ModelInfo | undefined, flags: Flags): SearchS
   if (search === undefined) {
     const [dependent] = Object.keys(settings);
     if (dependent === undefined) return undefined;
-    throw usageError(`--${kebabCase(dependent)} needs --search NAME=VALUES`, example);
+    const remedy =
+      dependent === 'scoring' ? 'remove it: an evaluation reports all metrics' : example;
+    throw usageError(`--${kebabCase(dependent)} needs --search NAME=VALUES`, remedy);
   }
   if (model === undefined) {
     throw usageError(
@@ -127,14 +132,14 @@ export function parseSearch(model: ModelInfo | undefined, flags: Flags): SearchS
     space[name] = parseValues(option, values, `perpetuum train ${model.name}`);
   }
   const { searchMethod: method, searchTrials: trials, searchFolds: folds } = settings;
-  const { searchBy: by, searchBudget: budget } = settings;
+  const { scoring, searchBudget: budget } = settings;
   const budgetSeconds = budget === undefined ? undefined : parseSeconds('--search-budget', budget);
   return createSearchSpec(model, {
     space,
     method,
     trials,
     folds,
-    by: by && camelCase(by),
+    by: scoring && toMetricKey(scoring),
     budgetSeconds,
   });
 }

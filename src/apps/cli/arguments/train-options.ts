@@ -62,12 +62,14 @@ export const out = text('folder to save the model in', {
 
 const savingOptions = {
   out,
-  outElse: text('fallback folder for the model if --out cannot be written', { placeholder: 'DIR' }),
+  fallbackOut: text('fallback folder for the model if --out cannot be written', {
+    placeholder: 'DIR',
+  }),
   warmStart: text('continue training from this saved model', { placeholder: 'MODELDIR' }),
   checkpoint: text('checkpoint folder: after an interruption, the same command resumes from it', {
     placeholder: 'DIR',
   }),
-  every: text('with --checkpoint: interval, such as 30s or 1h', {
+  checkpointInterval: text('time between checkpoints, such as 30s or 1h', {
     placeholder: 'TIME',
     defaultText: '5m',
   }),

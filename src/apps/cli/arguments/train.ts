@@ -1,7 +1,6 @@
 // perpetuum train. Its options depend on MODEL, but options may come before MODEL. So a first pass finds MODEL, using
 // the options of all models. A second pass parses the line with that model's options.
 import { kebabCase } from '../../../models/core/options.ts';
-import { upgradeModelFlags } from './released-options.ts';
 import { assert } from '../../../base/assert.ts';
 import { quoteForShell } from '../../../base/format.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
@@ -12,12 +11,13 @@ import type { TrainJob } from '../../../jobs/job.ts';
 import { listSearchedValues, type SearchSpec } from '../../../jobs/search/spec.ts';
 import { readingOptions, runSettings } from '../../../models/core/unused.ts';
 import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
+import { releasedFlags, standardizeFlags } from './aliases.ts';
 import { createJobRequest, type Command } from './command.ts';
 import { checkData, inputGroups, parseInputOptions, resolveResources } from './input.ts';
 import { parseJoinOptions } from './joining.ts';
 import { parseEvaluation } from './evaluation-options.ts';
 import { parseModelOptions, parseProgramOptions } from './model-options.ts';
-import { commonOptions, pickExplicit, resolveValues } from './option.ts';
+import { commonOptions, isOption, pickExplicit, resolveValues } from './option.ts';
 import type { CommandOption, Flags, OptionValues } from './option.ts';
 import { parseSearch } from './search-options.ts';
 import type { JobRequest, ModelInfo } from './request.ts';
@@ -28,13 +28,7 @@ import {
   trainOptions,
   watchOptions,
 } from './train-options.ts';
-import {
-  findFirstPositional,
-  isOption,
-  optionalGroup,
-  readArguments,
-  usageError,
-} from './values.ts';
+import { findFirstPositional, optionalGroup, readArguments, usageError } from './values.ts';
 
 const pageHint =
   'save the model with --out DIR; then perpetuum explain DIR --page FILE plots feature ' +
@@ -42,7 +36,7 @@ const pageHint =
 
 const dropHint = '--drop COLUMN excludes a column';
 
-/** Reasons why some models have no --weights. */
+/** Reasons why some models have no --sample-weight. */
 const noWeightsReasons: Readonly<Record<string, string>> = {
   cnn: 'images have no weight column; --class-weight balanced weights all classes equally',
   dml: 'the model trains on pairs of rows; choose them with --similar and --dissimilar',
@@ -85,18 +79,22 @@ export const overridableOptions: readonly string[] = [
   'json-version',
   'rebalance',
   'time-gap',
-  'max-iter',
-  'tol',
-  'random-state',
+  ...releasedFlags.values(),
 ];
 
 /** Options of a training that a model may replace by its own. */
 const replaceable = new Set(['group', 'cost', ...overridableOptions]);
 
-function omitOverridden(given: Flags, model: ModelInfo | undefined): Flags {
-  const isOverridden = (flag: string) =>
-    overridableOptions.includes(flag) && model?.options.some(({ name }) => name === flag);
-  return Object.fromEntries(Object.entries(given).filter(([flag]) => !isOverridden(flag)));
+const declares = (model: ModelInfo | undefined, flag: string) =>
+  model?.options.some(({ name }) => name === flag) === true;
+
+/** The given flags without those that the model overrides, and with general options under their standard names again. */
+function selectGeneralFlags(given: Flags, model: ModelInfo | undefined): Flags {
+  const entries = Object.entries(given).flatMap(([flag, value]) => {
+    if (!declares(model, flag)) return [[releasedFlags.get(flag) ?? flag, value] as const];
+    return overridableOptions.includes(flag) ? [] : [[flag, value] as const];
+  });
+  return Object.fromEntries(entries);
 }
 
 function listModelOptions(model: ModelInfo): readonly CommandOption[] {
@@ -108,11 +106,14 @@ function listModelOptions(model: ModelInfo): readonly CommandOption[] {
   return model.options;
 }
 
-/** All options of a training, the model's first. */
+/** All options of a training, the model's first. A general option that the model overrides keeps its released name. */
 function listTrainOptions(model: ModelInfo | undefined): readonly CommandOption[] {
   const specific = model === undefined ? [] : listModelOptions(model);
-  const taken = new Set(specific.map(({ name }) => name));
-  const others = [...generalTrainOptions, ...commonOptions].filter(({ name }) => !taken.has(name));
+  const others = [...generalTrainOptions, ...commonOptions].flatMap((option) => {
+    if (!declares(model, option.name)) return [option];
+    const [released] = [...releasedFlags].find(([, standard]) => standard === option.name) ?? [];
+    return released === undefined ? [] : [{ ...option, name: released }];
+  });
   return [...specific, ...others];
 }
 
@@ -121,7 +122,10 @@ function findModelName(args: readonly string[], models: readonly ModelInfo[]): s
   const [first] = args;
   if (first !== undefined && !isOption(first)) return first;
   const options = [...generalTrainOptions, ...commonOptions, ...models.flatMap(listModelOptions)];
-  const upgraded = models.reduce((line, { name }) => upgradeModelFlags(name, line), args);
+  const upgraded = models.reduce(
+    (line, { name }) => standardizeFlags(line, { options: [], model: name }),
+    args,
+  );
   return upgraded[findFirstPositional(upgraded, { options, context: 'perpetuum train' })];
 }
 
@@ -160,12 +164,13 @@ function listExplicitOptions({ options }: ModelInfo, flags: Flags): readonly str
 
 /** @throws ERR_CONFIG for an option that needs another one */
 function checkSaving(options: TrainOptions, model: string): void {
-  const { checkpoint, every, fresh, outElse, out } = options;
-  if (outElse !== undefined && out === undefined) {
-    throw usageError('--out-else needs --out DIR', 'add --out DIR');
+  const { checkpoint, checkpointInterval, fresh, fallbackOut, out } = options;
+  if (fallbackOut !== undefined && out === undefined) {
+    throw usageError('--fallback-out needs --out DIR', 'add --out DIR');
   }
   if (checkpoint === undefined) {
-    const dependent = every !== undefined ? '--every' : fresh ? '--fresh' : undefined;
+    const dependent =
+      checkpointInterval !== undefined ? '--checkpoint-interval' : fresh ? '--fresh' : undefined;
     if (dependent === undefined) return;
     throw usageError(`${dependent} needs --checkpoint DIR`, 'add --checkpoint DIR');
   }
@@ -192,6 +197,8 @@ type TrainArguments = {
   readonly data: readonly string[];
   /** Searched options count as given. */
   readonly given: Flags;
+  /** See `selectGeneralFlags`. */
+  readonly general: Flags;
   readonly search: SearchSpec | undefined;
 };
 
@@ -234,7 +241,7 @@ function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
   const { name, model, data, given, search } = args;
   const {
     out,
-    outElse,
+    fallbackOut,
     partitions,
     maxIter: passes,
     tol: tolerance,
@@ -243,11 +250,10 @@ function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
     spill,
     record,
   } = options;
-  const { warmStart, checkpoint, every = '5m', fresh, linkRate } = options;
+  const { warmStart, checkpoint, checkpointInterval = '5m', fresh, linkRate } = options;
   checkSaving(options, name);
-  const hasCostOption = model?.options.some((option) => option.name === 'cost') === true;
   const evaluation = parseEvaluation(
-    hasCostOption ? { ...options, cost: undefined } : options,
+    declares(model, 'cost') ? { ...options, cost: undefined } : options,
     given,
   );
   const { consistency, staleness } = pickExplicit(trainOptions, given);
@@ -261,7 +267,7 @@ function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
     ...(record === undefined && { byWork: given['threads'] === undefined || usesDefaults(args) }),
     ...createPolicy(consistency, staleness),
     out,
-    outElse,
+    fallbackOut,
     partitions,
     passes,
     tolerance,
@@ -274,7 +280,7 @@ function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
     ...(options.rebalance !== undefined && { rebalance: options.rebalance }),
     ...(options.check && { check: true }),
     pushTimeoutMs: options.pushTimeout * 1000,
-    input: parseInputOptions(given),
+    input: parseInputOptions(args.general),
     sending: {
       bytesPerSecond: linkRate && (linkRate * 1e6) / 8,
       early: options.sendEarly,
@@ -282,7 +288,11 @@ function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
       encoding: options.deltaEncoding,
     },
     ...(checkpoint !== undefined && {
-      checkpoint: { directory: checkpoint, everyMs: parseSeconds('--every', every) * 1000, fresh },
+      checkpoint: {
+        directory: checkpoint,
+        everyMs: parseSeconds('--checkpoint-interval', checkpointInterval) * 1000,
+        fresh,
+      },
     }),
     ...parseModelFields(args, options.set),
     ...evaluation,
@@ -299,25 +309,28 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
   const isCustom = isProgramPath(name);
   const model = isCustom ? models.find((each) => each.name === name) : findModel(name, models);
   const context = `perpetuum train ${name}`;
-  const { words, given } = readArguments(upgradeModelFlags(name, args), {
+  const { words, given } = readArguments(args, {
+    model: name,
+    ...(isCustom && model && { declared: model.options.map((option) => option.name) }),
     options: listTrainOptions(model),
     context,
     ...(model && { missing: listUnsupportedOptions(model) }),
     ...(!model && { unknownHint: "pass a custom algorithm's options as --set NAME=VALUE" }),
   });
-  const options = resolveValues(trainOptions, omitOverridden(given, model));
+  const general = selectGeneralFlags(given, model);
+  const options = resolveValues(trainOptions, general);
   const [setting] = options.set;
   if (!isCustom && setting !== undefined) {
     const rule = `--set is for custom algorithms, got "${setting}"`;
     throw usageError(rule, `${context} --help lists the options of ${name}`);
   }
   const data = checkData(words.slice(1), context);
-  const search = parseSearch(model, given);
+  const search = parseSearch(model, { ...given, scoring: general['scoring'] });
   const all = { ...given, ...listSearchedValues(search) };
   return {
     ...createJobRequest(
-      omitOverridden(given, model),
-      createTrainJob({ name, model, data, given: all, search }, options),
+      general,
+      createTrainJob({ name, model, data, given: all, general, search }, options),
     ),
     join: parseJoinOptions(given),
     ...parseWatchOptions(given, options.log),

@@ -1,11 +1,11 @@
 // Parses arguments by a table of options: names, rules and values, but not their meaning. Every error is
 // ERR_CONFIG; its first line names option, rule and value, its second line the remedy.
-import { upgradeRunName } from '../../../base/compat/options.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import { resolveWord, isInRange, describeRange } from '../../../models/core/check-option.ts';
 import { suggestOption } from '../../../models/core/suggest-option.ts';
-import { unsupportedOptions, type CommandOption, type Flags } from './option.ts';
+import { listAliasSpellings, resolveAlias, standardizeFlags, type AliasScope } from './aliases.ts';
+import { isOption, unsupportedOptions, type CommandOption, type Flags } from './option.ts';
 
 /** A usage error: the violated rule, and on the next line the remedy. */
 export function usageError(problem: string, remedy: string): SystemError {
@@ -25,8 +25,7 @@ function parseNumber(option: CommandOption, text: string, helpCommand: string): 
   throw usageError(problem, `${helpCommand} explains all options`);
 }
 
-export type Grammar = {
-  readonly options: readonly CommandOption[];
+export type Grammar = AliasScope & {
   /** The beginning of the command line, for messages: `perpetuum train mlr`. */
   readonly context: string;
   /** The argument that shows all options; by default `--help all`. */
@@ -48,8 +47,10 @@ function unknownOptionError(name: string, grammar: Grammar): SystemError {
   if (Object.hasOwn(missing, name)) {
     return usageError(`${grammar.context} has no --${name}`, missing[name]!);
   }
-  const option = suggestOption(name, listSpellings(grammar.options));
-  const suggestion = option === undefined ? '' : `: did you mean --${option}?`;
+  const aliases = listAliasSpellings(grammar);
+  const option = suggestOption(name, [...listSpellings(grammar.options), ...aliases.keys()]);
+  const suggestion =
+    option === undefined ? '' : `: did you mean --${aliases.get(option) ?? option}?`;
   const remedy = grammar.unknownHint ?? `${formatHelpCommand(grammar)} lists the options`;
   return usageError(`${grammar.context} has no option --${name}${suggestion}`, remedy);
 }
@@ -66,20 +67,13 @@ function parseChoice(option: CommandOption, text: string, grammar: Grammar): str
 type OptionMatch = { readonly option: CommandOption; readonly negated: boolean };
 
 function findOption(name: string, options: readonly CommandOption[]): OptionMatch | undefined {
-  const exact =
-    options.find((option) => option.name === name) ??
-    options.find((option) => option.name === upgradeRunName(name));
+  const exact = options.find((option) => option.name === name);
   if (exact) return { option: exact, negated: false };
   const plain = name.startsWith('no-') ? name.slice(3) : undefined;
   const toggled = options.find(
     ({ name: optionName, type }) => optionName === plain && type === 'boolean',
   );
   return toggled && { option: toggled, negated: true };
-}
-
-/** True if an argument is an option. A negative number is a value, `-` alone is a name. */
-export function isOption(argument: string): boolean {
-  return /^-(-|[A-Za-z])/.test(argument);
 }
 
 /** Splits `--name=value`, and expands short options such as `-h`. The caller handles a bare `--`. */
@@ -148,7 +142,7 @@ export function findFirstPositional(args: readonly string[], grammar: Grammar): 
     if (!isOption(argument)) return at;
     const name = argument.replace(/^--?/, '').replace(/=.*/s, '');
     const short = grammar.options.find((option) => option.short === name);
-    const known = findOption(name, grammar.options)?.option ?? short;
+    const known = findOption(resolveAlias(name, grammar), grammar.options)?.option ?? short;
     if (known === undefined) throw unknownOptionError(name, grammar);
     if (!takesNoValue(known, args[at + 1]) && !argument.includes('=')) at += 1;
   }
@@ -156,7 +150,8 @@ export function findFirstPositional(args: readonly string[], grammar: Grammar): 
 }
 
 /** Parses all arguments. `words` are the positional ones. @throws ERR_CONFIG for the first that violates a rule */
-export function readArguments(args: readonly string[], grammar: Grammar) {
+export function readArguments(line: readonly string[], grammar: Grammar) {
+  const args = standardizeFlags(line, grammar);
   const words: string[] = [];
   const flags: { [name: string]: Flags[string] } = {};
   const texts = new Map<string, string>();

@@ -79,7 +79,7 @@ function usesLocalFiles({ job, watch }: DistributedRequest, line: readonly strin
     job.command === 'train'
       ? [
           job.out,
-          job.outElse,
+          job.fallbackOut,
           job.checkpoint?.directory,
           job.spill,
           job.record,

@@ -58,8 +58,8 @@ function createRerunRequest(
   const watch = { extraListener, ...(log !== undefined && { log }) };
   const train: TrainingRequest = {
     kind: 'job',
-    // Drop `outElse`: that folder may hold the first run's model.
-    job: { ...upgradeJob(job), out, outElse: undefined },
+    // Drop `fallbackOut`: that folder may hold the first run's model.
+    job: { ...upgradeJob(job), out, fallbackOut: undefined },
     threads,
     deadlineMs,
     view,

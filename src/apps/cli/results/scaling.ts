@@ -16,8 +16,8 @@ const bottlenecks: Readonly<Record<Prediction['times'][number]['limitedBy'], str
 function describePasses({ measuredPasses, predictedPasses }: Prediction): string {
   if (measuredPasses === undefined) return '';
   return measuredPasses === predictedPasses
-    ? `  times are for the first ${measuredPasses} passes only\n`
-    : `  ${measuredPasses} of ${predictedPasses} passes were timed\n`;
+    ? `  times are for the first ${measuredPasses} iterations only\n`
+    : `  ${measuredPasses} of ${predictedPasses} iterations were timed\n`;
 }
 
 export function formatPrediction(prediction: Prediction, threads: string): string {

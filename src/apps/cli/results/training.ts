@@ -150,7 +150,7 @@ function formatFoldRange({ folds = 1, metric = '', scores = [] }: HoldoutEvaluat
   );
   return range[0] === range[1]
     ? undefined
-    : `Per-fold ${metricName(metric)}: ${range.join(' to ')}`;
+    : `Per-fold ${metric === 'r2' ? 'R²' : metricName(metric)}: ${range.join(' to ')}`;
 }
 
 /** The line with the misclassification cost. With --cost, this matters more than accuracy. */

@@ -1,7 +1,7 @@
 // Takes a snapshot of a run's state between two passes when a checkpoint is due, and restores it in another run.
 //
 // Between two passes the whole state is plain data: tables, buffers that the program names, and a plain object.
-// Scheduled programs declare it with `walkPasses` (src/engine/program/passes.ts), others with `isEnabled`. Workers' private
+// Scheduled programs declare it with `walkPasses` (src/engine/program/passes.ts), others with `checkpoint`. Workers' private
 // memory, addresses and random generators never outlive a pass, and every process repeats the setup before the passes.
 // So a run can resume in another process, on another number of threads, with bit-identical results.
 import { openPausing } from '../pausing.ts';

@@ -16,7 +16,7 @@ const names = ['no host is killed', 'three are killed'] as const;
 /** The runs with and without kills. */
 function listRuns({ quick, data }: ReportSettings): readonly Run[] {
   const trees = quick ? 50 : 400;
-  const options = `--n-estimators ${trees} --threads 1 --checkpoint state --every 0.5s`;
+  const options = `--n-estimators ${trees} --threads 1 --checkpoint state --checkpoint-interval 0.5s`;
   const job = [...splitArgs('--local 3 -- train boosting'), data('a9a.gz'), ...splitArgs(options)];
   const after = [0.25, 0.5, 0.75].map((share) => Math.round(share * trees));
   return [[], after].map((kills, i): Run => {

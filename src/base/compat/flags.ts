@@ -1,0 +1,70 @@
+// The names that the commands' own flags, and the options of `train`, `table` and texts, had before version 1.0. They
+// are still accepted, and logs and checkpoints keep them. Hyperparameters are in options.ts.
+
+/** Flags of each command, without dashes: released name → standard name. `*` is any command that has the flag. */
+export const renamedFlags = {
+  '*': { 'join-case': 'ignore-case' },
+  train: { 'out-else': 'fallback-out', every: 'checkpoint-interval', 'search-by': 'scoring' },
+  evaluate: { weights: 'sample-weight' },
+} as const;
+
+/** The released name of an input flag, for the list of given options in a stored job. */
+export const downgradeFlag = (name: string): string =>
+  Object.entries(renamedFlags['*']).find(([, standard]) => standard === name)?.[0] ?? name;
+
+/** Released name → standard name, or the name of a nested object → its renamed keys. */
+type Renames = { readonly [name: string]: string | Renames };
+
+const table = { joinCase: 'ignoreCase' } as const;
+export const renamedTextOptions = { minDocuments: 'minDf', maxShare: 'maxDf' } as const;
+const saving = { outElse: 'fallbackOut' } as const;
+
+/** Options of estimators and `run` for reading tables and texts. */
+export const renamedInputOptions = { table, ...renamedTextOptions } as const;
+
+/** Options of `train`, besides those of every training. */
+export const renamedTrainOptions = {
+  ...saving,
+  table,
+  texts: renamedTextOptions,
+  checkpoint: { everySeconds: 'intervalSeconds' },
+  search: { by: 'scoring', folds: 'cv', trials: 'nIter' },
+} as const;
+
+/** Fields of a stored train job. */
+export const renamedJobFields = {
+  ...saving,
+  input: { table, corpus: renamedTextOptions },
+} as const;
+
+/** Gives keys their standard names, in a copy if any changes. If an option has both names, the released one wins. */
+export function upgradeKeys<T>(options: T, renames: Renames): T {
+  if (typeof options !== 'object' || options === null) return options;
+  let upgraded: Record<string, unknown> | undefined;
+  for (const [name, standard] of Object.entries(renames)) {
+    const value: unknown = Reflect.get(options, name);
+    if (value === undefined) continue;
+    if (typeof standard === 'string') {
+      upgraded = { ...(upgraded ?? options), [standard]: value };
+      delete upgraded[name];
+    } else {
+      const nested = upgradeKeys(value, standard);
+      if (nested !== value) upgraded = { ...(upgraded ?? options), [name]: nested };
+    }
+  }
+  // The options may be an instance of a class, with callbacks as methods.
+  return upgraded
+    ? (Object.setPrototypeOf(upgraded, Reflect.getPrototypeOf(options)) as T)
+    : options;
+}
+
+const invert = (renames: Renames): Renames =>
+  Object.fromEntries(
+    Object.entries(renames).map(([name, standard]): [string, string | Renames] =>
+      typeof standard === 'string' ? [standard, name] : [name, invert(standard)],
+    ),
+  );
+
+/** Gives keys their released names. */
+export const downgradeKeys = <T>(options: T, renames: Renames): T =>
+  upgradeKeys(options, invert(renames));
