@@ -41,7 +41,7 @@ export type CrossValScoreOptions<Fitted = never, Row = never> = FoldOptions & {
 
 /** Options of `crossValPredict`. */
 export type CrossValPredictOptions<Method = 'predict'> = FoldOptions & {
-  /** The method of the fitted models to call: `'predict'` or `'predictProbabilities'`. Default: `'predict'`. */
+  /** The method of the fitted models to call: `'predict'`, `'predictProba'` or `'decisionFunction'`. Default: `'predict'`. */
   readonly method?: Method;
 };
 
@@ -169,7 +169,8 @@ export async function crossValPredict<
   Fitted extends Evaluated,
   R extends AnyRow,
   const T extends string,
-  Method extends 'predict' | 'predictProbabilities' = 'predict',
+  Method extends 'predict' | 'predictProba' | 'decisionFunction' | 'predictProbabilities' =
+    'predict',
 >(
   model: Estimator<Params, Fitted>,
   X: Numbers | Table<R> | readonly string[],
@@ -186,7 +187,7 @@ export async function crossValPredict<
     const { [method]: predict, classes = [] } = fitted as Readonly<Record<string, unknown>>;
     if (typeof predict !== 'function')
       throw configError(
-        'method must be a method of the fitted model, such as predict or predictProbabilities',
+        'method must be a method of the fitted model, such as predict or predictProba',
         method,
       );
     return {
@@ -199,7 +200,7 @@ export async function crossValPredict<
   const predictions = Array.from<unknown>({ length: countRows(folds.features) });
   results.forEach(({ rows, classes }, fold) => {
     const columns = allClasses.map((name) => classes.map(String).indexOf(name));
-    const hasColumns = method === 'predictProbabilities' && classes.length > 0;
+    const hasColumns = method.startsWith('predictProba') && classes.length > 0;
     folds.splits[fold]!.holdout.forEach((row, i) => {
       predictions[row] = hasColumns ? columns.map((k) => (rows[i] as number[])[k] ?? 0) : rows[i];
     });
