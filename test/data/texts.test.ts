@@ -163,6 +163,8 @@ test('texts: stop words, shortest words, rare and frequent ones', async () => {
   assert.is(await load({ minDf: 1 }), 'cards garden house');
   assert.is(await load({ minDf: 1, minLength: 1 }), 'cards garden house x');
   assert.is(await load({ maxDf: 0.7 }), 'cards');
+  assert.is(await load({ maxDf: 2 }), 'cards');
+  assert.is(await load({ minDf: 0.9 }), 'house');
   assert.is(await load({ minDf: 1, minLength: 6 }), 'garden');
   const own = put(host(), 'house\nof\n');
   assert.is(await load({ stopWords: own, minDf: 1 }), 'and are cards garden my the');

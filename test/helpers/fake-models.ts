@@ -7,7 +7,14 @@ export const fakeModels: readonly ModelInfo[] = [
     summary: 'matrix factorization',
     defaultPasses: 20,
     options: [
-      { name: 'rank', type: 'integer', default: 32, minimum: 1, maximum: 512, help: 'factors' },
+      {
+        name: 'n-components',
+        type: 'integer',
+        default: 32,
+        minimum: 1,
+        maximum: 512,
+        help: 'factors',
+      },
       { name: 'bias', type: 'boolean', default: true, help: 'biases of users and items' },
     ],
   },
@@ -32,7 +39,7 @@ export const fakeModels: readonly ModelInfo[] = [
         default: 'sgd',
         help: 'how to minimize',
       },
-      { name: 'intercept', type: 'boolean', default: true, help: 'a bias for every class' },
+      { name: 'fit-intercept', type: 'boolean', default: true, help: 'a bias for every class' },
     ],
   },
 ];

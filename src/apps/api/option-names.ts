@@ -1,6 +1,6 @@
 // Converts the names of options in messages of jobs, from the command line to the library:
 //
-//     use --solver als, --no-intercept or --path 20  ──>  use solver: 'als', intercept: false or path: 20
+//     use --solver als, --no-bias or --path 20  ──>  use solver: 'als', bias: false or path: 20
 import { SystemError } from '../../base/errors.ts';
 import { camelCase } from '../../models/core/options.ts';
 import { runOptions } from '../../models/core/run-options.ts';

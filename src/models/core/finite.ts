@@ -3,7 +3,7 @@ import { SystemError } from '../../base/errors.ts';
 import type { ModelOptions, OptionSpec } from './options.ts';
 import type { TrainOutcome } from './model.ts';
 
-/** The numeric options that differ from their defaults, such as `--lambda 1e+20 --beta 5`. */
+/** The numeric options that differ from their defaults, such as `--lambda 1e+20 --learning-rate 5`. */
 function formatChangedOptions(specs: readonly OptionSpec[], options: ModelOptions): string {
   const changed = specs.filter(({ name, default: defaultValue }) => {
     return typeof options[name] === 'number' && options[name] !== defaultValue;

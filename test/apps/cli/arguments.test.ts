@@ -45,7 +45,7 @@ const unread = {
   audit: false,
   pushTimeoutMs: limits.pushTimeoutMs,
   input,
-  options: { lambda: 1e-4, solver: 'sgd', intercept: true },
+  options: { lambda: 1e-4, solver: 'sgd', 'fit-intercept': true },
   sending: { bytesPerSecond: undefined, early: false, order: 'magnitude', encoding: 'full' },
 };
 /** People read the result: they are told how good the model is on rows that it has not seen. */
@@ -116,9 +116,9 @@ const valid: readonly (readonly [string, object])[] = [
   ['train mlr a --out=m', { ...train, out: 'm' }],
   ['train mlr a --out=a=b', { ...train, out: 'a=b' }],
   ['train --threads 3 mlr a', { ...train, threads: 3 }],
-  ['train mlr a --threads 3 --passes 9', { ...train, threads: 3, passes: 9, byWork: false }],
+  ['train mlr a --threads 3 --max-iter 9', { ...train, threads: 3, passes: 9, byWork: false }],
   ['train --lambda 0.5 mlr a', mlr({ lambda: 0.5 })],
-  ['train --no-intercept mlr a', mlr({ intercept: false })],
+  ['train --no-fit-intercept mlr a', mlr({ 'fit-intercept': false })],
   ['--quiet train mlr a', unread],
   ['train mlr a --consistency bsp', { ...train, consistency: 'bsp', staleness: 0 }],
   [
@@ -139,10 +139,10 @@ const valid: readonly (readonly [string, object])[] = [
   ],
   ['train mlr a --consistency async', { ...train, consistency: 'async' }],
   ['train mlr a --staleness 0', { ...train, staleness: 0, byHosts: false }],
-  ['train mlr a --passes 7 --tolerance 1e-3', { ...train, passes: 7, tolerance: 1e-3 }],
-  ['train mlr a --passes 1e2', { ...train, passes: 100 }],
-  ['train mlr a --seed 0', { ...train, seed: 0 }],
-  ['train mlr a --seed 4294967295', { ...train, seed: 4294967295 }],
+  ['train mlr a --max-iter 7 --tol 1e-3', { ...train, passes: 7, tolerance: 1e-3 }],
+  ['train mlr a --max-iter 1e2', { ...train, passes: 100 }],
+  ['train mlr a --random-state 0', { ...train, seed: 0 }],
+  ['train mlr a --random-state 4294967295', { ...train, seed: 4294967295 }],
   ['train mlr a --audit --partitions 9', { ...train, audit: true, partitions: 9 }],
   ['train mlr a --push-timeout 0.5', { ...train, pushTimeoutMs: 500 }],
   ['train mlr a --threads 2 --threads 2', { ...train, threads: 2 }],
@@ -157,9 +157,12 @@ const valid: readonly (readonly [string, object])[] = [
   ['train mlr a --no-header', { ...train, input: { ...input, header: false } }],
   ['train mlr a --lambda 0 --solver batch', mlr({ lambda: 0, solver: 'batch' })],
   ['train mlr a --learning-rate .5', mlr({ 'learning-rate': 0.5 })],
-  ['train mf a --rank 8 --no-bias', { ...train, model: 'mf', options: { rank: 8, bias: false } }],
+  [
+    'train mf a --n-components 8 --no-bias',
+    { ...train, model: 'mf', options: { 'n-components': 8, bias: false } },
+  ],
   ['train ./p.mjs a', customJob],
-  ['train p/q.js a --passes 2', { ...customJob, model: 'p/q.js', passes: 2 }],
+  ['train p/q.js a --max-iter 2', { ...customJob, model: 'p/q.js', passes: 2 }],
   [
     'train ./p.mjs a --set rate=0.1 --set name=x --set fast=true --set n=-3 --set e=',
     { ...customJob, options: { rate: 0.1, name: 'x', fast: true, n: -3, e: '' } },
@@ -189,8 +192,8 @@ for (const [line, expected] of valid) {
 
 test('a train job knows what was typed, defaults or not', () => {
   const parseTyped = (line: string) => (job(line).job as TrainJob).typed;
-  const line = 'train mlr a --solver sgd --consistency essp --tolerance 0.1 --seed 1 --threads 2';
-  assert.equal(parseTyped(line), ['consistency', 'tolerance', 'solver']);
+  const line = 'train mlr a --solver sgd --consistency essp --tol 0.1 --random-state 1 --threads 2';
+  assert.equal(parseTyped(line), ['consistency', 'tol', 'solver']);
   assert.equal(parseTyped('train mlr a'), []);
   assert.equal(parseTyped('train mf a --user u --text-column t'), ['user', 'text-column']);
 });
@@ -269,8 +272,8 @@ test('profile kernel: another version is a file or a commit, and a percentage ma
 
 test('the demo: hands its options on to train', () => {
   assert.equal(parseStandalone('demo'), { extraArgs: [], out: './model' });
-  assert.equal(parseStandalone('demo --out x --passes 3 --json'), {
-    extraArgs: ['--passes', '3', '--json'],
+  assert.equal(parseStandalone('demo --out x --max-iter 3 --json'), {
+    extraArgs: ['--max-iter', '3', '--json'],
     out: 'x',
   });
 });
@@ -361,9 +364,9 @@ test('a custom algorithm keeps its options that train gained later', () =>
     );
   }));
 
-test('--threads stays an upper limit for dnn with --passes, but not with --layers', () => {
+test('--threads stays an upper limit for dnn with --max-iter, but not with --hidden-layer-sizes', () => {
   const isLimit = (options: string) => parseTrainJob(`dnn a --threads 2 ${options}`).byWork;
-  assert.equal(['--passes 20', '--layers 512'].map(isLimit), [true, false]);
+  assert.equal(['--max-iter 20', '--hidden-layer-sizes 512'].map(isLimit), [true, false]);
 });
 
 test.run();

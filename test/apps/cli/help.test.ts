@@ -18,10 +18,10 @@ const helps: readonly (readonly [string, readonly string[]])[] = [
   ],
   ['train --help all', ['--set NAME=VALUE', '--push-timeout SECONDS', '--encoding', '--secret']],
   ['help train', ['Classification and regression']],
-  ['train mlr --help', ['--C X', 'default: 0.0001', '--no-intercept', '(default: sgd)']],
+  ['train mlr --help', ['--lambda X', 'default: 0.0001', '--no-fit-intercept', '(default: sgd)']],
   ['train mlr --help all', ['--lambda X', '--push-timeout SECONDS', '--host-rank R']],
-  ['train --threads 2 mf -h', ['--rank N', 'factors (default: 32)']],
-  ['train mf --help all', ['--rank N', 'an integer from 1 to 512; default: 32']],
+  ['train --threads 2 mf -h', ['--n-components N', 'factors (default: 32)']],
+  ['train mf --help all', ['--n-components N', 'an integer from 1 to 512; default: 32']],
   ['predict --help', ['MODELDIR', '--probabilities']],
   ['evaluate --help', ['MODELDIR', '--json']],
   ['topics --help', ['MODELDIR [FILE…]', '--by relevance|weight|lift', 'default: Topics']],
@@ -33,7 +33,7 @@ const helps: readonly (readonly [string, readonly string[]])[] = [
   ['doctor --help', ['Exits with code 1']],
   ['demo --help', ['--out DIR', './model']],
   ['launch --help', ['--local N', '-H, --host a:2,b:2', 'Bösen', '--dry-run', '--ssh COMMAND']],
-  ['launch --local 2 -- train mlr --help', ['--C X', '--out DIR', '--help all']],
+  ['launch --local 2 -- train mlr --help', ['--lambda X', '--out DIR', '--help all']],
 ];
 
 function renderHelp(line: string, models: readonly ModelInfo[]): string {

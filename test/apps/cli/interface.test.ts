@@ -6,13 +6,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { downgradeJob } from '../../../src/base/compat/options.ts';
 import { exitCodeOf, type ErrorCode } from '../../../src/base/errors.ts';
+import { standardizeFlags, type AliasScope } from '../../../src/apps/cli/arguments/aliases.ts';
 import { commandNames, listCommandOptions } from '../../../src/apps/cli/arguments/commands.ts';
 import { commonOptions } from '../../../src/apps/cli/arguments/option.ts';
 import type { CommandOption } from '../../../src/apps/cli/arguments/option.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { packageFolder, perpetuum } from '../../helpers/command.ts';
 import { declaredLines } from '../../helpers/declared.ts';
+import { parseTrainJob } from '../../helpers/resumed.ts';
 import { readRoot } from '../../helpers/source-tree.ts';
 
 const path = join(packageFolder, 'test/testdata/interface.txt');
@@ -42,11 +45,13 @@ test.after(() => {
 /** Members of arguments that have become optional, because a standard name may be given instead. */
 const nowOptional = new Map([['Passes.keeps', 'Passes.keeps?']]);
 
-function hold(subject: string, found: readonly string[]): void {
+function hold(
+  subject: string,
+  found: readonly string[],
+  upgrade = (line: string) => nowOptional.get(line) ?? line,
+): void {
   today.set(subject, found);
-  const missing = (released.get(subject) ?? []).filter(
-    (line) => !found.includes(nowOptional.get(line) ?? line),
-  );
+  const missing = (released.get(subject) ?? []).filter((line) => !found.includes(upgrade(line)));
   assert.equal(missing, [], `${subject}: programs rely on these`);
 }
 
@@ -62,6 +67,36 @@ function describeOption(option: CommandOption): readonly string[] {
     ...(repeatable === true ? ['repeats'] : []),
   ];
   return facts.map((fact) => `--${name} ${fact}`);
+}
+
+/** Released flags whose standard flag is of another kind, with the line that now stands for theirs. */
+const restated = new Map([
+  ['--balanced boolean', '--class-weight takes balanced'],
+  ['--balanced is false', '--class-weight is none'],
+  ['--early-stopping choice', '--early-stopping boolean'],
+]);
+
+/** Early stopping's defaults now depend on other options, so they are read from the stored job. */
+function describeEarlyStopping(): readonly string[] {
+  const store = (flags: string) => downgradeJob(parseTrainJob(`boosting a ${flags}`)).options;
+  return [
+    ...['early-stopping', 'patience'].map((name) => `--${name} is ${store('--trees 9')[name]}`),
+    ...['auto', 'no'].map(
+      (value) => `--early-stopping takes ${store(`--early-stopping ${value}`)['early-stopping']}`,
+    ),
+  ];
+}
+
+/** Holds each released flag and value against the standard ones that the parser reads them as. */
+function holdOptions(subject: string, scope: AliasScope): void {
+  const stored = scope.model === 'boosting' ? describeEarlyStopping() : [];
+  hold(subject, [...scope.options.flatMap(describeOption), ...stored], (line) => {
+    if (stored.includes(line)) return line;
+    const [flag = '', fact, ...value] = line.split(' ');
+    const typed = value.length > 0 ? `${flag}=${value.join(' ')}` : flag;
+    const [name, ...upgraded] = standardizeFlags([typed], scope).at(-1)!.split('=');
+    return restated.get(line) ?? [name, fact, ...upgraded].join(' ');
+  });
 }
 
 test('interface: exports and their members', () => hold('exports', declaredLines('src/index.ts')));
@@ -84,13 +119,13 @@ for (const [name, path] of Object.entries(entryPoints)) {
 for (const command of commandNames) {
   test(`interface: options of ${command}`, () => {
     const options = [...listCommandOptions(command), ...commonOptions];
-    hold(`perpetuum ${command}`, options.flatMap(describeOption));
+    holdOptions(`perpetuum ${command}`, { options });
   });
 }
 
 for (const { name, options } of trainable) {
   test(`interface: options of train ${name}`, () => {
-    hold(`perpetuum train ${name}`, options.flatMap(describeOption));
+    holdOptions(`perpetuum train ${name}`, { options, model: name });
   });
 }
 

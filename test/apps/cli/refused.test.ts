@@ -57,18 +57,18 @@ const invalid: readonly (readonly [string, string, string])[] = [
     'perpetuum train --help all lists the options',
   ],
   [
-    'train mlr a --epochs 3',
-    'perpetuum train mlr has no option --epochs: did you mean --passes?',
+    'train mlr a --max_iter 3',
+    'perpetuum train mlr has no option --max_iter: did you mean --max-iter?',
     'perpetuum train mlr --help all lists the options',
   ],
   [
     'train mlr a --random_state 3',
-    'perpetuum train mlr has no option --random_state: did you mean --seed?',
+    'perpetuum train mlr has no option --random_state: did you mean --random-state?',
     'perpetuum train mlr --help all lists the options',
   ],
   [
-    'train mlr a --rank 3',
-    'perpetuum train mlr has no option --rank',
+    'train mlr a --n-components 3',
+    'perpetuum train mlr has no option --n-components',
     'perpetuum train mlr --help all lists the options',
   ],
   [
@@ -77,8 +77,8 @@ const invalid: readonly (readonly [string, string, string])[] = [
     'perpetuum train mlr --help all lists the options',
   ],
   [
-    'train mlr a --weights w',
-    'perpetuum train mlr has no --weights',
+    'train mlr a --sample-weight w',
+    'perpetuum train mlr has no --sample-weight',
     'the model weights all rows equally',
   ],
   [
@@ -137,24 +137,28 @@ const invalid: readonly (readonly [string, string, string])[] = [
     'remove one of them',
   ],
   [
-    'train mlr a --intercept --no-intercept',
-    '--intercept must be given once, got yes and no',
+    'train mlr a --fit-intercept --no-fit-intercept',
+    '--fit-intercept must be given once, got yes and no',
     'remove one of them',
   ],
   ['train mlr a --json=yes', '--json takes no value, got "yes"', 'write --json alone'],
   [
-    'train mlr a --intercept=no',
-    '--intercept takes no value, got "no"',
-    'write --intercept or --no-intercept',
+    'train mlr a --fit-intercept=no',
+    '--fit-intercept takes no value, got "no"',
+    'write --fit-intercept or --no-fit-intercept',
   ],
   [
     'train mlr a --consistency batch',
     '--consistency must be one of bsp, ssp, essp, async, auto, got "batch": did you mean --solver batch?',
     trainHelp,
   ],
-  ['train mlr a --passes 0', '--passes must be an integer >= 1, got "0"', trainHelp],
-  ['train mlr a --tolerance nan', '--tolerance must be a number >= 0, got "nan"', trainHelp],
-  ['train mlr a --seed -1', '--seed must be an integer from 0 to 4294967295, got "-1"', trainHelp],
+  ['train mlr a --max-iter 0', '--max-iter must be an integer >= 1, got "0"', trainHelp],
+  ['train mlr a --tol nan', '--tol must be a number >= 0, got "nan"', trainHelp],
+  [
+    'train mlr a --random-state -1',
+    '--random-state must be an integer from 0 to 4294967295, got "-1"',
+    trainHelp,
+  ],
   ['train mlr a --partitions 0', '--partitions must be an integer >= 1, got "0"', trainHelp],
   [
     'train mlr a --deadline 0',
@@ -205,8 +209,8 @@ const invalid: readonly (readonly [string, string, string])[] = [
     trainHelp,
   ],
   [
-    'train mf a --rank 513',
-    '--rank must be an integer from 1 to 512, got "513"',
+    'train mf a --n-components 513',
+    '--n-components must be an integer from 1 to 512, got "513"',
     `perpetuum train mf --help all ${explains}`,
   ],
   [
