@@ -20,9 +20,10 @@ const toCamelCase = (name) => name.replace(/-(.)/g, (_, letter) => letter.toUppe
 const getPath = (node) => relative(root, node.getSourceFile().fileName).replaceAll('\\', '/');
 const getNode = (symbol) => symbol.declarations[0]?.resolve();
 
-/** Source text without comments and `readonly` modifiers of properties. */
+/** Source text without deprecated properties, comments and `readonly` modifiers of properties. */
 const cleanSource = (text) =>
   text
+    .replaceAll(/^ *\/\*\* @deprecated .*\*\/\n.*;\n/gm, '')
     .replaceAll(/^ *(\/\*[^]*?\*\/|\/\/.*)\n/gm, '')
     .replaceAll(/\/\*[^]*?\*\/ ?| \/\/.*/g, '')
     .replaceAll(/readonly (?=\w+\??:)/g, '')
@@ -49,20 +50,30 @@ function listEntryPoints() {
     ]);
 }
 
-/** The exported symbols, each once, with all of its names and entry points. */
+const findDeprecation = (checker, symbol) =>
+  symbol.getJsDocTags(checker).find(({ name }) => name === 'deprecated');
+
+/** The exported symbols, each once, with all of its current names and entry points; and the deprecated names. */
 function collectExports(checker) {
-  const found = new Map();
+  const [found, deprecated] = [new Map(), []];
   for (const [entry, file] of listEntryPoints()) {
     for (const exported of checker.getExportsOfModule(checker.getSymbolOfSourceFile(file))) {
       const isAlias = exported.flags & SymbolFlags.Alias;
       const symbol = isAlias ? checker.getAliasedSymbol(exported) : exported;
+      const tag = findDeprecation(checker, exported) ?? findDeprecation(checker, symbol);
+      if (tag !== undefined) {
+        const valueKind = /^[A-Z]/.test(exported.name) ? 'class' : 'function';
+        const kind = symbol.flags & SymbolFlags.Value ? valueKind : 'type';
+        deprecated.push({ name: exported.name, kind, advice: tag.text });
+        continue;
+      }
       const item = found.get(symbol.id) ?? { symbol, names: new Set(), entries: new Set() };
       item.names.add(exported.name);
       item.entries.add(entry);
       found.set(symbol.id, item);
     }
   }
-  return [...found.values()];
+  return { exported: [...found.values()], deprecated };
 }
 
 const readComment = (checker, symbol) => ({
@@ -141,7 +152,7 @@ function readMembers({ checker, owners, models }, symbol, name) {
   for (const member of checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))) {
     const node = getNode(member);
     const isPublic = /^[a-z]/i.test(member.name) && !/^private /.test(node?.getText() ?? '');
-    if (!isPublic) continue;
+    if (!isPublic || findDeprecation(checker, member)) continue;
     const owner = findOwner(node, owners);
     const isInherited = owner && owner.name !== name && isWholeBase(checker, symbol, owner.symbol);
     if (isInherited) bases.add(owner.name);
@@ -210,21 +221,21 @@ function collectUnexportedOptions(checker, exported) {
   });
 }
 
-/** Returns all exports of all entry points. */
+/** Returns the `current` exports of all entry points, and the `deprecated` ones as `{ name, kind, advice }`. */
 export async function readExports() {
   const models = await readCatalogue();
   const api = new API({ cwd: root });
   try {
     const snapshot = api.createSnapshot({ openProjects: [join(root, 'tsconfig.json')] });
     const [{ checker }] = snapshot.getProjects();
-    const exported = collectExports(checker);
+    const { exported, deprecated } = collectExports(checker);
     const items = [...exported, ...collectUnexportedOptions(checker, exported)].map((item) => {
       const name = item.names.has(item.symbol.name) ? item.symbol.name : [...item.names][0];
       const aliases = [...item.names].filter((each) => each !== name);
       return { ...item, name, aliases, node: getNode(item.symbol) };
     });
     const owners = new Map(items.map((item) => [getNodeKey(item.node), item]));
-    return items.map(({ symbol, name, aliases, entries, node }) => ({
+    const current = items.map(({ symbol, name, aliases, entries, node }) => ({
       name,
       aliases,
       entries: [...entries],
@@ -232,6 +243,7 @@ export async function readExports() {
       ...readComment(checker, symbol),
       ...readDeclaration({ checker, owners, models }, symbol, name),
     }));
+    return { current, deprecated };
   } finally {
     api.close();
   }

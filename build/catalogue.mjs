@@ -10,19 +10,18 @@ let computed;
 /** The models' names, summaries and options. */
 export const readCatalogue = async () => (await importSource(source)).catalogue;
 
-const createPlugin = (omittedKeys) => ({
+/** `keys`: the only fields to keep, at any depth; all by default. */
+const createPlugin = (keys) => ({
   name: 'catalogue-data',
   setup({ onLoad }) {
     onLoad({ filter: /[\\/]src[\\/]models[\\/]catalogue\.ts$/ }, async () => {
       const data = await (computed ??= readCatalogue());
-      const text = JSON.stringify(data, (key, value) =>
-        omittedKeys.includes(key) ? undefined : value,
-      );
+      const text = JSON.stringify(data, keys);
       return { contents: `export const catalogue = JSON.parse(${JSON.stringify(text)});` };
     });
   },
 });
 
-export const catalogueData = createPlugin([]);
-/** The catalogue without help texts, for browsers, which have no command line to explain. */
-export const catalogueWithoutHelp = createPlugin(['help', 'summary', 'formula']);
+export const catalogueData = createPlugin();
+/** Browsers have no command line: they need only names and choices, for messages. */
+export const catalogueNames = createPlugin(['name', 'options', 'choices']);

@@ -1,33 +1,39 @@
 // Writes a module with copies of the files that the library reads or runs by name. Bundlers that take the library into a
 // program follow imports, and nothing else: see src/base/package-files.ts.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { build } from 'esbuild';
 import { asCommonJs, embedded } from './node-options.mjs';
 import { pack } from './packed.mjs';
 import { root } from './setup.mjs';
 
-/** Embedded actors have no files beside them, so they contain everything that they import. */
-const bundleActors = (options) =>
-  build({
+const roles = ['worker', 'scheduler'];
+
+/**
+ * Embedded actors have no files beside them, so they contain everything that they import. They differ only in their last
+ * line, and so compress to the size of one.
+ */
+async function bundleActors(options) {
+  const lines = roles.map((role) => `export { serve as ${role} } from './actors/${role}.ts';`);
+  const { outputFiles } = await build({
     ...asCommonJs(options),
-    entryPoints: ['worker', 'scheduler'].map((role) => ({
-      in: join(root, `actors/${role}.ts`),
-      out: `${role}-actor`,
-    })),
-    footer: { js: 'module.exports.serve();' },
+    stdin: { contents: lines.join('\n'), resolveDir: root },
     minify: true,
     write: false,
   });
+  return roles.map((role) => [
+    `./${role}-actor.cjs`,
+    Buffer.from(`${outputFiles[0].text}module.exports.${role}();`),
+  ]);
+}
 
 export async function writeEmbedded(options) {
   const { outdir } = options;
-  const { outputFiles: threads } = await bundleActors(options);
   const kernels = ['kernels.release', 'kernels.relaxed', 'frozen.release']
     .map((name) => `../wasm/${name}.wasm`)
     .filter((path) => existsSync(join(outdir, path)));
   const groups = [
-    threads.map(({ path, contents }) => [`./${basename(path)}`, contents]),
+    await bundleActors(options),
     kernels.map((path) => [path, readFileSync(join(outdir, path))]),
   ].map((files) => ({
     files: files.map(([path, contents]) => [path, contents.length]),

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { catalogueWithoutHelp } from './catalogue.mjs';
+import { catalogueNames } from './catalogue.mjs';
 import { hoistDynamicImports } from './hoist-imports.mjs';
 import { importSource } from './import-source.mjs';
 import { recordPackages } from './notices.mjs';
@@ -72,7 +72,7 @@ async function bundleSingleFile(entry, options, omittedKernels = []) {
     logLevel: 'warning',
     plugins: [
       pageText,
-      catalogueWithoutHelp,
+      catalogueNames,
       builtinsPlugin,
       kernelsPlaceholderPlugin,
       treeShakingPlugin,

@@ -25,10 +25,13 @@ test('reference: pages have the options, errors and limits of the code', () =>
 test('reference: the API page matches the declarations, and every export has a doc comment', () =>
   assertUpToDate('build/api-reference.mjs'));
 
-test('reference: the API page has a section or an alias for every value that the package exports', () => {
+test('reference: every exported value is either on the API page or among the deprecated names', () => {
   const page = readFileSync(join(packageFolder, 'docs/reference/api.md'), 'utf8');
-  const isListed = (name: string) =>
+  const path = join(packageFolder, 'docs/reference/deprecated-names.md');
+  const [deprecated = ''] = readFileSync(path, 'utf8').split('## Hyperparameters');
+  const isCurrent = (name: string) =>
     page.includes(`\n### ${name}\n`) || page.includes(`Alias: \`${name}\``);
+  const isListed = (name: string) => isCurrent(name) !== deprecated.includes(`\n| \`${name}\` |`);
   assert.equal(
     Object.keys(library).filter((name) => !isListed(name)),
     [],
