@@ -27,6 +27,8 @@ const cleanSource = (text) =>
     .replaceAll(/^ *(\/\*[^]*?\*\/|\/\/.*)\n/gm, '')
     .replaceAll(/\/\*[^]*?\*\/ ?| \/\/.*/g, '')
     .replaceAll(/readonly (?=\w+\??:)/g, '')
+    // These wrappers only add deprecated names.
+    .replaceAll(/\b(?:WithReleased|Retype)<(?:\w+\.)?(\w+), [^<>]*>/g, '$1')
     .replace(/^export /, '');
 
 /** Source text of a node on one line. */
@@ -119,8 +121,8 @@ function describeOption(option, name, typeText) {
   };
 }
 
-/** `model`: the model whose option table may define the member; its help is then the comment. */
-function readMember(checker, symbol, model) {
+/** `options`: the model options that may define the member; their help is then the comment. */
+function readMember(checker, symbol, options) {
   const node = getNode(symbol);
   const isOptional = symbol.flags & SymbolFlags.Optional;
   const name = symbol.name + (isOptional ? '?' : '');
@@ -129,8 +131,10 @@ function readMember(checker, symbol, model) {
   const isMethod = [SyntaxKind.MethodDeclaration, SyntaxKind.MethodSignature].includes(node?.kind);
   const typeText = node?.type
     ? formatNode(node.type)
-    : checker.typeToString(type, undefined, formatFlags);
-  const option = model?.options.find((each) => toCamelCase(each.name) === symbol.name);
+    : checker
+        .typeToString(type, undefined, formatFlags)
+        .replace(/^NonNullable<(.*) \| undefined>$/, '$1');
+  const option = options.find((each) => toCamelCase(each.name) === symbol.name);
   if (option !== undefined) return describeOption(option, name, typeText);
   const signatures = isMethod
     ? formatSignatures(checker, type, SignatureKind.Call).map((text) => name + text)
@@ -146,8 +150,13 @@ const findOwner = (node, owners) =>
 
 /** Public members of a type. Those that another exported type declares are replaced by its name, in `bases`. */
 function readMembers({ checker, owners, models }, symbol, name) {
-  const [, modelName] = /\btypeof (\w+)/.exec(getNode(symbol).getText()) ?? [];
-  const model = models.find((each) => toCamelCase(each.name) === modelName);
+  const names =
+    getNode(symbol)
+      .getText()
+      .match(/(?<=\btypeof )\w+/g) ?? [];
+  const options = names.flatMap(
+    (each) => models.find((model) => toCamelCase(model.name) === each)?.options ?? [],
+  );
   const [bases, members] = [new Set(), []];
   for (const member of checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))) {
     const node = getNode(member);
@@ -156,9 +165,10 @@ function readMembers({ checker, owners, models }, symbol, name) {
     const owner = findOwner(node, owners);
     const isInherited = owner && owner.name !== name && isWholeBase(checker, symbol, owner.symbol);
     if (isInherited) bases.add(owner.name);
-    else members.push(readMember(checker, member, model));
+    else members.push(readMember(checker, member, options));
   }
-  if (model) members.sort((a, b) => a.signatures[0].localeCompare(b.signatures[0], 'en'));
+  if (options.length > 0)
+    members.sort((a, b) => a.signatures[0].localeCompare(b.signatures[0], 'en'));
   return { bases: [...bases], members };
 }
 

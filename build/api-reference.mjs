@@ -9,11 +9,14 @@ import { root } from './setup.mjs';
 
 /** Sections in the order of the page. An export belongs to the first whose pattern matches its source file. */
 const topics = [
-  ['Classifiers and regressors', /api\/(predicting|threshold)\.ts/],
-  ['Estimator interface', /api\/(estimator[\w-]*|fit-targets|fitted-params|validation-rows)\.ts/],
+  ['Classifiers and regressors', /api\/(predicting|linear-\w+|threshold)\.ts/],
+  [
+    'Estimator interface',
+    /api\/(estimator[\w-]*|predict-options|fit-targets|fitted-params|validation-rows)\.ts/,
+  ],
   [
     'Fitted models',
-    /api\/((classification|regression|targets)-model|fitted|history|load|strict|row-schema|shared-hosts)\.ts|explain/,
+    /api\/((classification|regression|targets)-model|fitted|predictor|history|load|strict|row-schema|shared-hosts)\.ts|explain/,
   ],
   ['Clustering and dimensionality reduction', /api\/(kmeans|factors|autoencoder)\.ts/],
   ['Recommendations', /api\/(mf|recommend|rating)|factors\/mf/],
@@ -24,8 +27,9 @@ const topics = [
   ],
   ['Pipelines', /api\/pipeline/],
   ['Metrics', /api\/(metric|scores)|models\/metrics/],
+  ['Results', /api\/results/],
   ['Training on files and clusters', /api\/(jobs|train-options)|core\/options|src\/(jobs|tools)\//],
-  ['Input data', /api\/(labels|matrix|rows)|src\/data\/|anywhere\/cells/],
+  ['Input data', /api\/(labels|matrix|rows|tables|read-table)|src\/data\/|anywhere\/cells/],
   ['Browsers and edge runtimes', /models\/(anywhere|store)|apps\/tab/],
   [
     'Custom algorithms',

@@ -63,7 +63,6 @@ async function bundleSingleFile(entry, options, omittedKernels = []) {
     inject: [join(tab, 'node/globals.ts')],
     define: {
       ...defineVersion(),
-      'process.env': '{}',
       // Pages without cross-origin isolation lack the name SharedArrayBuffer, and a single thread needs no shared
       // memory.
       SharedArrayBuffer: 'ArrayBuffer',

@@ -7,7 +7,7 @@ import { tensorSize, type TensorValues } from '../../models/store/tensors.ts';
 import { openModel } from '../../jobs/saved-model.ts';
 import type { AnyModel } from '../../models/registry.ts';
 import { checkOptions } from '../../models/core/check-option.ts';
-import { getTensorReader } from '../../models/store/on-disk-rows.ts';
+import { getTensorReader } from '#node/models/store/on-disk-rows';
 import { withReservedFolder } from '#node/models/store/model-folder';
 import type {
   Tensor,

@@ -3,7 +3,7 @@
 import { dirname } from 'node:path';
 import type { ScratchFile } from '../../base/files/address.ts';
 import { readExactly, withBytes } from '../../base/files/bytes.ts';
-import { toTempFileError } from '../../base/files/failure.ts';
+import { toTempFileError } from '#node/base/files/failure';
 import { createScratchFiles } from '../convert/scratch.ts';
 import type { ColumnBatch } from './batch.ts';
 import { packBatch, unpackBatch } from './pack.ts';

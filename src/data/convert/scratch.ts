@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { ScratchFile } from '../../base/files/address.ts';
 import { makeTempFolder } from '../../base/temp-folders.ts';
-import { toTempFileError } from '../../base/files/failure.ts';
+import { toTempFileError } from '#node/base/files/failure';
 
 const RM_OPTIONS = { recursive: true, force: true, maxRetries: 3 } as const;
 

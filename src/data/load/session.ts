@@ -12,7 +12,7 @@ import {
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { ColumnTable } from '../columns/store.ts';
 import type { LoaderPool } from '../loader-pool.ts';
-import { closeSpill, openSpill } from '../../engine/dataset/spill/file.ts';
+import { closeSpill, openSpill } from '#node/engine/dataset/spill/file';
 import { reserveFileLocation, type SpillFile } from '../../engine/dataset/spill/locations.ts';
 import {
   flagLikelyAnomaly,

@@ -1,7 +1,7 @@
 // Runs steps (../tasks.ts) on a loader thread, and handles values that are in the spill file. These are written to the
 // file when parsed, and read into scratch for each step.
 import { assert } from '../../base/assert.ts';
-import { withSpill, type Extent, type SpillIo } from '../../engine/dataset/spill/file.ts';
+import { withSpill, type Extent, type SpillIo } from '#node/engine/dataset/spill/file';
 import {
   toFileOffset,
   isInFile,

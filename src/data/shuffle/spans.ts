@@ -4,7 +4,7 @@ import type { Communicator } from '../../base/collective.ts';
 import { freeBuffer } from '../../base/free.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
-import { withSpill, type SpillIo } from '../../engine/dataset/spill/file.ts';
+import { withSpill, type SpillIo } from '#node/engine/dataset/spill/file';
 import { toFileOffset, isInFile, type SpillFile } from '../../engine/dataset/spill/locations.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 

@@ -24,7 +24,7 @@ import {
   firstClock,
   createPassCheckpointer,
   needsPauseToSave,
-} from './checkpoint/between-passes.ts';
+} from '#node/engine/runtime/checkpoint/between-passes';
 import { logAddress, findWorkerPartitions, hasPartitions } from './plan.ts';
 import { countClocks } from '../program/module.ts';
 import type { PartitionWork } from '../program/program.ts';

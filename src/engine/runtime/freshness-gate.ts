@@ -19,7 +19,7 @@ import { anyAge, createRemoteRows, isEager, isOnDemand, requiredRowClock } from 
 import { readPolicy } from '../parameter-server/table.ts';
 import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';
 import { createSetup, type ProgramActorContext } from './context.ts';
-import { firstClock } from './checkpoint/between-passes.ts';
+import { firstClock } from '#node/engine/runtime/checkpoint/between-passes';
 import { findOwnedRows, type RunPlan } from './plan.ts';
 import type { Reads } from '../program/program.ts';
 

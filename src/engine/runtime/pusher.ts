@@ -7,7 +7,7 @@ import { createBoundsChecker, type BoundsChecker } from './bounds.ts';
 import { createViews, type ProgramActorContext } from './context.ts';
 import { openTableDirectory, type TableDirectory } from './created-tables.ts';
 import { createGate, type Gate } from './freshness-gate.ts';
-import { runPieceTask, type PieceTask } from './checkpoint/piece-tasks.ts';
+import { runPieceTask, type PieceTask } from '#node/engine/runtime/checkpoint/piece-tasks';
 import type { PieceTransfer, SharedBytes, Signal, WorkerMessage } from './messages.ts';
 import { createProgramArrays } from './program-arrays.ts';
 import { findStateRange, partitionStateBuffer } from './partition-state.ts';

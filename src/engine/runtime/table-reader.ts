@@ -14,7 +14,7 @@ import type { BoundsChecker } from './bounds.ts';
 import { createFoldContext, type ProgramActorContext, type Views } from './context.ts';
 import type { Gate } from './freshness-gate.ts';
 import { hasPartitions, ledgerTable, toGlobalWorker } from './plan.ts';
-import { firstClock } from './checkpoint/between-passes.ts';
+import { firstClock } from '#node/engine/runtime/checkpoint/between-passes';
 
 type TableReader = {
   /** Histogram of reads by lag, in clocks. */

@@ -3,7 +3,7 @@ import { limits } from '../../base/limits.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
 import type { RunHooks } from '../../engine/supervisor/host.ts';
-import { selectRankParts, mergeFileParts } from '../../engine/supervisor/checkpoint-barrier.ts';
+import { selectRankParts, mergeFileParts } from '#node/engine/supervisor/checkpoint-barrier';
 import type { Session, StateFiles } from './model.ts';
 
 /** Loads all parts of the state into memory, for a host that cannot read files during a run. */

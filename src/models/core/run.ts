@@ -5,7 +5,7 @@ import { collective } from '../../base/collective.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
-import { runWithCheckpoints } from '../../engine/supervisor/checkpoint-barrier.ts';
+import { runWithCheckpoints } from '#node/engine/supervisor/checkpoint-barrier';
 import type { Policy, RunHooks, RunResult } from '../../engine/supervisor/host.ts';
 import { localSamples } from './parallel/rows.ts';
 import { createCheckpointHooks } from './checkpoint-hooks.ts';

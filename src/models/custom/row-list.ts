@@ -1,6 +1,6 @@
 // The rows of a table as a list. A long list creates a row only when it is read: ten million arrays take a gigabyte.
 import type { Tensor } from '../core/model.ts';
-import { getTensorReader } from '../store/on-disk-rows.ts';
+import { getTensorReader } from '#node/models/store/on-disk-rows';
 
 export type Row = Float32Array | Int32Array;
 type Read = (row: number) => Row;

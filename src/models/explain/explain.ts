@@ -33,7 +33,7 @@ import {
   computePermutationImportance,
   type PermutationImportance,
 } from './permutation-importance.ts';
-import { writeContributions } from './contributions.ts';
+import { writeContributions } from '#node/models/explain/contributions';
 import { iterateShapValues, listShapFeatures, type ShapValues } from './shap-values.ts';
 import { countOffsetDigits } from '../core/label-offset.ts';
 

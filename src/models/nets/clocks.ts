@@ -44,7 +44,7 @@ import {
 } from './state.ts';
 import { restartReplica } from '#node/models/nets/replica';
 import { storeOutputs } from './stop-by.ts';
-import { spilledEvaluationBatches } from './spill.ts';
+import { spilledEvaluationBatches } from '#node/models/nets/spill';
 
 /**
  * Shuffles the rows for a pass, beginning with the order of the previous pass; rows in a file are shuffled window by

@@ -38,7 +38,7 @@ import {
   type WorkerContext,
 } from './state.ts';
 import { recordStopMetric } from './stop-by.ts';
-import { loadWindow, shuffleWindow } from './spill.ts';
+import { loadWindow, shuffleWindow } from '#node/models/nets/spill';
 
 type Initial = NonNullable<TableSpec['initial']>;
 

@@ -10,7 +10,7 @@ import type { Range } from '../../base/ranges.ts';
 import { singleHostComm } from '../../base/collective.ts';
 import { tensorSize, tensorTypes, type TensorValues } from './tensors.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { getTensorReader } from './on-disk-rows.ts';
+import { getTensorReader } from '#node/models/store/on-disk-rows';
 import type { Tensor, TrainedModel } from '../core/model.ts';
 import type { HostGroup } from './host-group.ts';
 

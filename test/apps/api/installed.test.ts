@@ -123,7 +123,7 @@ function testExamples(folder: string): void {
       assert.match(source, `Prints "${node(project, `build/examples/${name}`).trim()}"`, name);
     } else {
       const command = join(installed, 'build/perpetuum.mjs');
-      assert.match(node(project, command, ...args, '--passes', '1'), 'objective', name);
+      assert.match(node(project, command, ...args, '--max-iter', '1'), 'objective', name);
     }
   }
 }

@@ -24,6 +24,7 @@ const noop = () => undefined;
 export const process = {
   platform: 'browser',
   pid: 1,
+  env: {},
   emitWarning: (warning: string | Error) => console.warn(warning),
   resourceUsage: () => ({ maxRSS: 0 }),
   once: noop,

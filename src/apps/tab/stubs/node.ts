@@ -1,6 +1,8 @@
 // What `#node/*` resolves to in browsers: functions that read or write files, or talk to other hosts.
 import { stubModule } from './create.ts';
 
+export * from './checkpoints.ts';
+
 export const { makeFolder, openAtomicFile, writeFileAtomic } =
   stubModule<typeof import('../../../base/files/atomic-file.ts')>();
 export const { readDocument, readFileBytes } =
@@ -25,3 +27,17 @@ export const { withReservedFolder } =
   stubModule<typeof import('../../../models/store/model-folder.ts')>();
 export const { loadModel, saveModel } =
   stubModule<typeof import('../../../models/store/saved.ts')>();
+export const { writeContributions } =
+  stubModule<typeof import('../../../models/explain/contributions.ts')>();
+export const { copyRows, getTensorReader } =
+  stubModule<typeof import('../../../models/store/on-disk-rows.ts')>();
+export const { toTempFileError, toWriteError } =
+  stubModule<typeof import('../../../base/files/failure.ts')>();
+export const { closeSpill, openSpill, withSpill } =
+  stubModule<typeof import('../../../engine/dataset/spill/file.ts')>();
+export const { loadWindow, shuffleWindow, spilledEvaluationBatches } =
+  stubModule<typeof import('../../../models/nets/spill.ts')>();
+export const { reduceScatter } =
+  stubModule<typeof import('../../../models/core/parallel/reduce-scatter.ts')>();
+export const { buildPageData } =
+  stubModule<typeof import('../../../models/topics/shared/report/page-data.ts')>();

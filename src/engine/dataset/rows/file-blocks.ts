@@ -7,7 +7,7 @@ import { assert } from '../../../base/assert.ts';
 import { align } from '../../memory/address.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { SampleBlock, SampleFile, Samples } from '../dataset.ts';
-import { withSpill, type SpillIo } from '../spill/file.ts';
+import { withSpill, type SpillIo } from '#node/engine/dataset/spill/file';
 import { toFileOffset, isInFile } from '../spill/locations.ts';
 import { sliceSamples } from './slice.ts';
 import { indexBlocks, storageCode, type KernelContext } from './row-index.ts';

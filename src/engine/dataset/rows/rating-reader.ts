@@ -4,7 +4,7 @@ import type { Arena } from '../../memory/arena.ts';
 import { maxBy } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { RatingBlock, Ratings } from '../dataset.ts';
-import { withSpill, type SpillIo } from '../spill/file.ts';
+import { withSpill, type SpillIo } from '#node/engine/dataset/spill/file';
 import { toFileOffset } from '../spill/locations.ts';
 
 /** Bytes of a rating in each of its columns. */

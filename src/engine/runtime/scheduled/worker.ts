@@ -12,7 +12,7 @@ import {
 import { openRingReader, openRingWriter } from '../../memory/ring.ts';
 import type { ProgramActorContext } from '../context.ts';
 import type { WorkerSummary } from '../data-parallel.ts';
-import { asPieceTask } from '../checkpoint/piece-tasks.ts';
+import { asPieceTask } from '#node/engine/runtime/checkpoint/piece-tasks';
 import { toGlobalWorker, findSchedulerThread } from '../plan.ts';
 import { createPusher } from '../pusher.ts';
 import type { Loop, Step } from '../loop.ts';

@@ -6,7 +6,7 @@
 import { sumBy, maxBy } from '../../../base/lists.ts';
 import type { World } from '../../../base/world.ts';
 import { concatHosts } from './host-scan.ts';
-import { reduceScatter } from './reduce-scatter.ts';
+import { reduceScatter } from '#node/models/core/parallel/reduce-scatter';
 
 /** Calls `add` for each term of this host's rows. It runs twice, and must give the same terms. */
 type TermVisitor = (add: (row: number, column: number, term: number) => void) => void;

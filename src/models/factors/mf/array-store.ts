@@ -6,7 +6,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { RatingFile, Ratings } from '../../../engine/dataset/dataset.ts';
 import { createBufferPool, type PooledBuffer } from '../../../engine/dataset/rows/buffer-pool.ts';
-import { withSpill, type SpillIo } from '../../../engine/dataset/spill/file.ts';
+import { withSpill, type SpillIo } from '#node/engine/dataset/spill/file';
 import { align } from '../../../engine/memory/address.ts';
 import type { Context } from '../../../engine/program/program.ts';
 

@@ -5,7 +5,7 @@ import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { tensorSize } from '../../store/tensors.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { getTensorReader, type OnDiskTensor } from '../../store/on-disk-rows.ts';
+import { getTensorReader, type OnDiskTensor } from '#node/models/store/on-disk-rows';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import type { StateRules } from '../../store/stored-rules.ts';
 import { iterateRowRuns, iterateWindows } from '../../store/windows.ts';

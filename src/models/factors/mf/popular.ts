@@ -2,7 +2,7 @@
 import type { ScoredItem, Session, TrainedModel } from '../../core/model.ts';
 import { call } from '../../core/parallel/call.ts';
 import { tensorAddress } from '../../core/warm-start-checks.ts';
-import { getTensorReader } from '../../store/on-disk-rows.ts';
+import { getTensorReader } from '#node/models/store/on-disk-rows';
 import { tensorSize } from '../../store/tensors.ts';
 import { getMfFacts, rankingFactors, ratingFactors, type FactorSet } from './packed.ts';
 import { scanItems, type ItemSearch } from './top-items.ts';

@@ -9,7 +9,7 @@ import type { Range } from '../../../base/ranges.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { overAllocation } from '../../../engine/dataset/rows/buffer-pool.ts';
 import { baseColumns, sliceRatingBlock } from '../../../engine/dataset/rows/rating-reader.ts';
-import { withSpill } from '../../../engine/dataset/spill/file.ts';
+import { withSpill } from '#node/engine/dataset/spill/file';
 import { toFileLocation, toFileOffset } from '../../../engine/dataset/spill/locations.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import {

@@ -7,7 +7,7 @@ import { assert } from '../../../base/assert.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import type { SampleFile, Samples } from '../../../engine/dataset/dataset.ts';
 import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
-import { withSpill } from '../../../engine/dataset/spill/file.ts';
+import { withSpill } from '#node/engine/dataset/spill/file';
 import { align, readInteger } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Context } from '../../../engine/program/program.ts';

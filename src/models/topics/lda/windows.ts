@@ -15,7 +15,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Corpus, CorpusBlock } from '../../../engine/dataset/dataset.ts';
-import { withSpill, type Extent } from '../../../engine/dataset/spill/file.ts';
+import { withSpill, type Extent } from '#node/engine/dataset/spill/file';
 import { toFileOffset } from '../../../engine/dataset/spill/locations.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Context } from '../../../engine/program/program.ts';

@@ -3,7 +3,7 @@
 import { lastItem } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { getTensorReader, type OnDiskTensor } from '../../store/on-disk-rows.ts';
+import { getTensorReader, type OnDiskTensor } from '#node/models/store/on-disk-rows';
 import type { TrainedModel } from '../../core/model.ts';
 import type { TopicCounts, DiskCounts } from './trained-topics.ts';
 

@@ -4,12 +4,12 @@ import type { PageRequest, TopicRow, TopicsSummary } from '../../../core/listing
 import { dirname, resolve } from 'node:path';
 import { toFault } from '../../../../base/errors.ts';
 import { collective } from '../../../../base/collective.ts';
-import { toWriteError } from '../../../../base/files/failure.ts';
+import { toWriteError } from '#node/base/files/failure';
 import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
 import { text, type OptionValues } from '../../../core/options.ts';
 import type { Session } from '../../../core/model.ts';
 import type { PageData } from '../page/types.ts';
-import { buildPageData, type PageContent } from './page-data.ts';
+import { buildPageData, type PageContent } from '#node/models/topics/shared/report/page-data';
 import { choosePeriods, computeTimeline } from './periods.ts';
 import type { KernelMemory } from '../arena-topics.ts';
 import { relevanceLambda } from '../relevance.ts';
