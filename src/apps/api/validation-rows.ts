@@ -53,7 +53,9 @@ function isPair(value: unknown): value is readonly [object, LabelledData['y']] {
 function readEvalSet(evalSet: object): object {
   const last: unknown = Array.isArray(evalSet) ? evalSet.at(-1) : undefined;
   const pair = [evalSet, last].find(isPair);
-  return pair ? { X: pair[0], y: pair[1] } : evalSet;
+  if (pair) return { X: pair[0], y: pair[1] };
+  const isTable = isList(last) && typeof (last as ArrayLike<unknown>)[0] === 'object';
+  return isTable ? (last as object) : evalSet;
 }
 
 export function resolveFitOptions(options: FitCallOptions | undefined): FitCallOptions {
