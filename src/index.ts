@@ -38,6 +38,8 @@ export type {
 } from './apps/api/recommend-all.ts';
 export type { Pair, Pairs, Rating, Triples } from './apps/api/rating-rows.ts';
 export type { Id } from './models/factors/mf/ids.ts';
+export { readTable, type ReadTableOptions } from './apps/api/read-table.ts';
+export type { DataTable } from './apps/api/tables/data-table.ts';
 export { convert, train } from './apps/api/jobs.ts';
 export type * from './apps/api/train-options.ts';
 export type { FitOptions } from './apps/api/estimator.ts';

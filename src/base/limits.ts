@@ -66,6 +66,8 @@ export const limits = {
   batchCells: 128 * KiB,
   /** Bytes of a stream's batches that stay in memory until they are loaded. The rest go to a temporary file. */
   streamMemoryBytes: 64 * MiB,
+  /** Default for the size of a table that `readTable` returns. A fit needs about twice as much again. */
+  tableBytesMax: 2048 * MiB,
   /** A call converts this many cells of a table, or numbers of a matrix, without a pause; the rest in time slices. */
   capturedCells: 32 * KiB,
   capturedNumbers: 2 * MiB,

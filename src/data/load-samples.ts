@@ -85,7 +85,7 @@ function isVector(path: string): boolean {
 }
 
 /** Decides which NumPy arrays are converted to idx. As with idx, a second file may hold the labels. */
-async function chooseIdxArrays(
+export async function chooseIdxArrays(
   { files }: Session,
   paths: readonly string[],
   { format = 'idx', like }: SamplesOptions,
@@ -290,5 +290,10 @@ export async function loadColumns(
   options: SamplesOptions,
   host: LoadHost,
 ): Promise<LoadedSamples> {
-  return loadSamples([name], { ...options, format: 'csv', tables: new Map([[name, table]]) }, host);
+  const defaults = table.origin && { table: { ...table.origin.options, ...options.table } };
+  return loadSamples(
+    [name],
+    { ...options, ...defaults, format: 'csv', tables: new Map([[name, table]]) },
+    host,
+  );
 }

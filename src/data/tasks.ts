@@ -384,6 +384,8 @@ export type ParseResult = {
   /** Every value is an integer in 0..255. */
   readonly bytesOnly: boolean;
   readonly pieces: readonly ParsedBlock[];
+  /** The packed batches of a pass that copies columns. */
+  readonly batches?: SharedArrayBuffer[];
   /** Ratings: the first of the lines that were left out. */
   readonly left?: Violation;
   readonly violation?: Violation;

@@ -74,6 +74,8 @@ export const interfaces: readonly GroupInterface[] = [
       'src/data/table/codes.ts',
     ],
   },
+  // Files as tables in memory, for `readTable`.
+  { users: ['apps'], entries: ['src/data/read/read-files.ts', 'src/data/read/contents.ts'] },
   // Copying columns of the input to a job's output.
   { users: ['jobs'], entries: ['src/data/copy/copier.ts'] },
   // The model interface, the registry, storage, metrics and explanations. No solver is in it.

@@ -55,9 +55,17 @@ async function takeRowColumns(
 export async function finishMatrix(
   session: Session,
   matrix: LoadedInput,
-  { values = {}, ...options }: InputOptions & Pick<InputData, 'values'>,
+  {
+    values = {},
+    base = matrix.data.base,
+    ...options
+  }: InputOptions & Pick<InputData, 'values' | 'base'>,
 ): Promise<LoadedInput> {
-  const loaded = await takeRowColumns(session, matrix, options);
+  const loaded = await takeRowColumns(
+    session,
+    { ...matrix, data: { ...matrix.data, base } },
+    options,
+  );
   const selections = [matrix.labelledRows, loaded.data.rowNumbers].filter(
     (rows) => rows !== undefined,
   );

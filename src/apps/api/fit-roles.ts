@@ -11,6 +11,7 @@ import {
 } from './row-values.ts';
 import { isMatrix } from './rows.ts';
 import { lacksColumn, readValues, type Data } from './selection.ts';
+import { isDataTable } from './tables/data-table.ts';
 
 /** The columns that a call names, as options of the model. */
 export const toColumnOptions = ({
@@ -29,7 +30,9 @@ export function resolveRoles(
 ) {
   const readColumn = (name: string, option: string) => {
     const isRead =
-      option === 'time' ? Array.isArray(X) || isMatrix(X) : option === 'groups' && isMatrix(X);
+      option === 'time'
+        ? Array.isArray(X) || isDataTable(X) || isMatrix(X)
+        : option === 'groups' && isMatrix(X);
     return isRead ? readValues(X as Data, name, option) : undefined;
   };
   const { weights, ...dependence } = { ...findRowValues(X), ...parseRowValues(call, readColumn) };

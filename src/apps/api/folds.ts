@@ -34,6 +34,7 @@ import { isNumberArray } from './caller-arrays.ts';
 import { markCaptured } from './capture-input.ts';
 import { choosePositiveClass } from '../../models/metrics/positive-class.ts';
 import { isList } from '../../data/cells/values.ts';
+import { isDataTable } from './tables/data-table.ts';
 
 /** An estimator that can be cross-validated and tuned: a class of the library except `MatrixFactorization`, a pipeline, or your own object. */
 export type Estimator<Params, Fitted extends Evaluated> = {
@@ -73,6 +74,7 @@ type LabelValues = readonly unknown[] | Float64Array;
 
 /** The labels that stratify the folds. */
 function readLabels(X: Data, y: Target | undefined): LabelValues | undefined {
+  if (typeof y === 'string' && isDataTable(X)) return X.column(y);
   if (typeof y === 'string' && isRows(X)) return X.map((row) => lookUpColumn(row as Row, y));
   if (typeof y !== 'object') return undefined;
   return isNumberArray(y) && y.length === countRows(X) ? y : readValues(X, y, 'y');

@@ -34,15 +34,26 @@ export type { InputData, InputOptions, LoadedInput, Reload };
 
 type Body<T> = (session: Session, loaded: LoadedInput, reload?: Reload) => Promise<T>;
 
+/** The DataTables of LibSVM files, each with the function that turns it into a sparse matrix. */
+export const sparseTables = new WeakMap<
+  object,
+  (input: InputData, options: InputOptions) => InputData
+>();
+
 /** Loads data into the memory of a running job's host. @throws ERR_CONFIG, ERR_DATA */
 export async function loadInput(
   session: Session,
   input: InputData,
   { createSpillPolicy: _policy, ...inputOptions }: InputOptions,
 ): Promise<LoadedInput> {
+  input = sparseTables.get(input.X)?.(input, inputOptions) ?? input;
   if (isMatrix(input.X)) {
     const loaded = await loadMatrix(session, prepareMatrix(input, inputOptions), inputOptions);
-    return finishMatrix(session, loaded, { ...inputOptions, values: input.values });
+    return finishMatrix(session, loaded, {
+      ...inputOptions,
+      values: input.values,
+      base: input.base,
+    });
   }
   const call = { job: 'predict', options: { signal: session.signal } } as const;
   const table = await collectInput(call, input, inputOptions);
@@ -90,7 +101,11 @@ function withMatrixOnHost<T>(
       checkUnchanged?.();
       return body(
         session,
-        await finishMatrix(session, loaded, { ...inputOptions, values: input.values }),
+        await finishMatrix(session, loaded, {
+          ...inputOptions,
+          values: input.values,
+          base: input.base,
+        }),
       );
     });
   });
@@ -130,6 +145,7 @@ export async function withInputOnHost<T>(
   inputOptions: InputOptions,
   body: Body<T>,
 ): Promise<T> {
+  input = sparseTables.get(input.X)?.(input, inputOptions) ?? input;
   const { X } = input;
   const { ifEmpty } = call;
   if (isMatrix(X)) {

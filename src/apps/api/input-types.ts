@@ -13,6 +13,8 @@ export type InputData = {
   readonly y?: string | Labels | undefined;
   /** Several targets: names of columns, or the values of each target by its name. */
   readonly targets?: readonly string[] | Readonly<Record<string, Labels>>;
+  /** For the matrix of a LibSVM file: the index of its first column. */
+  readonly base?: number | undefined;
   /** Weights, groups and times that are no columns of `X`. */
   readonly values?: RowValues | undefined;
 };

@@ -20,6 +20,7 @@ import { extendRatings } from '../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 import { captureData, captureLabels } from './capture-input.ts';
 import type { FitOptions } from './estimator.ts';
+import { tableInternals } from './tables/data-table.ts';
 
 /** A file, or rows as objects, rows of numbers, ratings, or texts. */
 export type ProgramData = string | Numbers | readonly Row[] | Ratable | readonly string[];
@@ -144,7 +145,8 @@ export async function loadProgramData(
     const like = known && { like: extractPreprocessing('corpus', known.fitted) };
     const batch = from && { like: extractPreprocessing('corpus', from), extend: true };
     const options = { signal: session.signal, ...like, ...batch };
-    return { data: await loadTexts(session.host, data as readonly string[], options) };
+    const texts = tableInternals.get(data)?.listTexts() ?? (data as readonly string[]);
+    return { data: await loadTexts(session.host, texts, options) };
   }
   if (known === undefined && request.target === undefined && model.labels !== 'none') {
     throw configError('target must be the labels, or the name of the label column', 'none');

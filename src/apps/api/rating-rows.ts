@@ -12,6 +12,7 @@ import { copyArray, watchArrays } from './caller-arrays.ts';
 import type { AnyRow, Columns, Table } from './rows.ts';
 import { createPacer, forEachInTurn } from './slices.ts';
 import type { ColumnChunk } from './tables/chunk.ts';
+import { hasNoHeader } from './tables/data-table.ts';
 import { unknownFormError, visitTable } from './tables/sources.ts';
 
 /** An id as a program may pass it: also a BigInt, an ObjectId or a Long. */
@@ -160,6 +161,8 @@ function createRatingReader({ signal, withRatings }: ReadOptions) {
       return add((role) => lookUpColumn(row, keys![role]!));
     },
     addChunk({ rows, names, open }: ColumnChunk) {
+      // A file without a header has the user, the item and the rating first.
+      if (hasNoHeader(names)) keys ??= withRatings ? ['0', '1', '2'] : ['0', '1'];
       keys ??= findKeys(
         () => names,
         (key) => names.includes(key),

@@ -8,6 +8,7 @@ import { isRecord } from '../../data/cells/values.ts';
 import { resolveOptions } from './resolve-options.ts';
 import { findRowValues, parseRowValues, type RowValues, type WeightOptions } from './row-values.ts';
 import { readRowValues } from './selection.ts';
+import { isDataTable } from './tables/data-table.ts';
 
 /**
  * A copy of a row or a cell, because a source may reuse its objects and buffers for all rows. `seen`: the copies so far, for
@@ -41,13 +42,13 @@ function copyValue(value: unknown, seen: Map<object, unknown>): unknown {
 const isTransparent = (row: object): boolean =>
   !('toJSON' in row) && listGetters(row).length === 0 && toRecord(row) === row;
 
-/** Calls `use` with rows of numbers or a list of objects: at once if `X` is one of these. */
+/** Calls `use` with rows of numbers, a DataTable or a list of objects: at once if `X` is one of these. */
 export async function withRowList<T>(
   X: unknown,
   signal: AbortSignal | undefined,
   use: (rows: Numbers | readonly AnyRow[]) => T | Promise<T>,
 ): Promise<T> {
-  if (Array.isArray(X) || isMatrix(X)) return use(X as Numbers);
+  if (Array.isArray(X) || isDataTable(X) || isMatrix(X)) return use(X as Numbers);
   const rows: unknown[] = [];
   await forEachRow(X as object, signal, (row) => {
     const copy = copyValue(row, new Map());

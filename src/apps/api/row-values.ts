@@ -11,6 +11,7 @@ import { takeValues } from './pack-rows.ts';
 import { openList } from './tables/sources.ts';
 import { isPlain } from '../../data/cells/records.ts';
 import { isWeight } from '../../engine/dataset/rows/row-values.ts';
+import { isDataTable } from './tables/data-table.ts';
 
 /** A non-negative weight for each row. */
 export type WeightList = object & ArrayLike<number | bigint | DriverValue>;
@@ -162,7 +163,7 @@ const attached = new WeakMap<
 export function attachRowValues<T>(X: T, values: RowValues): T {
   if (!hasRowValues(values) || typeof X !== 'object' || X === null) return X;
   const rows = Array.isArray(X) ? (X as readonly unknown[]) : undefined;
-  const copy = rows?.slice() ?? (isPlain(X) ? { ...X } : X);
+  const copy = rows?.slice() ?? (isDataTable(X) ? X.drop() : isPlain(X) ? { ...X } : X);
   attached.set(copy, { ...values, rows });
   return copy as T;
 }

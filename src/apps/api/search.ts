@@ -81,7 +81,7 @@ type AnyOptions = SearchOptions<Evaluated, unknown>;
 /** A rough size of the rows in a host's memory. */
 function estimateBytes(X: Data): number {
   if ('rowStart' in X) return 8 * X.index.length;
-  if ('shape' in X) return 4 * X.data.length;
+  if ('shape' in X) return 4 * X.shape[0] * X.shape[1];
   const [first = []] = X as readonly (object | string)[];
   return 4 * countRows(X) * (typeof first === 'string' ? first : Object.keys(first)).length;
 }

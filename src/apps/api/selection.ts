@@ -21,11 +21,12 @@ import type { RoleColumns } from './estimator-info.ts';
 import { warnOnce } from './resolve-options.ts';
 import { attempt } from '../../base/attempt.ts';
 import { isWeight } from '../../engine/dataset/rows/row-values.ts';
+import { isDataTable, tableInternals, type DataTable } from './tables/data-table.ts';
 
-export type Data = Numbers | readonly AnyRow[];
+export type Data = Numbers | readonly AnyRow[] | DataTable;
 export type Target = string | LabelList;
 
-export const countRows = (X: Data) => (isRows(X) ? X.length : countMatrixRows(X));
+export const countRows = (X: Data) => (isDataTable(X) || isRows(X) ? X.length : countMatrixRows(X));
 
 /** Values of a column, or the given list. */
 export function readValues<T>(
@@ -38,6 +39,7 @@ export function readValues<T>(
     if (source.length !== n) throw configError(`${option} must have ${n} values`, source.length);
     return Array.from(source, toCell);
   }
+  if (isDataTable(X)) return X.column(source);
   if (!isRows(X)) throw configError(`${option} must have a value for each row`, source);
   const values = X.map((row) => lookUpColumn(row as Row, source));
   if (values.every((value) => value === undefined)) {
@@ -55,9 +57,11 @@ export function readRowValues(X: Data, options: Parameters<typeof parseRowValues
 
 export const hasColumn = (X: unknown, name: unknown): name is string =>
   typeof name === 'string' &&
-  Array.isArray(X) &&
-  isRows(X) &&
-  X.some((row) => isRecord(row) && lookUpColumn(row, name) !== undefined);
+  (isDataTable(X)
+    ? X.columns.includes(name)
+    : Array.isArray(X) &&
+      isRows(X) &&
+      X.some((row) => isRecord(row) && lookUpColumn(row, name) !== undefined));
 
 /** Unlike `isMatrix`, this takes anything, as users' own pipeline steps may. */
 const isNumbers = (X: unknown): X is Numbers => attempt(() => isMatrix(X)) === true;
@@ -68,11 +72,15 @@ export const isPosition = (name: unknown): boolean =>
 
 /** True if a list or a matrix lacks a column. The columns of other tables are not known before they are read. */
 export const lacksColumn = (X: unknown, name: unknown): boolean =>
-  !isPosition(name) && (isNumbers(X) || (Array.isArray(X) && !hasColumn(X, name)));
+  !isPosition(name) &&
+  (isNumbers(X) || ((Array.isArray(X) || isDataTable(X)) && !hasColumn(X, name)));
 
 /** Attaches the values of a transformer's input to its output, unless it has changed the number of rows. */
 export function carryRowValues<T>(output: T, values: RowValues): T {
-  const rows = Array.isArray(output) || isNumbers(output) ? countRows(output as Data) : undefined;
+  const rows =
+    Array.isArray(output) || isDataTable(output) || isNumbers(output)
+      ? countRows(output as Data)
+      : undefined;
   if (rows === undefined || Object.values(values).every((list) => !list || list.length === rows))
     return attachRowValues(output, values);
   warnOnce(
@@ -126,8 +134,9 @@ function omitColumn(row: Row, column: string): Row {
 /** The rows without those of `columns` that they have. */
 export function omitColumns<T>(X: T, columns: readonly unknown[]): T {
   const present = columns.filter((name) => hasColumn(X, name));
-  return present.length === 0
-    ? X
+  if (present.length === 0) return X;
+  return isDataTable(X)
+    ? (X.drop(present) as T)
     : ((X as Row[]).map((row) => present.reduce(omitColumn, row)) as T);
 }
 
@@ -140,13 +149,17 @@ function selectLabels(y: Target | undefined, rows: Int32Array) {
 }
 
 export const selectRows = (X: Data, y: Target | undefined, rows: Int32Array) => ({
-  X: (isRows(X) ? Array.from(rows, (row) => X[row]!) : takeRows(X, Array.from(rows))) as Data,
+  X: (isDataTable(X)
+    ? tableInternals.get(X)!.take(rows)
+    : isRows(X)
+      ? Array.from(rows, (row) => X[row]!)
+      : takeRows(X, Array.from(rows))) as Data,
   y: selectLabels(y, rows),
 });
 
 /** Like `selectRows`, but typed arrays stay typed arrays. Undefined for other data. */
 export function selectPackedRows(X: Data, y: Target | undefined, rows: Int32Array) {
-  const packed = isRows(X) ? undefined : packRows(X, rows);
+  const packed = isDataTable(X) || isRows(X) ? undefined : packRows(X, rows);
   const isTyped = typeof y === 'object' && isNumberArray(y);
   return packed && { X: packed, y: isTyped ? takeValues(y, rows) : selectLabels(y, rows) };
 }

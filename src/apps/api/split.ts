@@ -6,6 +6,7 @@ import { countRows, readValues, selectRows, type Data, readRowValues } from './s
 import { createHoldoutSplit } from '../../models/splits/splitter.ts';
 import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
 import { resolveCallOptions, warnOnce, type CallKeys } from './resolve-options.ts';
+import { isDataTable, type DataTable } from './tables/data-table.ts';
 
 /** Options of `trainTestSplit`. */
 export type SplitOptions = SplitRules & {
@@ -20,10 +21,15 @@ export type SplitOptions = SplitRules & {
   readonly stratify?: string | ArrayLike<unknown> | false;
 };
 
-/** Some rows of the data: a list for a list or a flat matrix, and a sparse matrix for a sparse one. */
-type Subset<X> = X extends readonly (infer Row)[] ? Row[] : X extends SparseMatrix ? X : Matrix;
+/** Some rows of the data: a list for a list or a flat matrix, and otherwise the same kind of data. */
+type Subset<X> = X extends readonly (infer Row)[]
+  ? Row[]
+  : X extends SparseMatrix | AnyTable
+    ? X
+    : Matrix;
 
-type Splittable = Numbers | readonly unknown[];
+type Splittable = Numbers | readonly unknown[] | AnyTable;
+type AnyTable = Pick<DataTable, 'columns' | 'dtypes'>;
 
 const keys: CallKeys<SplitOptions> = {
   ...splitKeys,
@@ -95,8 +101,11 @@ export function trainTestSplit(
   }
   const [y, given] = 'length' in second ? [second, third] : [undefined, second];
   const options = resolveCallOptions('trainTestSplit', given, keys);
-  if (!Array.isArray(X) && !isMatrix(X)) {
-    throw configError('trainTestSplit needs a list of rows or a matrix', 'a stream or columns');
+  if (!Array.isArray(X) && !isDataTable(X) && !isMatrix(X)) {
+    throw configError(
+      'trainTestSplit needs a list of rows or a matrix, or a table from readTable',
+      'then' in X ? 'a Promise: await it first' : 'a stream or columns',
+    );
   }
   const rows = countRows(X);
   if (y !== undefined && y.length !== rows)

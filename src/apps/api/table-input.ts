@@ -18,6 +18,7 @@ import { checkRowCount, hasRowValues, takeRowValues } from './row-values.ts';
 import { applyRowValues } from './apply-row-values.ts';
 import { addTimes } from '../../jobs/row-times.ts';
 import { markCaptured } from './capture-input.ts';
+import { hasNoHeader, isDataTable } from './tables/data-table.ts';
 
 export type Call = { readonly job: 'fit' | 'predict'; readonly options: FitOptions };
 
@@ -52,7 +53,10 @@ export async function collectInput(
   options: InputOptions,
 ): Promise<CollectedTable> {
   const { like, labels, check } = options;
-  checkNamed(like);
+  // Like its file, a DataTable is matched by position with a model that has no column names.
+  const isPositional =
+    isDataTable(X) && (X.columns.length === like?.columns || hasNoHeader(X.columns));
+  if (!isPositional) checkNamed(like);
   const shared = sharedTables.get(X);
   if (shared !== undefined) return { ...shared, close: () => Promise.resolve() };
   const isNamed = Array.isArray(several);

@@ -8,9 +8,13 @@ import { readOnHost, tableName } from './tables/load-table.ts';
 import { forEachRow, isStream } from './tables/sources.ts';
 import type { TextOptions } from '../../data/corpus/options.ts';
 import type { OptionKeys } from './resolve-options.ts';
+import { tableInternals, type DataTable } from './tables/data-table.ts';
 
-/** Texts in a list, or in an iterable or async iterable, which is read once. */
-export type Texts = readonly string[] | (object & (Iterable<string> | AsyncIterable<string>));
+/** Texts in a list, in a table with one column of strings, or in an iterable or async iterable, which is read once. */
+export type Texts =
+  | readonly string[]
+  | Pick<DataTable, 'columns' | 'dtypes'>
+  | (object & (Iterable<string> | AsyncIterable<string>));
 
 export const textOptionKeys: OptionKeys<TextOptions, 'minDocuments' | 'maxShare'> = {
   stopWords: true,
@@ -25,6 +29,8 @@ const CHUNK_CHARACTERS = 1 << 16;
 
 /** @throws ERR_CONFIG unless all are strings */
 function checkTexts(texts: readonly string[]): void {
+  if (typeof texts === 'string')
+    throw configError('texts must be a list of strings (for a file: await readTable(path))', texts);
   const invalid = Array.isArray(texts) ? texts.findIndex((text) => typeof text !== 'string') : 0;
   if (invalid >= 0) throw configError(`texts[${invalid}] must be a string`, texts[invalid]);
 }
@@ -35,7 +41,7 @@ export async function withTextList<T>(
   signal: AbortSignal | undefined,
   use: (list: readonly string[]) => Promise<T>,
 ): Promise<T> {
-  let list = texts as string[];
+  let list = tableInternals.get(texts)?.listTexts() ?? (texts as string[]);
   if (isStream(texts)) {
     list = [];
     await forEachRow(texts, signal, (text) => {

@@ -6,6 +6,7 @@ import { parseBudget } from '../../base/seconds.ts';
 import { defaultThreads } from '../../base/threads.ts';
 import { createPolicy } from '../../engine/parameter-server/freshness.ts';
 import { defaultSendOptions } from '../../engine/runtime/plan.ts';
+import { isDataTable } from './tables/data-table.ts';
 import { formats } from '../../data/probe/shapes.ts';
 import { shouldStandardize } from '../../jobs/data-defaults.ts';
 import { parseDelimiter, parseEncoding } from '../../jobs/file-options.ts';
@@ -59,8 +60,14 @@ const searchRules: readonly OptionSpec[] = [
   { name: 'cv', ...folds },
 ];
 
-const toList = (paths: string | readonly string[] = []): readonly string[] =>
-  typeof paths === 'string' ? [paths] : paths;
+function toList(paths: string | readonly string[] = []): readonly string[] {
+  if (isDataTable(paths))
+    throw configError(
+      'train takes the paths of files; pass a table to the fit method of an estimator',
+      'a table',
+    );
+  return typeof paths === 'string' ? [paths] : paths;
+}
 
 /** The fields that have a value. */
 const omitUndefined = <T extends object>(fields: T) =>

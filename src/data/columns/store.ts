@@ -15,7 +15,26 @@ export type StoredBatch = {
   readonly location: SharedArrayBuffer | { readonly path: string; readonly at: number };
 };
 
+/** What a load must know about the file that batches were read from, to infer the same schema as from the file. */
+export type TableOrigin = {
+  /** Fields of the file's `CsvShape`. */
+  readonly shape: {
+    readonly delimiter: number;
+    readonly comment: number;
+    readonly doubts: readonly string[];
+    readonly unclear?: true;
+  };
+  readonly isTexts: boolean;
+  /** Defaults of the load's `TableOptions`. */
+  readonly options: {
+    readonly decimal?: ',' | '.';
+    readonly dayFirst?: boolean;
+    readonly missingValues?: readonly (string | number)[];
+  };
+};
+
 export type ColumnTable = {
+  readonly origin?: TableOrigin | undefined;
   /** The columns to read, in order. Other columns of the batches are ignored. */
   readonly names: readonly string[];
   readonly batches: readonly StoredBatch[];

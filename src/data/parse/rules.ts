@@ -129,6 +129,8 @@ export type ProfileRules = ColumnRules & {
   /** A table of texts that mark a missing cell (table_know), or 0. */
   readonly missing: number;
 };
+/** Rules for copying the used columns of a table as they are: see copy.ts. */
+export type CopyRules = ColumnRules & { readonly kind: 'copy' };
 /** Rules for counting the words of one column into a word table. */
 export type WordsRules = ColumnRules & {
   readonly kind: 'words';
@@ -165,5 +167,6 @@ export type ParseRules =
   | BagRules
   | TextRules
   | ProfileRules
+  | CopyRules
   | WordsRules
   | TableRules;

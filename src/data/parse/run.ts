@@ -16,7 +16,7 @@ import { createProfilePass, toProfileBlock } from './profile.ts';
 import { createEncodingPass, createKnownTable, createWordsPass } from './table.ts';
 import { feedLines, type TablePass } from './feed.ts';
 import { feedTyped } from './stage.ts';
-import type { ProfileRules, TableRules, WordsRules } from './rules.ts';
+import type { CopyRules, ProfileRules, TableRules, WordsRules } from './rules.ts';
 import { formatExcerpt, probeTyped } from '../probe/typed.ts';
 import { parseErrorCode } from './codes.ts';
 import { probeFile } from '../probe/probe.ts';
@@ -35,13 +35,15 @@ import { readTypedRatings } from '#readers/data/parse/typed-ratings';
 import { runSteps } from './steps.ts';
 import { blankZeroWeights } from './zero-weights.ts';
 import { segmentLines } from './segment-words.ts';
+import { createCopyPass } from './copy.ts';
 
-type TableTask = ParseTask & { readonly rules: ProfileRules | WordsRules | TableRules };
+type TableTask = ParseTask & { readonly rules: CopyRules | ProfileRules | WordsRules | TableRules };
 
 const isTableTask = (task: ParseTask): task is TableTask => 'needs' in task.rules;
 
 function createPass({ rules }: TableTask): TablePass {
   if (rules.kind === 'table') return createEncodingPass(rules);
+  if (rules.kind === 'copy') return createCopyPass(rules);
   return rules.kind === 'words' ? createWordsPass(rules) : createProfilePass(rules);
 }
 

@@ -209,7 +209,8 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
         format: 'csv',
         dataAt: 0,
         dataLine,
-        shape: { ...shape, ...confirmed, comment: 0 },
+        shape: { ...shape, ...confirmed, comment: 0, ...given?.origin?.shape },
+        ...(given?.origin?.isTexts && { isTexts: true }),
         typed: { ...table, chunks: clipChunks(table.chunks, { first, last }) },
       };
     },

@@ -9,25 +9,12 @@ import { isDataFile, isTableFolder, sortParts } from '../convert/part-names.ts';
 import type { Connection } from './connection.ts';
 import { ignoreRefusal } from './failure.ts';
 import { listObjects, listPage, splitAddress, type ListedObject } from './listing.ts';
+import { translateWildcard, WILDCARD } from '../convert/wildcards.ts';
 
 export type RemoteParts = {
   readonly parts: readonly (PartFile & { readonly bytes: number })[];
   readonly warning: string | undefined;
 };
-
-const WILDCARD = /\*\*\/|\*+|\?|\[[^\]/]+\]|\{[^{}]*,[^{}]*\}/;
-
-/** Translates a shell pattern to the source of a regular expression. */
-function translateWildcard(pattern: string): string {
-  return pattern.replace(new RegExp(`${WILDCARD.source}|[^\\w/]`, 'g'), (token) => {
-    if (token === '**/') return '(?:[^/]*/)*';
-    if (token.startsWith('*')) return token === '*' ? '[^/]*' : '[^]*';
-    if (token === '?') return '[^/]';
-    if (token.length === 1) return `\\${token}`;
-    if (token.startsWith('[')) return token.replace(/^\[!/, '[^');
-    return `(?:${token.slice(1, -1).split(',').map(translateWildcard).join('|')})`;
-  });
-}
 
 /** The prefixes of the folders that contain a key, from '' on. */
 const listAncestors = (key: string) => [

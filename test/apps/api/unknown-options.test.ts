@@ -234,7 +234,7 @@ test('sampleWeight: unsupervised and multi-output fits use it', async () => {
 
 test('unknown options: splits, searches and metrics; no exported function is left out', async () => {
   const [model, space] = [new Logistic(one), { lambda: [1] }];
-  const elsewhere = /^(train|load|convert|run|pipeline|makePipeline|crossValScore)$/;
+  const elsewhere = /^(train|readTable|load|convert|run|pipeline|makePipeline|crossValScore)$/;
   // Parts of custom algorithms, whose arguments are definitions, and lookups.
   const withoutOptions =
     /^([A-Z]|define|create|sparse|sum|stepwise|walkPasses|evenShards|close|outOfRangeFeatures|unusualCells)|Of$/;

@@ -6,6 +6,8 @@ export type ChunkColumn = {
   readonly read: (row: number) => unknown;
   /** For a column that is typed already: its rows from `first` to before `last`. */
   readonly slice?: (first: number, last: number) => Column;
+  /** True if `slice` has a file's spelling of the values, which labels keep as the names of their classes. */
+  readonly isVerbatim?: boolean;
   /** Mean size of a cell of `slice`, in units of 8 bytes; default 1. */
   readonly width?: number;
 };

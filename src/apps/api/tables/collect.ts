@@ -11,6 +11,8 @@ import type { ColumnChunk } from './chunk.ts';
 import type { FieldRules, FieldSelection } from './field-selection.ts';
 import { isStream, openList, visitChunkRows, visitTable } from './sources.ts';
 import { checkRowCount, hasRowValues, type RowValues } from '../row-values.ts';
+import { tableInternals } from './data-table.ts';
+import { noteLabel } from './column-builder.ts';
 
 export type CollectOptions = {
   readonly selection: FieldSelection;
@@ -170,11 +172,20 @@ class Collector {
       if (!field.isRead) return [];
       const column = open(index);
       // Labels go through the builder, which notes their types.
-      return [{ field, ...column, slice: builder.labels.has(name) ? undefined : column.slice }];
+      const distinct = builder.labels.get(name);
+      return [
+        {
+          field,
+          distinct,
+          ...column,
+          slice: distinct && !column.isVerbatim ? undefined : column.slice,
+        },
+      ];
     });
     const typed = used.filter(({ slice }) => slice !== undefined);
     const width = typed.reduce((sum, column) => sum + (column.width ?? 1), 0);
     const untyped = used.filter(({ slice }) => slice === undefined);
+    const typedLabels = typed.filter(({ distinct }) => distinct !== undefined);
     let first = 0;
     return forEachInTurn(rows, (row) => {
       // The first row also fixes the order of the columns.
@@ -182,6 +193,7 @@ class Collector {
         if (slice === undefined) builder.putValue(field, read(row));
         else builder.declareColumn(field.name);
       }
+      for (const { distinct, read } of typedLabels) noteLabel(distinct!, read(row) as Cell);
       const cells = this.#endRow(width);
       if (cells < limits.batchCells && row < rows - 1) return this.#paceTo(cells);
       const columns = typed.map(({ field, slice }): NamedColumn => [
@@ -228,7 +240,7 @@ export async function collectTable(
         ...targets.map((name) => [name, builder.labels.get(name) ?? new Set<Cell>()] as const),
         ...beside.map(({ name, distinct }) => [name!, distinct] as const),
       ]);
-      const table = { ...store.toTable(names) };
+      const table = { ...store.toTable(names), origin: tableInternals.get(X)?.origin };
       const close = () => {
         // Callers keep the table for as long as their job runs.
         table.batches = [];

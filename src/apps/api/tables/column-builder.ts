@@ -14,6 +14,11 @@ const [NUMBER, STRING, BOOLEAN, DATE] = [1, 2, 4, 8];
  */
 export type DateRule = 'instants' | 'days' | 'detect' | 'categories';
 
+export function noteLabel(distinct: Set<Cell>, cell: Cell): void {
+  // The readers refuse that many classes, whatever their spellings.
+  if (distinct.size < 4 * limits.classesMax && !(cell instanceof Date)) distinct.add(cell);
+}
+
 /** A class, because `put` runs for every cell: V8 inlines a method that all columns share, but not their closures. */
 export class ColumnBuilder {
   #kinds = new Uint8Array(0);
@@ -64,7 +69,7 @@ export class ColumnBuilder {
   }
 
   put(row: number, cell: Cell): void {
-    if (this.#distinct !== undefined) this.#noteLabel(this.#distinct, cell);
+    if (this.#distinct !== undefined) noteLabel(this.#distinct, cell);
     this.#convert(row, cell);
   }
 
@@ -84,11 +89,6 @@ export class ColumnBuilder {
     this.#kinds[row] = STRING;
     this.#values[row] = code;
     return true;
-  }
-
-  #noteLabel(distinct: Set<Cell>, cell: Cell): void {
-    // The readers refuse that many classes, whatever their spellings.
-    if (distinct.size < 4 * limits.classesMax && !(cell instanceof Date)) distinct.add(cell);
   }
 
   #convert(row: number, cell: Cell): void {

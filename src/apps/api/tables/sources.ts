@@ -2,7 +2,7 @@
 //
 //   list of objects ─────────────────────────────────▶ rows
 //   iterable, async iterable, cursor ─▶ each item: ─▶ a row │ a list of rows │ a chunk
-//   Arrow table, object of arrays ───────────────────▶ chunks (chunk.ts)
+//   DataTable, Arrow table, object of arrays ────────▶ chunks (chunk.ts)
 import { configError, type SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { convertJson } from '../../../data/cells/logical-types.ts';
@@ -10,6 +10,7 @@ import { callMethod, isList, TypedValue } from '../../../data/cells/values.ts';
 import { createAbortError, createPacer, forEachInTurn, type Pending } from '../slices.ts';
 import { isArrowBatch, isArrowVector, listArrowChunks, openVector } from './arrow.ts';
 import { createRowReader, openArray, type ChunkColumn, type ColumnChunk } from './chunk.ts';
+import { isDataTable, tableInternals } from './data-table.ts';
 
 /** A visitor must copy what it needs before it returns, or its promise resolves: a source may reuse its objects. */
 export type TableVisitor = {
@@ -38,6 +39,7 @@ export const isStream = (X: unknown): boolean =>
   !Array.isArray(X) &&
   !ArrayBuffer.isView(X) &&
   !isArrowBatch(X) &&
+  !isDataTable(X) &&
   (Symbol.asyncIterator in X || Symbol.iterator in X || isPgCursor(X));
 
 /** The iterator of a DuckDB result yields chunks without the names of their columns, and JSON as plain strings. */
@@ -84,14 +86,14 @@ function closeStream(X: object, iterator: AnyIterator): Promise<void> {
 const visitRows = (rows: readonly unknown[], { addRow }: TableVisitor) =>
   forEachInTurn(rows.length, (i) => addRow(rows[i]));
 
-function visitArrow(chunks: readonly ColumnChunk[], { addChunk }: TableVisitor) {
+function visitChunks(chunks: readonly ColumnChunk[], { addChunk }: TableVisitor) {
   return forEachInTurn(chunks.length, (i) => addChunk(chunks[i]!));
 }
 
 function visitItem(item: unknown, visitor: TableVisitor): Pending {
   if (Array.isArray(item) && (item.length === 0 || isObject(item[0])))
     return visitRows(item, visitor);
-  if (isObject(item) && isArrowBatch(item)) return visitArrow(listArrowChunks(item), visitor);
+  if (isObject(item) && isArrowBatch(item)) return visitChunks(listArrowChunks(item), visitor);
   return visitor.addRow(item);
 }
 
@@ -132,13 +134,18 @@ const isColumn = (value: unknown): value is ArrayLike<unknown> =>
   isList(value) || (isObject(value) && isArrowVector(value));
 
 /** Opens an array, a typed array or an Arrow vector. */
-export const openList = (values: ArrayLike<unknown>): ChunkColumn =>
-  isArrowVector(values) ? openVector(values) : openArray(values);
+export function openList(values: ArrayLike<unknown>): ChunkColumn {
+  if (isDataTable(values))
+    throw configError('expected a list of values, such as table.column(name)', 'a table');
+  return isArrowVector(values) ? openVector(values) : openArray(values);
+}
 
 /** The error for data in none of the known forms. It names what was given, and never dumps it. */
 export function unknownFormError(X: unknown): SystemError {
   const rule =
     'the data must be a list of rows, an iterable of rows, an Arrow table or an object of arrays';
+  if (typeof X === 'string' || X instanceof URL)
+    return configError(`${rule} (for a file: await readTable(path))`, String(X));
   if (!isObject(X)) return configError(rule, X);
   const type = (X['constructor'] as { name?: string } | undefined)?.name ?? 'Object';
   const describe = () => {
@@ -182,7 +189,8 @@ export function visitTable(
   { signal, isRead }: VisitOptions,
 ): Pending {
   if (Array.isArray(X)) return visitRows(X, visitor);
-  if (isArrowBatch(X)) return visitArrow(listArrowChunks(X), visitor);
+  if (isArrowBatch(X)) return visitChunks(listArrowChunks(X), visitor);
+  if (isDataTable(X)) return visitChunks(tableInternals.get(X)!.listChunks(), visitor);
   if (isStream(X)) return visitStream(X, visitor, signal);
   return visitor.addChunk(openColumns(X as Fields, isRead));
 }

@@ -1,0 +1,59 @@
+// The table that `readTable` returns, and how the library reads one. table-view.ts implements it, so that browser
+// bundles, which read no files, need only this file.
+import type { DataType, TableContents } from '../../../data/read/contents.ts';
+import type { ColumnChunk } from './chunk.ts';
+
+/** A row of a file whose columns are not declared. */
+// oxlint-disable-next-line typescript/no-explicit-any -- as for JSON.parse, only the caller knows the types
+export type UntypedRow = Record<string, any>;
+
+/**
+ * An immutable table of typed columns, from `readTable`. Every function that takes rows accepts it. Missing values are
+ * `null`. Selections of rows and columns share the table's memory.
+ * @example const labels = table.column('churned');
+ */
+export interface DataTable<R = UntypedRow> extends Iterable<R> {
+  /** The names of the columns. */
+  readonly columns: readonly string[];
+  /** Number of rows. */
+  readonly length: number;
+  /** The numbers of rows and columns. */
+  readonly shape: readonly [rows: number, columns: number];
+  /** The type of each column. */
+  readonly dtypes: Readonly<Record<string, DataType>>;
+  /** Guesses about the file that may be wrong, such as the order of day and month, and lines that were skipped. */
+  readonly warnings: readonly string[];
+  /** The values of a column, as a new array. */
+  column<K extends keyof R & string>(name: K): R[K][];
+  /** A row as an object, such as `predictOne` takes. A negative index counts from the end. */
+  row(index: number): R;
+  /** All rows as objects. */
+  toArray(): R[];
+  /** A table of these columns, in this order. */
+  select<K extends keyof R & string>(...names: (K | readonly K[])[]): DataTable<Pick<R, K>>;
+  /** A table without these columns. */
+  drop<K extends keyof R & string>(...names: (K | readonly K[])[]): DataTable<Omit<R, K>>;
+  /** A table of the first rows; default 5. */
+  head(count?: number): DataTable<R>;
+  /** A table of the rows from `start` to before `end`, as for an array. */
+  slice(start?: number, end?: number): DataTable<R>;
+  /** A table of the rows that pass a test. */
+  filter(test: (row: R, index: number) => unknown): DataTable<R>;
+}
+
+type TableInternals = {
+  readonly origin: TableContents['origin'];
+  listChunks(): readonly ColumnChunk[];
+  take(rows: Int32Array): DataTable;
+  /** The only column of strings. @throws ERR_CONFIG if there are several, or none */
+  listTexts(): string[];
+};
+
+export const tableInternals = new WeakMap<object, TableInternals>();
+
+export const isDataTable = (value: unknown): value is DataTable =>
+  tableInternals.has(value as object);
+
+/** True for the names that `readTable` gives to the columns of a file without a header. */
+export const hasNoHeader = (names: readonly string[]): boolean =>
+  names.every((name, at) => name === `${at}`);

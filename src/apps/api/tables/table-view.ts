@@ -1,0 +1,170 @@
+// Implements `DataTable` as a selection of rows and columns of a file's contents.
+import { configError } from '../../../base/errors.ts';
+import { formatTruncatedList, sumBy, upTo } from '../../../base/lists.ts';
+import {
+  findFields,
+  type DataType,
+  type TableContents,
+  type Value,
+} from '../../../data/read/contents.ts';
+import { sparseTables } from '../input-data.ts';
+import { createRowReader, type ColumnChunk } from './chunk.ts';
+import { tableInternals, type DataTable, type UntypedRow } from './data-table.ts';
+import { formatTable } from './format-table.ts';
+import { listIndices, takeSegments, type Segment } from './segments.ts';
+import { toMatrixInput } from './sparse-table.ts';
+
+type Names = (string | readonly string[])[];
+
+class TableView implements DataTable {
+  readonly columns: readonly string[];
+  readonly length: number;
+  readonly #contents: TableContents;
+  readonly #fields: readonly number[];
+  readonly #segments: readonly Segment[];
+
+  constructor(contents: TableContents, fields: readonly number[], segments: readonly Segment[]) {
+    this.columns = Object.freeze(fields.map((field) => contents.names[field]!));
+    this.length = sumBy(segments, ({ rows }) => rows.length);
+    this.#contents = contents;
+    this.#fields = fields;
+    this.#segments = segments;
+    const { origin, sparse } = contents;
+    tableInternals.set(this, {
+      origin,
+      listChunks: () => segments.map((segment) => this.#toChunk(segment)),
+      take: (rows) => this.#take(rows),
+      listTexts: () => this.#listTexts(),
+    });
+    if (sparse)
+      sparseTables.set(this, (input, options) =>
+        toMatrixInput({ ...sparse, fields, segments }, input, options),
+      );
+    // An assignment such as `table.age = …` must fail, since it would add no column.
+    Object.freeze(this);
+  }
+
+  get shape(): readonly [number, number] {
+    return [this.length, this.columns.length];
+  }
+
+  get dtypes(): Readonly<Record<string, DataType>> {
+    const { names, types } = this.#contents;
+    return Object.fromEntries(this.#fields.map((field) => [names[field]!, types[field]!]));
+  }
+
+  get warnings(): readonly string[] {
+    return this.#contents.warnings;
+  }
+
+  #toChunk({ batch: { openValues, takeCells }, rows }: Segment): ColumnChunk {
+    const open: ColumnChunk['open'] = (index) => {
+      const field = this.#fields[index]!;
+      const read = openValues(field);
+      return {
+        read: (row) => read(rows[row]!),
+        ...(takeCells && {
+          slice: (first, last) => takeCells(field, rows.subarray(first, last)),
+          isVerbatim: true,
+        }),
+      };
+    };
+    return { rows: rows.length, names: this.columns, open };
+  }
+
+  #take(rows: Int32Array): DataTable {
+    return new TableView(this.#contents, this.#fields, takeSegments(this.#segments, rows));
+  }
+
+  #findFields(names: Names, caller: string): number[] {
+    const invalid = names.flat().find((name) => typeof name === 'object');
+    if (invalid !== undefined)
+      throw configError(`${caller} takes column names, as in ${caller}('age')`, invalid);
+    return findFields(this.columns, names.flat(), caller).map((index) => this.#fields[index]!);
+  }
+
+  #listTexts(): string[] {
+    const { dtypes } = this;
+    const names = this.columns.filter((name) => dtypes[name] === 'string');
+    if (names.length === 1) return this.column(names[0]!).map((text) => String(text ?? ''));
+    const rule =
+      'a table of texts must have one column of strings: choose it with table.select(name)';
+    throw configError(rule, formatTruncatedList(names) || 'none');
+  }
+
+  column(name: string): UntypedRow[string][] {
+    const [field] = this.#findFields([[name]], 'column');
+    const values: Value[] = [];
+    for (const { batch, rows } of this.#segments) {
+      const read = batch.openValues(field!);
+      for (let i = 0; i < rows.length; i++) values.push(read(rows[i]!));
+    }
+    return values;
+  }
+
+  row(index: number): UntypedRow {
+    const { length } = this;
+    if (!Number.isInteger(index) || index < -length || index >= length)
+      throw configError(`row must be the index of one of the table's ${length} rows`, index);
+    const [segment] = takeSegments(this.#segments, Int32Array.of((index + length) % length));
+    return createRowReader(this.#toChunk(segment!))(0);
+  }
+
+  *[Symbol.iterator](): Iterator<UntypedRow> {
+    for (const segment of this.#segments) {
+      const readRow = createRowReader(this.#toChunk(segment));
+      for (let row = 0; row < segment.rows.length; row++) yield readRow(row);
+    }
+  }
+
+  toArray(): UntypedRow[] {
+    return [...this];
+  }
+
+  toJSON(): UntypedRow[] {
+    return this.toArray();
+  }
+
+  select<R>(...names: Names): DataTable<R> {
+    const fields = [...new Set(this.#findFields(names, 'select'))];
+    return new TableView(this.#contents, fields, this.#segments) as DataTable<R>;
+  }
+
+  drop<R>(...names: Names): DataTable<R> {
+    const dropped = new Set(this.#findFields(names, 'drop'));
+    const fields = this.#fields.filter((field) => !dropped.has(field));
+    return new TableView(this.#contents, fields, this.#segments) as DataTable<R>;
+  }
+
+  head(count = 5): DataTable {
+    return this.slice(0, count);
+  }
+
+  slice(start?: number, end?: number): DataTable {
+    return this.#take(listIndices(this.length).subarray(start, end));
+  }
+
+  filter(test: (row: UntypedRow, index: number) => unknown): DataTable {
+    const rows = this[Symbol.iterator]();
+    return this.#take(
+      listIndices(this.length).filter((index) => test(rows.next().value as UntypedRow, index)),
+    );
+  }
+
+  toString(): string {
+    return formatTable(this);
+  }
+
+  [Symbol.for('nodejs.util.inspect.custom')](): string {
+    return this.toString();
+  }
+}
+
+export function createDataTable(contents: TableContents): DataTable {
+  const indices = listIndices(Math.max(0, ...contents.batches.map(({ rows }) => rows)));
+  const segments = contents.batches.map((batch) => ({
+    batch,
+    rows: indices.subarray(0, batch.rows),
+  }));
+  return new TableView(contents, upTo(contents.names.length), segments);
+}

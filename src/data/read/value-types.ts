@@ -1,0 +1,127 @@
+// Chooses the type in which `readTable` shows a column, by the inference and the cell parsers of training. A column
+// stays text if a conversion would lose something: leading zeros, a unit, or cells that do not parse.
+import { DAY_MS } from '../../base/format-day.ts';
+import { dateColumn, type CellFormat } from '../../engine/dataset/schema.ts';
+import { parseBoolean } from '../cells/categories.ts';
+import { createCellParser } from '../cells/parser.ts';
+import { readColumnCell } from '../columns/cells.ts';
+import { countRows, type SimpleColumn } from '../columns/transform.ts';
+import { formatPlainCell } from '../convert/tables/cells.ts';
+import { isMissing, isMissingLabel } from '../missing.ts';
+import { plainRange, type ColumnStats } from '../table/column-stats.ts';
+import type { TableLocale } from '../table/column-type.ts';
+import { inferColumnType } from '../table/infer-column.ts';
+import { findMissingMarkers } from '../table/missing-markers.ts';
+import { countPresent } from '../table/numbers.ts';
+import type { DataType, ReadOptions, Value } from './contents.ts';
+
+export type ValueType = {
+  readonly name: DataType;
+  readonly parse: (text: string) => Value;
+  readonly decimal?: CellFormat['decimal'];
+  readonly warnings?: readonly string[];
+};
+
+/** For a column that is declared as strings: NA is a value. */
+export const verbatimType: ValueType = { name: 'string', parse: (text) => text || null };
+const stringType: ValueType = {
+  name: 'string',
+  parse: (text) => (isMissingLabel(text) ? null : text),
+};
+const booleanType: ValueType = {
+  name: 'boolean',
+  parse: (text) => (isMissing(text) ? null : parseBoolean(text) === 1),
+};
+
+const INTEGER = /^[+-]?\d+(\.0+)?$/;
+const bigintType: ValueType = {
+  name: 'bigint',
+  parse: (text) => (INTEGER.test(text) ? BigInt(text.split('.')[0]!) : null),
+};
+
+function createParsedType(
+  kind: 'number' | 'date',
+  form: CellFormat,
+  locale: TableLocale,
+): ValueType {
+  // Without a zone, a time with an offset is parsed to its instant.
+  const { zone: _zone, calendar: _calendar, ...plain } = form;
+  const parseCell = createCellParser({ ...dateColumn(plain), kind }, locale);
+  const parse = (text: string) => {
+    const value = isMissing(text) || form.missing?.includes(text) ? NaN : parseCell(text);
+    if (Number.isNaN(value)) return null;
+    return kind === 'date' ? new Date(Math.round(value * DAY_MS)) : value;
+  };
+  return { name: kind, parse, decimal: form.decimal };
+}
+
+export function inferValueType(
+  column: ColumnStats,
+  locale: TableLocale,
+  options: ReadOptions,
+): ValueType {
+  const { type, doubts: warnings } = inferColumnType(column, locale, {
+    ...options,
+    keepsPositions: false,
+    named: false,
+  });
+  const { numbers, eithers, dateTexts, codes, texts } = column;
+  const present = countPresent(column) - findMissingMarkers(column).cells;
+  if (type.kind === 'number' && numbers + eithers >= present)
+    return { ...createParsedType('number', type.form, locale), warnings };
+  if (type.kind === 'date' && numbers >= present)
+    return codes > 0 ? stringType : createParsedType('number', { decimal: '.' }, locale);
+  if (type.kind === 'date' && dateTexts >= present)
+    return { ...createParsedType('date', type.form, locale), warnings };
+  const isListed = numbers === 0 && texts.size > 0 && !column.many;
+  return isListed && [...texts.keys()].every((text) => parseBoolean(text) >= 0)
+    ? booleanType
+    : stringType;
+}
+
+export function exceedsSafeIntegers(column: ColumnStats): boolean {
+  const { least, largest } = plainRange(column);
+  return Math.max(-least, largest) > Number.MAX_SAFE_INTEGER;
+}
+
+/** Makes a numeric column one of BigInts, if its texts are integers that float64 would round. */
+export function* widenIntegers(
+  type: ValueType,
+  stats: ColumnStats,
+  parts: readonly SimpleColumn[],
+): Generator<undefined, ValueType> {
+  const hasTexts = parts.some((part) => part.type === 'strings');
+  if (type.name !== 'number' || !exceedsSafeIntegers(stats) || !hasTexts) return type;
+  for (const part of parts) {
+    for (let row = 0; row < countRows(part); row++) {
+      const text = String(readColumnCell(part, row));
+      if (!INTEGER.test(text) && type.parse(text) !== null) return type;
+    }
+    yield;
+  }
+  return bigintType;
+}
+
+/** Returns a function that reads a row's value. `missing`: further texts that mark a missing value. */
+export function createValueReader(
+  column: SimpleColumn,
+  { name, parse }: ValueType,
+  missing: ReadonlySet<string>,
+) {
+  const convert = (row: number): Value => {
+    const cell = readColumnCell(column, row);
+    if (missing.size > 0 && missing.has(formatPlainCell(cell, '.'))) return null;
+    if (name === 'number' && typeof cell === 'number') return Number.isNaN(cell) ? null : cell;
+    if (name === 'date' && cell instanceof Date) return Number.isNaN(cell.getTime()) ? null : cell;
+    return parse(formatPlainCell(cell, '.'));
+  };
+  if (column.type !== 'strings') return convert;
+  const known = new Map<number, Value>();
+  return (row: number): Value => {
+    const code = column.codes[row]!;
+    if (code < 0) return convert(row);
+    let value = known.get(code);
+    if (value === undefined) known.set(code, (value = convert(row)));
+    return value instanceof Date ? new Date(value) : value;
+  };
+}
