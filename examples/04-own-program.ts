@@ -15,7 +15,7 @@ export const kernels = new URL('build/wasm/svm.kernel.wasm', root).href;
 export const program = defineSamples({
   name: 'svm',
   options: { lambda: { default: 1e-3, help: 'weight of the penalty' } },
-  passes: 4,
+  maxIter: 4,
   batch: 200,
   shuffle: true,
   tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],

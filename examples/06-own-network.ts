@@ -8,7 +8,7 @@ const root = import.meta.resolve('perpetuum/package.json');
 const { metrics } = await train({
   model: 'cnn',
   data: fileURLToPath(new URL('examples/data/digits.csv.gz', root)),
-  passes: 6,
+  maxIter: 6,
   options: {
     layers: 'conv 16 none, own slope weights 1, pool, residual 32, mean, 32',
     kernels: fileURLToPath(new URL('build/wasm/slope.kernel.wasm', root)),

@@ -18,7 +18,7 @@ const dot = (a: Float64Array, b: ArrayLike<number>) => a.reduce((sum, v, j) => s
 export const program = defineSamples({
   name: 'admm',
   labels: 'number',
-  passes: 60,
+  maxIter: 60,
   options: {
     lambda: { default: 0.01, help: 'weight of the absolute weights' },
     rho: { default: 0.3, help: 'how much partitions hold on to each other' },

@@ -14,7 +14,7 @@ import { defineRows } from 'perpetuum';
 
 export const program = defineRows({
   name: 'pagerank',
-  passes: 200,
+  maxIter: 200,
   options: { damping: { default: 0.85, help: 'chance to follow a link' } },
   *load(path) {
     for (const [node, line] of readFileSync(path, 'utf8').trimEnd().split('\n').entries()) {

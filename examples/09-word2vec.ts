@@ -24,7 +24,7 @@ function load(path: string): Uint16Array[] {
 }
 
 export const program = defineRows({
-  passes: 3,
+  maxIter: 3,
   options: { rate: { default: 0.05, help: 'learning rate' } },
   load,
   tables: () =>

@@ -39,7 +39,7 @@ function inverseOf(matrix: readonly (readonly number[])[]): readonly Float64Arra
 export const program = defineSamples({
   name: 'factorization',
   labels: 'none',
-  passes: 20,
+  maxIter: 20,
   batch: 64,
   options: {
     rank: { default: 8, type: 'integer', minimum: 1, help: 'number of factors' },

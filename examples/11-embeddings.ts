@@ -32,7 +32,7 @@ function triplesOf({ options, prng, rows }: Loans): readonly (readonly number[])
 
 export const program = defineRows({
   name: 'embeddings',
-  passes: 10,
+  maxIter: 10,
   options: {
     buckets: { default: 4096, type: 'integer', minimum: 1, help: 'rows of the table' },
     size: { default: 8, type: 'integer', minimum: 1, help: 'numbers in a row' },

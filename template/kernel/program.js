@@ -7,7 +7,7 @@ export const kernels = './program.kernel.wasm';
 export const program = defineSamples({
   name: 'my-program',
   options: { rate: { default: 2, help: 'learning rate' } }, // --rate 1
-  passes: 200, // maximum number of epochs; override with --passes 50
+  maxIter: 200, // maximum number of epochs; override with --max-iter 50
   tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],
   start({ data }) {
     if (data.storage !== 'f32') throw new Error(`the kernel reads f32 rows, not ${data.storage}`);

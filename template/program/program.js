@@ -5,7 +5,7 @@ import { defineSamples } from 'perpetuum';
 export const program = defineSamples({
   name: 'my-program',
   options: { rate: { default: 2, help: 'learning rate' } }, // --rate 1
-  passes: 200, // maximum number of epochs; override with --passes 50
+  maxIter: 200, // maximum number of epochs; override with --max-iter 50
   tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],
 
   // Runs in every pass for every partition of the data, on all threads and hosts.

@@ -10,7 +10,7 @@ test('the program learns', async () => {
 });
 
 test('it has the same result on any number of threads', async () => {
-  const run = { model: './program.js', data: 'data.csv', consistency: 'bsp', passes: 5 };
+  const run = { model: './program.js', data: 'data.csv', consistency: 'bsp', maxIter: 5 };
   const [one, two] = [await train({ ...run, threads: 1 }), await train({ ...run, threads: 2 })];
   deepEqual(one.modelHash, two.modelHash);
 });

@@ -24,7 +24,7 @@ const step = `
   const common = {
     name: 'momentum',
     labels: 'number',
-    passes: 5,
+    maxIter: 5,
     local: ({ data }, { rows }) => ({
       velocity: new Float64Array(data.columns),
       errors: new Float32Array(rows).fill(1),

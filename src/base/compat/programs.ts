@@ -5,13 +5,18 @@ export const programAliases = {
   own: 'local',
   spread: 'sharded',
   keeps: 'checkpoint',
+  passes: 'maxIter',
   inStep: 'hostLockstep',
   anyPartitions: 'canRepartition',
   endsEarly: 'canStopEarly',
 } as const;
 
-/** Members of the contexts that a program's functions receive, and of `ctx.rows().partitions[i]`. */
-export const contextAliases = { own: 'local', sendHome: 'scatter' } as const;
+/** Members of the contexts that a program's functions receive, of a schedule's phases, and of `ctx.rows().partitions[i]`. */
+export const contextAliases = {
+  own: 'local',
+  sendHome: 'scatter',
+  turnedDown: 'rejectedCount',
+} as const;
 
 /** Options of `createSchedule`, `createShard` and `createCoordinator`. */
 export const scheduleAliases = { want: 'phaseSize' } as const;

@@ -31,7 +31,7 @@ const functions = [
   'conflict',
 ];
 /** Properties that make a program a model. They take effect only through `defineProgram`. */
-const modelKeys = ['labels', 'options', 'passes', 'predict'];
+const modelKeys = ['labels', 'options', 'maxIter', 'predict'];
 const knownKeys = [
   ...functions,
   ...modelKeys,

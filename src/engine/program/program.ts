@@ -214,6 +214,8 @@ export type BegunPhase = {
   readonly picked: ArrayLike<number>;
   readonly priorities?: ArrayLike<number>;
   readonly rejected?: ScheduleEvent['rejected'];
+  readonly rejectedCount?: number;
+  /** @deprecated Use `rejectedCount`. */
   readonly turnedDown?: number;
 };
 
@@ -363,7 +365,7 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
   readonly scorer?: AnyProgram;
   /** The program that reads this program's input files. */
   readonly reader?: AnyProgram;
-  /** Length of a data-parallel run (no `schedule`) in clocks. Default, if `passes` is declared: one clock per pass. */
+  /** Length of a data-parallel run (no `schedule`) in clocks. Default, if `maxIter` is declared: one clock per pass. */
   clocks?(setup: Setup<Options>): number;
   /**
    * Clocks per pass; each visits a slice of the rows (`ctx.rows`). A data-parallel run that is asked to end early

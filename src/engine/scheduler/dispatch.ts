@@ -7,6 +7,7 @@
 //
 // The dispatcher tracks which variables are in flight. It takes candidates from a source: local pickers (schedule.ts),
 // or pickers on other threads and hosts (shards.ts).
+import { addContextAliases } from '../../base/compat/programs.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Prng } from '../../base/prng.ts';
 import type { Correlations } from './correlations.ts';
@@ -20,7 +21,7 @@ export type Rejection = {
   readonly where: 'phase' | 'flight';
 };
 
-/** Maximum number of rejections that a phase lists; `turnedDown` counts all. */
+/** Maximum number of rejections that a phase lists; `rejectedCount` counts all. */
 const rejectionsMax = 64;
 
 type FilterResult = {
@@ -28,7 +29,7 @@ type FilterResult = {
   /** Candidates that are not updated: rejected, or surplus. */
   readonly left: Int32Array;
   readonly rejected: readonly Rejection[];
-  readonly turnedDown: number;
+  readonly rejectedCount: number;
 };
 
 /** Correlation of a pair if it is too strong, else undefined. @throws ERR_PROGRAM if it is unknown */
@@ -55,7 +56,7 @@ function filterCandidates(
   const accepted: number[] = [];
   const left: number[] = [];
   const rejected: Rejection[] = [];
-  let turnedDown = 0;
+  let rejectedCount = 0;
   const findRejection = (variable: number): Rejection | undefined => {
     if (correlations === undefined) return undefined;
     const others = [
@@ -73,13 +74,18 @@ function filterCandidates(
   for (const variable of candidates) {
     const rejection = accepted.length < phaseSize ? findRejection(variable) : undefined;
     if (rejection !== undefined) {
-      turnedDown += 1;
+      rejectedCount += 1;
       if (rejected.length < rejectionsMax) rejected.push(rejection);
     }
     if (rejection === undefined && accepted.length < phaseSize) accepted.push(variable);
     else left.push(variable);
   }
-  return { accepted: Int32Array.from(accepted), left: Int32Array.from(left), rejected, turnedDown };
+  return {
+    accepted: Int32Array.from(accepted),
+    left: Int32Array.from(left),
+    rejected,
+    rejectedCount,
+  };
 }
 
 export type Phase = {
@@ -88,8 +94,10 @@ export type Phase = {
   readonly picked: Int32Array;
   /** Priorities of the picked variables; 0 if the schedule has none. */
   readonly priorities: Float64Array;
-  /** The first rejected candidates; `turnedDown` counts all. */
+  /** The first rejected candidates; `rejectedCount` counts all. */
   readonly rejected: readonly Rejection[];
+  readonly rejectedCount: number;
+  /** @deprecated Use `rejectedCount`. */
   readonly turnedDown: number;
 };
 
@@ -161,7 +169,8 @@ function createPoolSize({ targetPhaseSize, correlations, poolSize }: DispatchOpt
       if (poolSize !== undefined || correlations === undefined) return poolSize ?? targetPhaseSize;
       return Math.min(2 * targetPhaseSize, targetPhaseSize + Math.ceil(1.5 * meanRejections) + 1);
     },
-    learn: (turnedDown: number) => void (meanRejections += 0.25 * (turnedDown - meanRejections)),
+    learn: (rejectedCount: number) =>
+      void (meanRejections += 0.25 * (rejectedCount - meanRejections)),
   };
 }
 
@@ -181,11 +190,11 @@ export function createDispatcher(source: CandidateSource, options: DispatchOptio
   const begin = ({ picker, candidates }: Pool): Phase | undefined => {
     const filter = { correlations, inFlight: phases.inFlight };
     const { accepted, left, ...rejections } = filterCandidates(candidates, most, filter);
-    poolSize.learn(rejections.turnedDown);
+    poolSize.learn(rejections.rejectedCount);
     const priorities = Float64Array.from(accepted, (variable) => source.priority(picker, variable));
     source.putBack(picker, left);
     if (accepted.length === 0) return undefined;
-    const phase = { number, picked: accepted, priorities, ...rejections };
+    const phase = addContextAliases({ number, picked: accepted, priorities, ...rejections });
     phases.begin(number, { picker, picked: accepted });
     number += 1;
     return phase;

@@ -1,5 +1,6 @@
 // Turns a program with its own clocks or schedule into a complete model. The program declares labels, options and
 // predictions as short-form programs do (define.ts).
+import { upgradeProgram } from '../../base/compat/programs.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
 import type { DocumentRow } from '../../engine/dataset/rows/documents.ts';
 import type { RatingRow } from '../../engine/dataset/rows/ratings.ts';
@@ -24,6 +25,8 @@ type DeclarationFields<Options> = Scoring<Options, AnyRow> & {
   /** Meaning of a row's `y`: a class index (`class`, the default), a number (`number`), or nothing (`none`). */
   readonly labels?: Labelling;
   /** Default number of passes, in `ctx.options.passes`. */
+  readonly maxIter?: number;
+  /** @deprecated Use `maxIter`. */
   readonly passes?: number;
 };
 
@@ -42,7 +45,7 @@ const clocksFromPasses = ({ options }: Setup<unknown>): number =>
   (options as { passes: number }).passes;
 
 /**
- * Defines a program with clocks or a schedule of its own. `options`, `labels`, `passes` and `predict` are as in
+ * Defines a program with clocks or a schedule of its own. `options`, `labels`, `maxIter` and `predict` are as in
  * `defineSamples`: with them it has its own flags, and its saved models predict.
  *
  *     export const program = defineProgram({
@@ -63,7 +66,7 @@ export function defineProgram<O, W, S, R = unknown, P = unknown>(
 export function defineProgram(
   program: AnyProgram & DeclarationFields<never> & { readonly options?: Declarations },
 ): AnyProgram {
-  const { labels, options, passes, predict } = program;
+  const { labels, options, maxIter: passes, predict } = upgradeProgram(program);
   if ((labels ?? options ?? passes ?? predict) === undefined) return program;
   const model: ModelDeclaration = { labels, options, passes };
   const clocks =

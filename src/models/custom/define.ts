@@ -62,6 +62,8 @@ export type Learning<O extends Declarations, State, Data, Row, Local = LocalStat
   /** Hyperparameters: `rate: { default: 0.1, help: 'learning rate' }` defines a flag and `ctx.options.rate`. */
   readonly options?: O;
   /** Default of `--max-iter`, the largest number of passes over the data: 10, or 100 with `stop`. */
+  readonly maxIter?: number;
+  /** @deprecated Use `maxIter`. */
   readonly passes?: number;
   /** Rows that a push visits; default: all rows of its partition. After each push, others see its changes. */
   readonly batch?: number | ((setup: TypedSetup<ProgramOptions<O>, Data>) => number);
@@ -333,8 +335,9 @@ function createState(
   };
 }
 
-function define(kind: Kind, given: object): CustomProgram {
-  const program = upgradeProgram(given);
+const define = (kind: Kind, program: object) => buildProgram(kind, upgradeProgram(program));
+
+function buildProgram(kind: Kind, program: object): CustomProgram {
   const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'local'];
   const readsFeatures =
     kind.input === 'samples' &&
@@ -343,7 +346,7 @@ function define(kind: Kind, given: object): CustomProgram {
   checkFunctions(program, readsFeatures ? names : [...names, 'reads'], 2);
   const definition = program as AnyLearning;
   const { name = defaultProgramName, options = {}, batch, stop, predict, load } = definition;
-  const { passes = stop === undefined ? 10 : 100 } = definition;
+  const { maxIter: passes = stop === undefined ? 10 : 100 } = definition;
   const countSteps = (setup: Setup<PassOptions>): number => {
     const rows = typeof batch === 'function' ? batch(setup) : batch;
     if (rows === undefined) return 1;
@@ -355,7 +358,8 @@ function define(kind: Kind, given: object): CustomProgram {
   const allTables = (setup: Setup<PassOptions>) =>
     withSums([...definition.tables(setup)], setup.partitions, batch === undefined);
 
-  const once = () => define(kind, { ...program, batch: undefined, stop: undefined, passes: 1 });
+  const once = () =>
+    buildProgram(kind, { ...program, batch: undefined, stop: undefined, maxIter: 1 });
   const model = { ...kind, options, passes, stop, loads: load !== undefined, once };
   return {
     name,

@@ -1,5 +1,6 @@
 // Observes a schedule: emits phase events for watchers, and runs the auditor under --audit. The program reports the
 // beginning and end of phases; nothing here affects the run.
+import { contextAliases, upgradeProgram } from '../../../base/compat/programs.ts';
 import { limits } from '../../../base/limits.ts';
 import { createScheduleAuditor } from '../../scheduler/auditor.ts';
 import type { ProgramActorContext } from '../context.ts';
@@ -25,7 +26,14 @@ export function createScheduleObserver(
       : undefined;
   let lastEmitMs = -Infinity;
   let skipped = 0;
-  const emitPhase = ({ number, picked, priorities, rejected = [], turnedDown }: BegunPhase) => {
+  const emitPhase = (phase: BegunPhase) => {
+    const {
+      number,
+      picked,
+      priorities,
+      rejected = [],
+      rejectedCount,
+    } = upgradeProgram(phase, contextAliases);
     const now = nowMs();
     if (now - lastEmitMs < limits.scheduleEventMs) {
       skipped += 1;
@@ -40,7 +48,7 @@ export function createScheduleObserver(
       priorities: takeShown(priorities),
       skipped,
       rejected: rejected.slice(0, limits.scheduleRejectedShown),
-      rejectedCount: turnedDown ?? rejected.length,
+      rejectedCount: rejectedCount ?? rejected.length,
     });
     skipped = wasSent ? 0 : skipped + 1;
     lastEmitMs = now;

@@ -140,7 +140,7 @@ function* beginPhase(solver: SolverState, phase: Phase): Steps<void> {
   flights.push({ ...phase, ticket, offset: t });
   counts.updates += phase.picked.length;
   counts.phases += 1;
-  counts.turnedDown += phase.turnedDown;
+  counts.turnedDown += phase.rejectedCount;
 }
 
 const softThreshold = (x: number, by: number) => Math.sign(x) * Math.max(0, Math.abs(x) - by);
