@@ -6,10 +6,11 @@ import type { LoadNote } from '../../data/tasks.ts';
 import { withLoaders } from '../../jobs/input.ts';
 import { withRemote } from '../../jobs/job-files.ts';
 import type { JobHooks } from '../../jobs/job.ts';
+import type { Row } from '../../models/anywhere/cells.ts';
 import { camelCase } from '../../models/core/options.ts';
 import { runOnSharedHost } from './estimator.ts';
 import { rewordError, toLibraryWording } from './option-names.ts';
-import type { DataTable, UntypedRow } from './tables/data-table.ts';
+import type { DataTable } from './tables/data-table.ts';
 
 /** Options of `readTable`. By default, the format and its dialect are detected from the contents. */
 export type ReadTableOptions = {
@@ -119,7 +120,7 @@ const reword = (text: string) =>
  * @example const { train, test } = trainTestSplit(await readTable('customers.parquet'));
  * @throws ERR_DATA for a file that is unreadable or no table, ERR_CONFIG for invalid options, ERR_LIMIT beyond `memory`
  */
-export async function readTable<R extends object = UntypedRow>(
+export async function readTable<R extends object = Row>(
   source: string | URL | readonly (string | URL)[],
   options: ReadTableOptions = {},
 ): Promise<DataTable<NoInfer<R>>> {
@@ -147,5 +148,5 @@ export async function readTable<R extends object = UntypedRow>(
     ...contents,
     warnings: [...notes, ...contents.warnings].map(reword),
   });
-  return (options.columns ? table.select(options.columns) : table) as DataTable<R>;
+  return (options.columns ? table.select(options.columns) : table) as unknown as DataTable<R>;
 }

@@ -8,7 +8,7 @@ import { readColumnCell } from '../columns/cells.ts';
 import { countRows, type SimpleColumn } from '../columns/transform.ts';
 import { formatPlainCell } from '../convert/tables/cells.ts';
 import { isMissing, isMissingLabel } from '../missing.ts';
-import { plainRange, type ColumnStats } from '../table/column-stats.ts';
+import { countMatchingCells, plainRange, type ColumnStats } from '../table/column-stats.ts';
 import type { TableLocale } from '../table/column-type.ts';
 import { inferColumnType } from '../table/infer-column.ts';
 import { findMissingMarkers } from '../table/missing-markers.ts';
@@ -33,6 +33,7 @@ const booleanType: ValueType = {
   parse: (text) => (isMissing(text) ? null : parseBoolean(text) === 1),
 };
 
+const INFINITE = /^[+-]?inf(inity)?$/i;
 const INTEGER = /^[+-]?\d+(\.0+)?$/;
 const bigintType: ValueType = {
   name: 'bigint',
@@ -66,7 +67,12 @@ export function inferValueType(
     named: false,
   });
   const { numbers, eithers, dateTexts, codes, texts } = column;
-  const present = countPresent(column) - findMissingMarkers(column).cells;
+  const markers = findMissingMarkers(column);
+  const infinite = countMatchingCells(
+    texts,
+    (text) => INFINITE.test(text) && !markers.texts.includes(text),
+  );
+  const present = countPresent(column) - markers.cells - infinite;
   if (type.kind === 'number' && numbers + eithers >= present)
     return { ...createParsedType('number', type.form, locale), warnings };
   if (type.kind === 'date' && numbers >= present)

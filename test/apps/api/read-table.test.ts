@@ -154,6 +154,15 @@ for (const [name, [data, label, predicts]] of Object.entries(files)) {
   });
 }
 
+test('an infinite value is missing, and its column stays numeric', async () => {
+  const table = await readTable(
+    write('inf.csv', ['a,b', '-inf,1', ...upTo(9).map((i) => `${i}.5,1`)]),
+    one,
+  );
+  assert.equal(table.head(2).column('a'), [null, 0.5]);
+  assert.is(library.meanSquaredError(table.column('b'), table.column('b')), 0);
+});
+
 test('readTable reads globs, lists, URLs and buckets', async () => {
   const lake = await readTable(join(folder, 'lake'), one);
   for (const pattern of ['lake/*/part-?.csv', 'lake/**/*.csv'])
@@ -175,7 +184,7 @@ test('splits, fits, scores and explanations of a table equal those of its rows',
   const { train, test: held } = trainTestSplit(table, splitting);
   const lists = trainTestSplit(table.toArray(), splitting);
   assert.equal([train.toArray(), held.toArray()], [lists.train, lists.test]);
-  const sampleWeight = train.column('visits');
+  const sampleWeight = train.column<number>('visits');
   const model = await forest.fit(train.drop('churned'), train.column('churned'), { sampleWeight });
   const reference = await forest.fit(lists.train, 'churned', { sampleWeight });
   assert.equal(await model.predictProba(held), await reference.predictProba(lists.test));
@@ -194,7 +203,7 @@ test('splits, fits, scores and explanations of a table equal those of its rows',
 
 test('cross-validation, searches and pipelines of a table equal those of its rows', async () => {
   const table = await readTable(customers, one);
-  const options = { cv: 2, groups: 'zip', sampleWeight: table.column('visits') };
+  const options = { cv: 2, groups: 'zip', sampleWeight: table.column<number>('visits') };
   const piped = library.pipeline(new library.PCA({ ...one, nComponents: 2 }), forest);
   const evaluate = async (X: typeof table | library.Row[]) => [
     await library.crossValScore(piped, X, 'churned', options),

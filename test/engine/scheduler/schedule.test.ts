@@ -3,6 +3,7 @@
 import { fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { scheduleAliases } from '../../../src/base/compat/programs.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { createCorrelations } from '../../../src/engine/scheduler/correlations.ts';
 import { computeBalancedBounds } from '../../../src/engine/scheduler/picker.ts';
@@ -346,6 +347,12 @@ test('ten million variables: a draw and an update look at few of them', () => {
   }
   // η is 1 % of the mean priority for 1000 × as many: 10 of 11 draws go to them at first.
   assert.ok(hits > 0.05 * 64 * 2000, String(hits));
+});
+
+test('a schedule takes and returns the released names', () => {
+  assert.equal(Object.keys(scheduleAliases), ['want']);
+  const phase = createSchedule({ kind: 'cyclic', variables: 9, want: 2 }).next(createPrng(1));
+  assert.equal([phase?.picked.length, phase?.turnedDown], [2, 0]);
 });
 
 test.run();

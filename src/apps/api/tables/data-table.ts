@@ -2,17 +2,17 @@
 // bundles, which read no files, need only this file.
 import type { DataType, TableContents } from '../../../data/read/contents.ts';
 import type { ColumnChunk } from './chunk.ts';
+import type { Row } from '../../../models/anywhere/cells.ts';
 
-/** A row of a file whose columns are not declared. */
-// oxlint-disable-next-line typescript/no-explicit-any -- as for JSON.parse, only the caller knows the types
-export type UntypedRow = Record<string, any>;
+/** The type of column K if the rows are declared; otherwise V, which the place of the call may imply. */
+type ColumnValue<R, K extends keyof R, V> = string extends keyof R ? V : R[K];
 
 /**
  * An immutable table of typed columns, from `readTable`. Every function that takes rows accepts it. Missing values are
  * `null`. Selections of rows and columns share the table's memory.
  * @example const labels = table.column('churned');
  */
-export interface DataTable<R = UntypedRow> extends Iterable<R> {
+export interface DataTable<R = Row> extends Iterable<R> {
   /** The names of the columns. */
   readonly columns: readonly string[];
   /** Number of rows. */
@@ -23,8 +23,10 @@ export interface DataTable<R = UntypedRow> extends Iterable<R> {
   readonly dtypes: Readonly<Record<string, DataType>>;
   /** Guesses about the file that may be wrong, such as the order of day and month, and lines that were skipped. */
   readonly warnings: readonly string[];
-  /** The values of a column, as a new array. */
-  column<K extends keyof R & string>(name: K): R[K][];
+  /** The values of a column, as a new array. `column<number>(name)` declares their type. */
+  column<V = Row[string], K extends keyof R & string = keyof R & string>(
+    name: K,
+  ): ColumnValue<R, K, V>[];
   /** A row as an object, such as `predictOne` takes. A negative index counts from the end. */
   row(index: number): R;
   /** All rows as objects. */

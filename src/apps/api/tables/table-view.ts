@@ -7,9 +7,10 @@ import {
   type TableContents,
   type Value,
 } from '../../../data/read/contents.ts';
+import type { Row } from '../../../models/anywhere/cells.ts';
 import { sparseTables } from '../input-data.ts';
 import { createRowReader, type ColumnChunk } from './chunk.ts';
-import { tableInternals, type DataTable, type UntypedRow } from './data-table.ts';
+import { tableInternals, type DataTable } from './data-table.ts';
 import { formatTable } from './format-table.ts';
 import { listIndices, takeSegments, type Segment } from './segments.ts';
 import { toMatrixInput } from './sparse-table.ts';
@@ -86,54 +87,54 @@ class TableView implements DataTable {
   #listTexts(): string[] {
     const { dtypes } = this;
     const names = this.columns.filter((name) => dtypes[name] === 'string');
-    if (names.length === 1) return this.column(names[0]!).map((text) => String(text ?? ''));
+    if (names.length === 1) return this.column<string | null>(names[0]!).map((text) => text ?? '');
     const rule =
       'a table of texts must have one column of strings: choose it with table.select(name)';
     throw configError(rule, formatTruncatedList(names) || 'none');
   }
 
-  column(name: string): UntypedRow[string][] {
+  column<V = Value>(name: string): V[] {
     const [field] = this.#findFields([[name]], 'column');
     const values: Value[] = [];
     for (const { batch, rows } of this.#segments) {
       const read = batch.openValues(field!);
       for (let i = 0; i < rows.length; i++) values.push(read(rows[i]!));
     }
-    return values;
+    return values as V[];
   }
 
-  row(index: number): UntypedRow {
+  row(index: number): Row {
     const { length } = this;
     if (!Number.isInteger(index) || index < -length || index >= length)
       throw configError(`row must be the index of one of the table's ${length} rows`, index);
     const [segment] = takeSegments(this.#segments, Int32Array.of((index + length) % length));
-    return createRowReader(this.#toChunk(segment!))(0);
+    return createRowReader(this.#toChunk(segment!))(0) as Row;
   }
 
-  *[Symbol.iterator](): Iterator<UntypedRow> {
+  *[Symbol.iterator](): Iterator<Row> {
     for (const segment of this.#segments) {
       const readRow = createRowReader(this.#toChunk(segment));
-      for (let row = 0; row < segment.rows.length; row++) yield readRow(row);
+      for (let row = 0; row < segment.rows.length; row++) yield readRow(row) as Row;
     }
   }
 
-  toArray(): UntypedRow[] {
+  toArray(): Row[] {
     return [...this];
   }
 
-  toJSON(): UntypedRow[] {
+  toJSON(): Row[] {
     return this.toArray();
   }
 
   select<R>(...names: Names): DataTable<R> {
     const fields = [...new Set(this.#findFields(names, 'select'))];
-    return new TableView(this.#contents, fields, this.#segments) as DataTable<R>;
+    return new TableView(this.#contents, fields, this.#segments) as unknown as DataTable<R>;
   }
 
   drop<R>(...names: Names): DataTable<R> {
     const dropped = new Set(this.#findFields(names, 'drop'));
     const fields = this.#fields.filter((field) => !dropped.has(field));
-    return new TableView(this.#contents, fields, this.#segments) as DataTable<R>;
+    return new TableView(this.#contents, fields, this.#segments) as unknown as DataTable<R>;
   }
 
   head(count = 5): DataTable {
@@ -144,10 +145,10 @@ class TableView implements DataTable {
     return this.#take(listIndices(this.length).subarray(start, end));
   }
 
-  filter(test: (row: UntypedRow, index: number) => unknown): DataTable {
+  filter(test: (row: Row, index: number) => unknown): DataTable {
     const rows = this[Symbol.iterator]();
     return this.#take(
-      listIndices(this.length).filter((index) => test(rows.next().value as UntypedRow, index)),
+      listIndices(this.length).filter((index) => test(rows.next().value as Row, index)),
     );
   }
 
