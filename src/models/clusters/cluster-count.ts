@@ -33,5 +33,5 @@ export async function chooseClusterCount(
   const [from = 2, to = maxAutoClusters] = [coarseGrid[gridIndex - 1], coarseGrid[gridIndex + 1]];
   await scoreCandidates(Array.from({ length: to - from + 1 }, (_, i) => from + i));
   const values = [...scores].sort(([a], [b]) => a - b).map(([value, score]) => ({ value, score }));
-  return { option: 'clusters', metric: 'Caliński–Harabasz', values, bestValue: findBest() };
+  return { option: 'n-clusters', metric: 'Caliński–Harabasz', values, bestValue: findBest() };
 }

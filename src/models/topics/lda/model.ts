@@ -83,7 +83,7 @@ async function chooseTopicCount(
   const bestScore = Math.max(...values.map(({ score }) => score));
   const bestValue =
     values.find(({ score }) => score >= bestScore - coherenceTolerance)?.value ?? minTopics;
-  return { option: 'topics', metric: 'coherence (NPMI)', values, bestValue };
+  return { option: 'n-components', metric: 'coherence (NPMI)', values, bestValue };
 }
 
 /** Facts of a trained model besides its counts. */
