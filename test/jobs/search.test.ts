@@ -141,7 +141,7 @@ test('search: interactions without ratings are compared by NDCG', async () => {
 
 test('search: wrong spaces and combinations are refused', async () => {
   const cases = {
-    '--search dept=1,2': /cannot vary "dept" of boosting.*depth/,
+    '--search max-dept=1,2': /cannot vary "max-dept" of boosting.*depth/,
     '--search depth=0..4': /--max-depth must be an integer from 1 to 30, or none, got "0"/,
     '--search depth': /must be NAME=VALUES/,
     '--search trees=1,2': /either set or searched/,

@@ -127,7 +127,7 @@ test('logistic: held-out rows of several hosts are measured together', async () 
 });
 
 test('mlr batch: dual ascent on two hosts reaches the objective of one', async () => {
-  const job = { data: put('few', wideText(40)), options: { method: 'ascent', tolerance: 1e-5 } };
+  const job = { data: put('few', wideText(40)), options: { method: 'ascent' } };
   const [one, two] = [await fitSamples(mlr, [1], job), await fitSamples(mlr, [1, 1], job)];
   assert.ok(Math.abs(two.objective / one.objective - 1) < 1e-4);
 });
