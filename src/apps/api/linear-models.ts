@@ -1,7 +1,7 @@
 // scikit-learn's linear estimators and SVMs, as special cases of the models logistic, mlr, elastic-net, svm and svr.
 // test/apps/api/scikit-learn.test.ts compares their coefficients with scikit-learn's.
 import { throwConfigError } from '../../base/errors.ts';
-import { choice, flag, type OptionTable } from '../../models/core/options.ts';
+import { choice, flag, toOptionSpecs, type OptionTable } from '../../models/core/options.ts';
 import { elasticNet } from '../../models/linear/lasso/model.ts';
 import { logistic } from '../../models/linear/logistic/model.ts';
 import { mlr } from '../../models/linear/mlr/model.ts';
@@ -76,9 +76,12 @@ export type LogisticRegressionOptions = ClassifierOptions<typeof mlr, 'solver'> 
     readonly multiClass?: 'auto' | 'multinomial';
   };
 
+const logisticTable: OptionTable = { ...logistic.table, ...mlr.table };
+
 const logisticRegression: Learner = {
   ...mlr,
-  table: { ...logistic.table, ...mlr.table },
+  table: logisticTable,
+  options: toOptionSpecs(logisticTable),
   mustNotSpill: (options) => logistic.mustNotSpill?.(options),
   variants: [logistic, mlr],
   selectVariant(data, given) {
@@ -111,8 +114,7 @@ export const LogisticRegression = defineClassifier<LogisticRegressionOptions>(lo
   fromModelOptions: (saved) =>
     Object.fromEntries(
       Object.entries(saved).filter(
-        ([name, value]) =>
-          name === 'standardize' || value !== logisticRegression.table[name]?.default,
+        ([name, value]) => name === 'standardize' || value !== logisticTable[name]?.default,
       ),
     ),
 });

@@ -118,6 +118,8 @@ test('unknown options: fit, and every method of every kind of fitted model', () 
       for (const name of listMethods(model).filter((method) => !lookups.includes(method))) {
         // The options of a pipeline must have the prefix of a part.
         if (name === 'clone' && model instanceof library.PipelineModel) continue;
+        // A regressor has these only to refuse them.
+        if (model instanceof library.RegressionModel && /Proba|decision/.test(name)) continue;
         // The program is a regressor, so a classifier stands in for it.
         const isRegressor = fit === 'run' && name.startsWith('predictProba');
         const target = isRegressor ? await library.run(coin, { data: X, target: y }) : model;
