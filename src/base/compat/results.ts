@@ -321,6 +321,10 @@ export const getTrainedModel = (result: {
   readonly bestModel?: { readonly model: string };
 }): string => result.bestModel?.model ?? result.model;
 
+/** The standard name of a metric, or of a field of a training's summary. */
+export const upgradeSummaryName = (name: string, model: string | undefined): string =>
+  (findField(summary, name, model) ?? findField(metricNames, name, model))?.standard ?? name;
+
 /** The value of `--json-version`. */
 export type JsonVersion = '1' | '2';
 

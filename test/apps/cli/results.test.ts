@@ -193,11 +193,11 @@ test('train: a model that is hardly ever wrong is questioned', () => {
 test('train: what holds for rows drawn at random is not said of others', () => {
   const renderSplit = (by: 'time' | 'group' | 'copies') => {
     const report = churned;
-    const others =
+    const harderSplit =
       by === 'copies'
-        ? { by, copies: 1200, rows: 4000, report }
+        ? { by, duplicates: 1200, rows: 4000, report }
         : { by, column: 'sold on', report };
-    const holdout = { ...createHoldout(churned), others };
+    const holdout = { ...createHoldout(churned), harderSplit };
     return train({ test: holdout }).replaceAll('\n', ' ');
   };
   assert.match(renderSplit('time'), 'by time ("sold on") scores worse than a random split. On the');
@@ -223,7 +223,7 @@ test('--quiet: the scores of a training, without advice; no files that were writ
   assert.match(loud, /Saved to m\.\nNext: /);
   assert.is(quiet, '  training accuracy  80.00%\n');
   const listing = { rows: [], details: [], page: 't.html' } as unknown as TopicsListing;
-  const explanation = { columns: [], page: 'x.html', rows: 'x.csv' } as unknown as Explanation;
+  const explanation = { columns: [], page: 'x.html', shapFile: 'x.csv' } as unknown as Explanation;
   for (const [result, files] of [
     [{ command: 'topics', model: 'lda', listing }, /page: open t.html in a browser\n$/],
     [{ command: 'explain', model: 'mlr', explanation }, /open x.html .*\nwritten: x.csv\n$/],

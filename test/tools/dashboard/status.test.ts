@@ -1,12 +1,12 @@
 // Status reports of watched hosts, compared with the results of the run, and with a planted slow worker.
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { HostStatus } from '../../../src/engine/program/events.ts';
 import { findWaitTarget, type ThreadState } from '../../../src/engine/runtime/waiting.ts';
-import type { RunEndLine, LogLine } from '../../../src/tools/dashboard/log-line.ts';
+import type { RunEndLine } from '../../../src/tools/dashboard/log-line.ts';
 import { built, perpetuum, withFolder } from '../../helpers/command.ts';
+import { readLog } from '../../../src/tools/dashboard/read-log.ts';
 
 type Watched = { readonly statuses: readonly HostStatus[]; readonly end: RunEndLine };
 
@@ -17,8 +17,7 @@ async function watch(hosts: number, train: readonly string[]): Promise<Watched> 
     const line = ['train', ...train, '--log', log];
     const { code, err } = await perpetuum(['launch', '--local', `${hosts}`, '--', ...line]);
     assert.is(code, 0, err);
-    const texts = readFileSync(join(log, 'events.jsonl'), 'utf8').trimEnd().split('\n');
-    const lines = texts.map((text) => JSON.parse(text) as LogLine);
+    const lines = await readLog(log);
     const end = lines.at(-1);
     if (end?.kind !== 'end') throw new Error(`the last line is ${end?.kind}`);
     return { statuses: lines.flatMap((one) => (one.kind === 'status' ? [one] : [])), end };

@@ -11,6 +11,8 @@ import { lockName, readCard } from '../../../tools/dashboard/run-card.ts';
 import type { Environment } from '../environment.ts';
 import { formatJsonLine } from '../json-line.ts';
 import type { JsonFlags } from '../arguments/request.ts';
+import { upgradeJob, upgradeRunName } from '../../../base/compat/options.ts';
+import { upgradeSummaryName } from '../../../base/compat/results.ts';
 
 /** Programs read `--json`, so it keeps the names and the format that released versions have. */
 const toJsonRow = ({ name, values }: ComparisonRow): ComparisonRow => ({
@@ -20,6 +22,30 @@ const toJsonRow = ({ name, values }: ComparisonRow): ComparisonRow => ({
     .replace('time to validation ', 'time to held out '),
   values: values.map((value) => value?.replace(/%$/, ' %')),
 });
+
+const listReleasedRows = (runs: readonly LoggedRun[]) => ({
+  settings: diffSettings(runs),
+  results: compareResults(runs).map(toJsonRow),
+});
+
+/** Logs have the released names of options and results. */
+function listStandardRows(runs: readonly LoggedRun[]) {
+  const upgraded = runs.map((run) => ({
+    ...run,
+    card: { ...run.card, job: upgradeJob(run.card.job) },
+  }));
+  const [first, second] = runs.map(({ card }) => card.job.model);
+  const model = first === second ? first : undefined;
+  return {
+    settings: diffSettings(upgraded)
+      .filter(({ name }) => name !== 'typed')
+      .map((row) => ({ ...row, name: upgradeRunName(row.name) })),
+    results: compareResults(runs).map((row) => ({
+      ...row,
+      name: upgradeSummaryName(row.name, model),
+    })),
+  };
+}
 
 /** @throws ERR_DATA if there is no log of a run */
 async function load(directory: string): Promise<LoggedRun> {
@@ -58,11 +84,7 @@ export async function runDiff(
   const runs = (await Promise.all(directories.map(load))) as [LoggedRun, LoggedRun];
   const text = json
     ? formatJsonLine(
-        {
-          event: 'diff',
-          settings: diffSettings(runs),
-          results: compareResults(runs).map((row) => (jsonVersion === '2' ? row : toJsonRow(row))),
-        },
+        { event: 'diff', ...(jsonVersion === '2' ? listStandardRows : listReleasedRows)(runs) },
         { jsonVersion },
       )
     : formatDiff(directories, runs);

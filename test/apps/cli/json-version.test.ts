@@ -1,0 +1,131 @@
+// `--json-version 2` prints only standard field names. interface.test.ts checks the fields of version 1.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { commandNames, listCommandOptions } from '../../../src/apps/cli/arguments/commands.ts';
+import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
+import { formatJsonLine } from '../../../src/apps/cli/json-line.ts';
+import { upTo } from '../../../src/base/lists.ts';
+import { readLog } from '../../../src/tools/dashboard/read-log.ts';
+import { lastEvent, perpetuum } from '../../helpers/command.ts';
+import { jsonShapes, type Shape } from '../../../src/base/compat/results.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-json-'));
+test.after(() => rmSync(folder, { recursive: true }));
+
+const writeRows = (name: string, header: string, row: (i: number) => string) =>
+  writeFileSync(join(folder, name), `${[header, ...upTo(40).map(row)].join('\n')}\n`);
+writeRows('data.csv', 'a,b,y', (i) => `${i % 7},${i % 3 ? 'x' : 'z'},${i % 7 > 3 || i === 1}`);
+writeRows('ratings.csv', 'user,item,rating', (i) => `u${i % 7},i${i % 6},${1 + (i % 4)}`);
+writeRows('texts.txt', 'sea cake', (i) => (i % 2 ? 'sea sail wind' : 'cake oven flour'));
+
+/** Released names that are not the standard name of another field. */
+const deprecated = new Set(
+  `adds apart asked at because cell cells centre chosen commonest confusion curve depth doubts facts found guess
+  heldOutLoss largest learnt learntFrom least like lost measure mistakes names near own parts pass passes place plain
+  quality right said says seed shuffled space spread tolerance tried turnedDown unknown unseen waited wanted was`.split(
+    /\s+/,
+  ),
+);
+
+const sgd = 'train mlr data.csv --solver sgd --max-iter 2';
+/** Each command, and some keys that it prints. Later commands read the files of earlier ones. */
+const commands: readonly (readonly [line: string, keys: string])[] = [
+  ['inspect data.csv', 'min mostFrequent metadata warnings'],
+  [
+    'train random-forest data.csv --n-estimators 2 --search max-depth=1,2 --test data.csv --out forest --log log',
+    'test training baseline bestParams cvResults max-depth nIter randomState iteration',
+  ],
+  ['evaluate forest data.csv', 'confusionMatrix support predicted truePositives'],
+  ['explain forest data.csv --row 1', 'importanceMean importanceStd baseValue shapValues nSamples'],
+  ['diff log log', 'settings results'],
+  ['status', 'runs'],
+  ['train mf ratings.csv --n-components 2 --max-iter 1 --out mf', 'tol'],
+  ['recommend mf --item i1', 'rank similarTo'],
+  ['train lda texts.txt --n-components 2 --max-iter 1 --out lda', 'maxIter'],
+  ['topics lda', 'nearest'],
+  [`simulate --hosts 2 --only bsp -- ${sgd}`, 'waitFraction epochs randomState'],
+  [`launch --local 2 -- ${sgd} --threads 1`, 'training iteration'],
+];
+
+for (const [line, expected] of commands) {
+  test(`version 2 has only standard keys: ${line}`, async () => {
+    const { code, out, err } = await perpetuum([...line.split(' '), '--json-version', '2'], folder);
+    assert.is(code, 0, err);
+    const keys = Array.from(out.matchAll(/"([\w-]+)":/g), ([, key]) => key!);
+    assert.equal(
+      keys.filter((key) => deprecated.has(key)),
+      [],
+    );
+    assert.equal(
+      expected.split(' ').filter((key) => !keys.includes(key)),
+      [],
+    );
+  });
+}
+
+test('logs and saved models keep the released names under version 2', async () => {
+  const log = readFileSync(join(folder, 'log/events.jsonl'), 'utf8');
+  for (const text of ['"unseen":', '"guess":', '"params":{"depth":']) assert.match(log, text);
+  assert.not.match(log, /"(activity|baseline|nIter|max-depth)":/);
+  assert.match(readFileSync(join(folder, 'forest/model.json'), 'utf8'), '"unseen":');
+  const end = (await readLog(join(folder, 'log'))).at(-1);
+  assert.ok(end?.kind === 'end' && end.done?.test?.report?.baseline && end.done.passes === 2);
+});
+
+test('an unknown version is reported as a JSON error', async () => {
+  const { code, message } = lastEvent(await perpetuum(['status', '--json-version=3']));
+  assert.is(code, 'ERR_CONFIG');
+  assert.match(String(message), '--json-version must be one of 1, 2, got "3"');
+});
+
+test('every command with --json has --json-version', () => {
+  const listCommands = (flag: string) =>
+    commandNames.filter((command) => listCommandOptions(command).some(({ name }) => name === flag));
+  assert.equal(listCommands('json-version'), listCommands('json'));
+});
+
+test("a custom program's own --json-version takes precedence", () => {
+  const options = [{ name: 'json-version', type: 'text', default: undefined, help: '' } as const];
+  const program = { name: './own.js', summary: '', defaultPasses: 1, options };
+  const request = parseCommandLine(['train', './own.js', 'a', '--json-version', '2'], [program]);
+  assert.ok(request.kind === 'job');
+  assert.equal([request.view.json, request.view.jsonVersion], [false, undefined]);
+});
+
+test("a custom program's metrics keep their names in both versions", () => {
+  const line = { event: 'clock', heldOutLoss: 1, iteration: 2, guess: 3 };
+  for (const jsonVersion of ['1', '2'] as const)
+    assert.equal(JSON.parse(formatJsonLine(line, { jsonVersion, model: './own.js' })), line);
+});
+
+test('no name in the table stands for two fields of the same object', () => {
+  const check = (shape: Shape): void => {
+    const names = Object.keys(shape);
+    for (const field of Object.values(shape)) {
+      const { released, shape: inner = {} } =
+        typeof field === 'string' ? { released: field } : field;
+      if (released !== undefined) names.push(released);
+      check(inner);
+    }
+    assert.equal(names, [...new Set(names)]);
+  };
+  Object.values(jsonShapes).forEach(check);
+});
+
+test('version 1 keeps the order of keys', () => {
+  assert.is(
+    formatJsonLine({
+      event: 'column',
+      name: 'a',
+      importanceMean: 1,
+      share: 2,
+      partialDependence: [{ value: 'x', score: 3 }],
+    }),
+    '{"event":"column","name":"a","lost":1,"share":2,"curve":[{"at":"x","score":3}]}\n',
+  );
+});
+
+test.run();
